@@ -131,7 +131,7 @@ struct Load {
     std::string run;                 ///< unique prefix of the purchases' keys
     std::vector<std::int64_t> items; ///< never empty
     std::vector<std::string> topics; ///< never empty
-    Pace pace;
+    RateSchedule schedule;
     base::TimePoint measured_from; ///< requests that are due before are the warm-up
     base::TimePoint until;   ///< no request that is due later is sent, nor one that is late by a --timeout
     std::uint64_t begun = 0; ///< requests after the warm-up
@@ -187,11 +187,11 @@ private:
 
     /// Skips requests of a warm-up that has ended and, long after the end, all that are left.
     base::TimePoint next_worth_sending(base::TimePoint now) {
-        auto due = load_.pace.next(now);
+        auto due = load_.schedule.next(now);
         while (due < load_.measured_from && now >= load_.measured_from)
-            due = load_.pace.next(now);
+            due = load_.schedule.next(now);
         for (; now >= load_.until + load_.context.options.timeout && due < load_.until;
-             due = load_.pace.next(now))
+             due = load_.schedule.next(now))
             ++load_.results.unsent;
         return due;
     }
@@ -361,13 +361,13 @@ awaitable<int> bench(Context& context) {
               .run = run,
               .items = plan.items,
               .topics = {},
-              .pace = Pace({}, {}),
+              .schedule = RateSchedule({}, {}),
               .measured_from = {},
               .until = {}};
     co_await choose_books(context, load);
 
     const auto start = context.scheduler.now();
-    load.pace = Pace(start, plan.rate);
+    load.schedule = RateSchedule(start, plan.rate);
     load.measured_from = start + plan.warm_up;
     load.until = load.measured_from + plan.duration;
     std::vector<std::unique_ptr<Client>> clients;

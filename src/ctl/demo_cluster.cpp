@@ -288,8 +288,8 @@ bool Cluster::can_sell() const {
 }
 
 awaitable<void> Cluster::wait_until_open() {
-    constexpr base::Duration patience = base::seconds(120);
-    const base::TimePoint end = context_.scheduler.now() + patience;
+    constexpr base::Duration timeout = base::seconds(120);
+    const base::TimePoint end = context_.scheduler.now() + timeout;
     while (!can_sell() && !context_.interruption.happened()) {
         const bool none_runs = std::ranges::none_of(views_, &ProcessView::running);
         if (none_runs || context_.scheduler.now() > end)
@@ -299,14 +299,14 @@ awaitable<void> Cluster::wait_until_open() {
 }
 
 awaitable<void> Cluster::stop() {
-    constexpr base::Duration patience = base::seconds(15);
+    constexpr base::Duration timeout = base::seconds(15);
     stopping_ = true;
     for (const Running& one : running_) {
         if (!one.child) continue;
         one.child->signal(SIGTERM);
         one.child->signal(SIGCONT);
     }
-    const base::TimePoint end = context_.scheduler.now() + patience;
+    const base::TimePoint end = context_.scheduler.now() + timeout;
     while (std::ranges::any_of(views_, &ProcessView::running)) {
         if (context_.scheduler.now() > end)
             for (const Running& one : running_)

@@ -72,19 +72,19 @@ awaitable<void> Customers::visit(base::Random rng) {
 }
 
 awaitable<void> Customers::buy(std::int64_t item, std::string key) {
-    constexpr base::Duration patience = base::seconds(15); // after the shop has closed
+    constexpr base::Duration timeout = base::seconds(15); // after the shop has closed
     ++started_;
     keys_.insert(key);
     const auto waiting = waiting_since_.insert(context_.scheduler.now());
     std::optional<base::TimePoint> leaves;
     for (;;) {
         const base::TimePoint now = context_.scheduler.now();
-        if (stopped_ && !leaves) leaves = now + patience;
+        if (stopped_ && !leaves) leaves = now + timeout;
         if (leaves && now > *leaves) co_return; // and it stays under way
         http::ClientRequest request = purchase_request({Line{item}}, key);
         const auto answer =
             co_await context_.http.send(choose_frontend(), std::move(request), now + attempt_time);
-        if (judge(answer, Repeat::always) == Verdict::answered) {
+        if (classify(answer, Repeat::always) == AttemptOutcome::answered) {
             confirmed(*answer, key);
             break;
         }
@@ -149,9 +149,9 @@ awaitable<bool> Customers::check() {
 
 /// A sale gets its order a little later; after a fault, some seconds later.
 std::uint64_t Customers::lasting(std::uint64_t unexplained) {
-    constexpr base::Duration patience = base::seconds(30);
+    constexpr base::Duration timeout = base::seconds(30);
     if (unexplained == 0) explained_ = context_.scheduler.now();
-    return context_.scheduler.now() > explained_ + patience ? unexplained : 0;
+    return context_.scheduler.now() > explained_ + timeout ? unexplained : 0;
 }
 
 /// Only a frontend knows which version is the latest, and only catalog servers have the number.

@@ -79,11 +79,11 @@ private:
 
 } // namespace
 
-Verdict judge(const result<http::Response>& attempt, Repeat repeat) {
+AttemptOutcome classify(const result<http::Response>& attempt, Repeat repeat) {
     const auto failure = failure_of(attempt);
-    if (!failure) return Verdict::answered;
-    return repeat == Repeat::if_refused && base::outcome_is_unknown(*failure) ? Verdict::unknown
-                                                                              : Verdict::try_another;
+    if (!failure) return AttemptOutcome::answered;
+    return repeat == Repeat::if_refused && base::outcome_is_unknown(*failure) ? AttemptOutcome::unknown
+                                                                              : AttemptOutcome::try_another;
 }
 
 ShopClient::ShopClient(http::Client& http, base::Scheduler& scheduler, std::vector<net::Endpoint> endpoints,

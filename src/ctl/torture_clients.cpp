@@ -212,8 +212,8 @@ awaitable<bool> Client::try_to_buy(Purchase purchase) {
         lines.push_back({static_cast<std::int64_t>(line.item), line.quantity});
     http::ClientRequest request = purchase_request(lines, purchase.key);
     const Attempt attempt = co_await send(std::move(request));
-    const bool answered = attempt.verdict == Verdict::answered;
-    const bool refused = attempt.verdict == Verdict::try_another;
+    const bool answered = attempt.outcome == AttemptOutcome::answered;
+    const bool refused = attempt.outcome == AttemptOutcome::try_another;
     verify::Buy buy{.key = purchase.key, .lines = purchase.lines};
     if (refused) buy.outcome = Outcome::refused;
     if (answered) {
@@ -235,7 +235,7 @@ awaitable<void> Client::look_up() {
     const Item item = random_item();
     const std::string path = rng_.below(2) == 0 ? "/v1/books/" : "/lookup?item=";
     const Attempt attempt = co_await get(path + std::to_string(item));
-    if (attempt.verdict != Verdict::answered) co_return;
+    if (attempt.outcome != AttemptOutcome::answered) co_return;
     try {
         load_.recorder.add(number_, attempt.call, to_lookup(attempt.response, item));
     } catch (const CommandFailed& e) {
@@ -246,7 +246,7 @@ awaitable<void> Client::look_up() {
 awaitable<void> Client::search() {
     const Attempt attempt =
         co_await get("/v1/books?topic=torture&limit=1000&after=" + std::to_string(load_.items.front() - 1));
-    if (attempt.verdict != Verdict::answered) co_return;
+    if (attempt.outcome != AttemptOutcome::answered) co_return;
     try {
         if (attempt.response.status != 200) fail_unexpected(attempt.response);
         for (const Book& book : parse_page(attempt.response).books) {
@@ -278,8 +278,8 @@ awaitable<void> Client::change(bool stock) {
     const std::string& secret = load_.context.options.admin_secret;
     if (!secret.empty()) request.headers.emplace_back("Authorization", "Bearer " + secret);
     const Attempt attempt = co_await send(std::move(request));
-    if (attempt.verdict == Verdict::try_another) co_return;
-    if (attempt.verdict == Verdict::answered) {
+    if (attempt.outcome == AttemptOutcome::try_another) co_return;
+    if (attempt.outcome == AttemptOutcome::answered) {
         try {
             update = to_update(attempt.response, update);
             ++load_.recorder.changes;
@@ -295,7 +295,7 @@ awaitable<bool> Client::read_order(std::size_t index) {
     const auto [number, key] = orders_[index];
     http::Headers headers{{"Idempotency-Key", key}};
     const Attempt attempt = co_await get("/v1/orders/" + std::to_string(number), std::move(headers));
-    if (attempt.verdict != Verdict::answered) co_return false;
+    if (attempt.outcome != AttemptOutcome::answered) co_return false;
     try {
         load_.recorder.add(number_, attempt.call, to_read_order(attempt.response, number));
     } catch (const CommandFailed& e) {
@@ -334,7 +334,7 @@ awaitable<Client::Attempt> Client::send(http::ClientRequest request) {
     Attempt attempt;
     attempt.call = load_.recorder.now();
     auto answer = co_await load_.context.http.send(frontend, std::move(request), deadline);
-    attempt.verdict = judge(answer, Repeat::if_refused);
+    attempt.outcome = classify(answer, Repeat::if_refused);
     if (answer) attempt.response = std::move(*answer);
     co_return attempt;
 }
@@ -345,7 +345,7 @@ awaitable<Client::Attempt> Client::get(std::string target, http::Headers headers
     request.headers = std::move(headers);
     Attempt attempt = co_await send(std::move(request));
     Calls& reads = load_.recorder.reads;
-    (attempt.verdict == Verdict::answered ? reads.answered : reads.failed).add(load_.recorder.now());
+    (attempt.outcome == AttemptOutcome::answered ? reads.answered : reads.failed).add(load_.recorder.now());
     co_return attempt;
 }
 

@@ -100,7 +100,7 @@ private:
         std::vector<verify::BuyLine> lines;
     };
     struct Attempt {
-        Verdict verdict = Verdict::unknown;
+        AttemptOutcome outcome = AttemptOutcome::unknown;
         http::Response response;
         Instant call = 0;
     };

@@ -34,10 +34,10 @@ Mix parse_mix(const std::string& name);
 /// server gets fewer requests. In an open loop requests are due at a fixed rate whatever the server does, and
 /// latencies count from then, so they include the time that a request waited for a free client (Tene:
 /// "coordinated omission").
-class Pace {
+class RateSchedule {
 public:
     /// `rate`: requests per second; none: a closed loop.
-    Pace(base::TimePoint start, std::optional<double> rate) : start_(start), rate_(rate) {}
+    RateSchedule(base::TimePoint start, std::optional<double> rate) : start_(start), rate_(rate) {}
 
     base::TimePoint next(base::TimePoint now) {
         if (!rate_) return now;

@@ -193,14 +193,14 @@ std::vector<MemberStatus> Membership::list() const {
     std::vector<MemberStatus> list;
     list.push_back({.node = node_.identity.node,
                     .slot = node_.options.slot,
-                    .standing = node_.voter() ? Standing::voter : Standing::guest,
+                    .standing = node_.voter() ? Standing::voter : Standing::joining,
                     .leader = true,
                     .answers = true,
                     .match = number(raft.durable_index())});
     for (const auto& peer : raft.peers())
         list.push_back({.node = peer.node,
                         .slot = slot_in(peer.node),
-                        .standing = peer.joining ? Standing::guest
+                        .standing = peer.joining ? Standing::joining
                                     : peer.voter ? Standing::voter
                                                  : Standing::learner,
                         .answers = answers(peer, node_.options.election_timeout),
@@ -314,7 +314,7 @@ base::result<std::vector<MemberStatus>> decode_members(std::string_view bytes) {
         member.node = consensus::NodeId{in.u64()};
         member.slot = static_cast<unsigned>(in.varint());
         const auto standing = in.u8();
-        if (standing > static_cast<std::uint8_t>(MemberStatus::Standing::guest)) in.fail();
+        if (standing > static_cast<std::uint8_t>(MemberStatus::Standing::joining)) in.fail();
         member.standing = static_cast<MemberStatus::Standing>(standing);
         member.leader = in.boolean();
         member.answers = in.boolean();

@@ -36,8 +36,8 @@ base::result<std::vector<MemberStatus>> decode_members(std::string_view bytes);
 /// A slot is one process: if another node lives there, the former node's disk is lost. The new node becomes a
 /// learner; when it has caught up the former one is removed, and then the learner promoted. In this order the
 /// majority never depends on a node that may not be there. A learner whose disk is lost is replaced in the
-/// same way. A node in a slot without a member takes that place after it has been a guest for `timeout`,
-/// because a removed member is a guest, too, until it learns of its removal.
+/// same way. A node in a slot without a member takes that place after it has been joining for `timeout`,
+/// because a removed member counts as joining, too, until it learns of its removal.
 ///
 /// No member is removed that answered within `timeout`, and no change is returned that the core would refuse.
 std::optional<consensus::Change> next_replacement(const consensus::Raft& raft, base::Duration timeout);

@@ -79,11 +79,11 @@ struct BackupSource::Current {
     }
 };
 
-BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& engine,
+BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& replica,
                            std::filesystem::path folder, std::span<const base::Table> tables,
                            MakeWorker make_worker)
     : context_(context),
-      engine_(engine),
+      replica_(replica),
       folder_(std::move(folder)),
       tables_(tables),
       make_worker_(std::move(make_worker)),
@@ -94,9 +94,9 @@ BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& en
     show_last_backup();
 }
 
-BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& engine,
+BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& replica,
                            std::filesystem::path folder, std::span<const base::Table> tables)
-    : BackupSource(context, engine, std::move(folder), tables, [&scheduler = context.scheduler] {
+    : BackupSource(context, replica, std::move(folder), tables, [&scheduler = context.scheduler] {
           return base::make_thread_worker(scheduler, "backup");
       }) {}
 
@@ -112,7 +112,7 @@ awaitable<base::result<std::string>> BackupSource::begin(base::TimePoint deadlin
     current->asked = context_.scheduler.now();
     current->name = context_.random.uuid();
     current_ = current;
-    const auto reached = co_await engine_.read_barrier(deadline);
+    const auto reached = co_await replica_.read_barrier(deadline);
     if (reached.has_error()) {
         if (current_ == current) give_up();
         co_return reached.error();
@@ -121,7 +121,7 @@ awaitable<base::result<std::string>> BackupSource::begin(base::TimePoint deadlin
     current->asked = context_.scheduler.now();
     current->file = folder_ / (std::string(file_beginning) + current->name);
     current->least = *reached;
-    current->generation = engine_.status().generation;
+    current->generation = replica_.status().generation;
     start_worker();
     keep(current);
     make(current);
@@ -141,7 +141,7 @@ void BackupSource::start_worker() {
 }
 
 void BackupSource::make(std::shared_ptr<Current> current) {
-    engine_.store_applied();
+    replica_.store_applied();
     const auto made = std::make_shared<std::optional<storage::SnapshotSummary>>();
     const auto done = [weak = std::weak_ptr(self_), current, made](std::exception_ptr failure) {
         const auto self = weak.lock();

@@ -28,16 +28,16 @@ class BackupSource {
 public:
     static constexpr std::size_t piece_bytes = 1u << 20;
     static constexpr base::Duration kept_for = base::seconds(60);   ///< after it was last asked for
-    static constexpr base::Duration in_use_for = base::seconds(10); ///< then it gives way to the next one
+    static constexpr base::Duration in_use_for = base::seconds(10); ///< then the next one may replace it
 
     using MakeWorker = std::function<std::unique_ptr<base::Worker>()>;
 
     /// `folder`: of the group; what an earlier life left there is removed by the first backup. `make_worker`:
     /// what files are written and read on, asked for by the first backup, too.
-    BackupSource(const NodeContext& context, replication::RaftNode& engine, std::filesystem::path folder,
+    BackupSource(const NodeContext& context, replication::RaftNode& replica, std::filesystem::path folder,
                  std::span<const base::Table> tables, MakeWorker make_worker);
     /// With a thread of its own.
-    BackupSource(const NodeContext& context, replication::RaftNode& engine, std::filesystem::path folder,
+    BackupSource(const NodeContext& context, replication::RaftNode& replica, std::filesystem::path folder,
                  std::span<const base::Table> tables);
     ~BackupSource();
 
@@ -68,7 +68,7 @@ private:
     void give_up();
 
     NodeContext context_;
-    replication::RaftNode& engine_;
+    replication::RaftNode& replica_;
     const std::filesystem::path folder_;
     const std::span<const base::Table> tables_;
     const MakeWorker make_worker_;

@@ -259,7 +259,7 @@ struct ChangeResponse {
         return http::problem(422, "This Idempotency-Key was used for another request. Use a new key.",
                              "key-reused");
     }
-    http::Response operator()(const shop::NoRoom&) const {
+    http::Response operator()(const shop::MemoryFull&) const {
         return http::problem_from(base::Errc::overloaded,
                                   "Too many changes with an Idempotency-Key are remembered; nothing was "
                                   "changed. Send it without a key, or later.");

@@ -26,7 +26,7 @@ std::string_view to_string(MemberStatus::Standing standing) {
         return "voter";
     case MemberStatus::Standing::learner:
         return "learner";
-    case MemberStatus::Standing::guest:
+    case MemberStatus::Standing::joining:
         break;
     }
     return "guest";
@@ -87,9 +87,9 @@ http::Response answer_to(const base::result<replication::ChangeOutcome>& outcome
     return http::problem(409, text_of(error), "change-refused");
 }
 
-awaitable<http::Response> list(replication::RaftNode& engine, const cluster::Group& group,
+awaitable<http::Response> list(replication::RaftNode& replica, const cluster::Group& group,
                                http::Request request) {
-    const auto members = co_await engine.members(request.deadline);
+    const auto members = co_await replica.members(request.deadline);
     if (!members) co_return http::problem_from(members.error());
     bj::array shown;
     for (const MemberStatus& member : *members)
@@ -98,45 +98,45 @@ awaitable<http::Response> list(replication::RaftNode& engine, const cluster::Gro
     co_return http::json_response(bj::serialize(body));
 }
 
-awaitable<http::Response> add(replication::RaftNode& engine, const cluster::Group& group,
+awaitable<http::Response> add(replication::RaftNode& replica, const cluster::Group& group,
                               http::Request request) {
     const auto slot = json::parse_slot(request.body).value;
     if (!slot || *slot < 0 || static_cast<std::size_t>(*slot) >= group.slots.size())
         co_return http::problem(400, "Give {\"slot\": n}; this group has the slots 0 to " +
                                          std::to_string(group.slots.size() - 1) + ".");
-    const auto members = co_await engine.members(request.deadline);
+    const auto members = co_await replica.members(request.deadline);
     if (!members) co_return http::problem_from(members.error());
     const auto asked = std::ranges::find_if(*members, [&](const MemberStatus& member) {
         return member.slot == static_cast<std::size_t>(*slot) &&
-               member.standing == MemberStatus::Standing::guest;
+               member.standing == MemberStatus::Standing::joining;
     });
     if (asked == members->end())
         co_return http::problem(409, "No node in slot " + std::to_string(*slot) + " has asked to join.",
                                 "change-refused");
     const NodeId node = asked->node;
     const Change change{Change::Kind::add_learner, node};
-    const auto outcome = co_await engine.change_member(change, request.deadline);
+    const auto outcome = co_await replica.change_member(change, request.deadline);
     co_return answer_to(outcome, node);
 }
 
-awaitable<http::Response> remove(replication::RaftNode& engine, http::Request request) {
+awaitable<http::Response> remove(replication::RaftNode& replica, http::Request request) {
     const auto node = parse_node(request.captures.at(0));
     if (!node)
         co_return http::problem(400, "A node is named by 16 hexadecimal digits; GET /v1/members shows them.");
     const Change change{Change::Kind::remove, *node};
-    const auto outcome = co_await engine.change_member(change, request.deadline);
+    const auto outcome = co_await replica.change_member(change, request.deadline);
     co_return answer_to(outcome, *node);
 }
 
 } // namespace
 
-std::vector<http::Route> member_routes(replication::RaftNode& engine, const cluster::Group& group) {
+std::vector<http::Route> member_routes(replication::RaftNode& replica, const cluster::Group& group) {
     using enum http::Verb;
     constexpr auto access = http::Access::cluster;
     return {
-        {get, "/v1/members", [&](http::Request r) { return list(engine, group, std::move(r)); }, access},
-        {post, "/v1/members", [&](http::Request r) { return add(engine, group, std::move(r)); }, access},
-        {delete_, "/v1/members/{node}", [&](http::Request r) { return remove(engine, std::move(r)); },
+        {get, "/v1/members", [&](http::Request r) { return list(replica, group, std::move(r)); }, access},
+        {post, "/v1/members", [&](http::Request r) { return add(replica, group, std::move(r)); }, access},
+        {delete_, "/v1/members/{node}", [&](http::Request r) { return remove(replica, std::move(r)); },
          access},
     };
 }

@@ -10,6 +10,6 @@
 namespace bookstore::roles {
 
 /// Requests are forwarded to the leader. Arguments outlive the routes. Thread: the loop.
-std::vector<http::Route> member_routes(replication::RaftNode& engine, const cluster::Group& group);
+std::vector<http::Route> member_routes(replication::RaftNode& replica, const cluster::Group& group);
 
 } // namespace bookstore::roles

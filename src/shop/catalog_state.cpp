@@ -150,7 +150,7 @@ CatalogOutcome CatalogState::Impl::sell_new(const Sell& sell) {
         sold.lines.push_back({line.item, book->title, line.quantity, book->cost});
     }
     if (!refusal.items.empty()) return refuse(sell, refusal);
-    if (sales.bytes() >= limit()) return NoRoom{};
+    if (sales.bytes() >= limit()) return MemoryFull{};
     for (const Line& line : sell.lines)
         inventory.sell(line.item, line.quantity);
     sold.total = total_of(sold.lines);
@@ -160,7 +160,7 @@ CatalogOutcome CatalogState::Impl::sell_new(const Sell& sell) {
 }
 
 CatalogOutcome CatalogState::Impl::refuse(const Sell& sell, const auto& refusal) {
-    if (outcomes.bytes(Kind::refusal) >= limit() / refusals_part) return NoRoom{};
+    if (outcomes.bytes(Kind::refusal) >= limit() / refusals_part) return MemoryFull{};
     outcomes.add_refusal(sell.key, sell.at, refused_lines(sell.lines, refusal));
     shop_changed = true;
     return refusal;
@@ -178,7 +178,7 @@ CatalogOutcome CatalogState::Impl::change_once(const ChangeTerms& terms, std::ui
         if (MUTANT("changes-again")) make_change();
         return with_titles(std::move(remembered->outcome));
     }
-    if (outcomes.bytes(Kind::change) >= limit() / changes_part) return NoRoom{};
+    if (outcomes.bytes(Kind::change) >= limit() / changes_part) return MemoryFull{};
     CatalogOutcome outcome = make_change();
     const bool decided =
         !std::holds_alternative<ConditionFailed>(outcome) && !std::holds_alternative<InvalidCommand>(outcome);

@@ -27,8 +27,8 @@ class Console(unittest.TestCase):
         dead = shop.wait_leader('catalog')
         dead.kill()
         browser.find('h1', 'The shop sells, but needs attention')
-        browser.find('.verdict li', f'{dead.name} does not answer.')
-        browser.find('.verdict code', f'systemctl restart bookstored@{dead.name}')
+        browser.find('.summary li', f'{dead.name} does not answer.')
+        browser.find('.summary code', f'systemctl restart bookstored@{dead.name}')
         browser.find('.processes tr.down', dead.name)
         browser.find('.events li', f'{dead.name} went down.')
         took_over = browser.find('.events li', f'took over the catalog group from {dead.name} after').text

@@ -1,4 +1,4 @@
-// Files of books, in any state: whatever is read as a book may be on the shelf, and every row has an end.
+// Files of books, in any state: whatever is read as a book may be in the catalogue, and every row has an end.
 #include <algorithm>
 
 #include <bookstore/shop/catalog_file.hpp>

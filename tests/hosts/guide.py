@@ -15,7 +15,7 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[2]
 HOSTS = TOP / 'tests' / 'hosts' / 'hosts'
 RELEASE = os.environ.get('HOSTS_RELEASE')
-PATIENCE = 120      # in seconds: far more than a busy machine takes
+TIMEOUT_S = 120      # in seconds: far more than a busy machine takes
 ALL = (1, 2, 3)
 COMMANDS = re.findall('(?m)^    (.*)', re.search(r'(?ms)^## Install$.*?^## ', (TOP / 'docs' / 'operations.md').read_text())[0])
 FOR_DRILLS = 'nftables', 'sqlite3'      # Debian's installer installs the first
@@ -32,7 +32,7 @@ def on(host, line, status=0):
     return done.stdout.strip()
 
 
-def wait_until(condition, what, seconds=PATIENCE):
+def wait_until(condition, what, seconds=TIMEOUT_S):
     end = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < end, f'{what}: not within {seconds} s'

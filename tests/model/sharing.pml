@@ -34,7 +34,7 @@ byte commit = 1;
 byte kver[MAXIDX * 2];    /* kver[n * 2 + item]: index of the item's last write at or below n; 0: absent */
 byte writes, ends;
 byte pending;             /* the announced index, or 0 */
-byte touched;             /* its tag */
+byte affected;             /* its tag */
 
 bool lease = true;
 bool acked = true;
@@ -78,13 +78,13 @@ inline drop(q) {
   if
   :: cached[q] == 0
 #ifdef BUG_DEPEND
-  :: cached[q] != 0 && q == PAGE && touched != NEW
-  :: cached[q] != 0 && !(q == PAGE && touched != NEW) ->
+  :: cached[q] != 0 && q == PAGE && affected != NEW
+  :: cached[q] != 0 && !(q == PAGE && affected != NEW) ->
 #else
   :: cached[q] != 0 ->
 #endif
        if
-       :: (touched == A && on_a(q, cached[q])) || (touched == B && on_b(q)) || (touched == NEW && on_new(q, cached[q])) ->
+       :: (affected == A && on_a(q, cached[q])) || (affected == B && on_b(q)) || (affected == NEW && on_new(q, cached[q])) ->
             cached[q] = 0
        :: else
        fi
@@ -92,9 +92,9 @@ inline drop(q) {
 }
 inline invalidate() {
   drop(A); drop(PAGE);
-  fence[touched] = max(fence[touched], pending);
+  fence[affected] = max(fence[affected], pending);
 #ifndef BUG_NEWFENCE
-  if :: touched == NEW -> fence[A] = max(fence[A], pending); fence[B] = max(fence[B], pending) :: else fi;
+  if :: affected == NEW -> fence[A] = max(fence[A], pending); fence[B] = max(fence[B], pending) :: else fi;
 #endif
   acked = true
 }
@@ -103,9 +103,9 @@ active proctype leader() {
   do
   :: atomic { pending == 0 && writes < WRITES ->
        if
-       :: at(commit, A) != 0 -> touched = A
-       :: at(commit, A) == 0 -> touched = NEW
-       :: touched = B
+       :: at(commit, A) != 0 -> affected = A
+       :: at(commit, A) == 0 -> affected = NEW
+       :: affected = B
        fi;
        pending = commit + 1; acked = false }
   :: atomic { pending != 0 && !acked && lease -> invalidate() }
@@ -115,9 +115,9 @@ active proctype leader() {
   :: atomic { pending != 0 && (acked || !lease) ->
 #endif
        writes++; commit = pending;
-       at(commit, A) = (touched != B -> commit : at(commit - 1, A));
-       at(commit, B) = (touched == B -> commit : at(commit - 1, B));
-       pending = 0; touched = 0; acked = true }
+       at(commit, A) = (affected != B -> commit : at(commit - 1, A));
+       at(commit, B) = (affected == B -> commit : at(commit - 1, B));
+       pending = 0; affected = 0; acked = true }
   :: atomic { lease && ends < ENDS -> ends++; lease = false }
   /* registered again: the fence covers what is announced */
   :: atomic { !lease -> lease = true; registration++; acked = true; cached[A] = 0; cached[PAGE] = 0;

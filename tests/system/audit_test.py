@@ -7,14 +7,14 @@ import subprocess
 import unittest
 
 from support.clients import Clients
-from support.shop import BIN, PATIENCE, Shop, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 
 
-def audit(shop, wait=PATIENCE):
+def audit(shop, wait=TIMEOUT_S):
     """Its exit status, and what it said."""
     endpoints = ','.join(f.address for f in shop.of('frontend'))
     done = subprocess.run([str(BIN / 'bookstorectl'), '--endpoints', endpoints, '--output=json', 'audit', f'--wait={wait}'],
-                          capture_output=True, text=True, timeout=3 * PATIENCE)
+                          capture_output=True, text=True, timeout=3 * TIMEOUT_S)
     return done.returncode, json.loads(done.stdout) if done.stdout else done.stderr
 
 
@@ -50,7 +50,7 @@ class Audit(unittest.TestCase):
             self.assertEqual([], buyers.failed)
             self.assertIn(f'{count} copies gone; {count} orders, {count} copies on order', said['summary'])
 
-    def test_a_busy_shop_is_not_judged(self):
+    def test_a_busy_shop_gives_no_result(self):
         with Shop(catalogs=1, orders=1, frontends=1, books=[{'id': 1, 'title': 'B', 'topic': 'ds', 'cost': 5, 'stock': 1_000_000}]) as shop:
             shop.start()
             with Clients(shop, buyers=8) as buyers:
@@ -137,10 +137,10 @@ class Pages(unittest.TestCase):
             shop.bought((3, 2))
             catalog = shop['catalog', 0]
             self.assertEqual({3: 2}, {b['id']: b['sold'] for b in catalog.get('/resync').json() if b['sold']})
-            wait_until(lambda: catalog.get('/resync').headers['Bookstore-Unconfirmed'] == '0', what='the sale being settled')
+            wait_until(lambda: catalog.get('/resync').headers['Bookstore-Unconfirmed'] == '0', what='the sale being confirmed')
 
             def both():
-                """Of one version: what is settled or forgotten meanwhile changes the digest."""
+                """Of one version: what is confirmed or forgotten meanwhile changes the digest."""
                 beat, whole = catalog.get('/heartbeat').json(), catalog.get('/resync').headers
                 return (beat['digest'], whole['Bookstore-Digest']) if str(beat['version']) == whole['Bookstore-Version'] else None
             in_heartbeat, in_resync = wait_until(both, what='both of one version')

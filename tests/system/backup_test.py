@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from support.clients import Clients
-from support.shop import BIN, PATIENCE, Shop, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 
 
 class Backup(unittest.TestCase):
@@ -19,7 +19,7 @@ class Backup(unittest.TestCase):
 
     def run_ctl(self, *arguments):
         return subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', *map(str, arguments)], capture_output=True, text=True,
-                              timeout=3 * PATIENCE)
+                              timeout=3 * TIMEOUT_S)
 
     def ctl(self, *arguments, status=0):
         done = self.run_ctl(*arguments)
@@ -64,7 +64,7 @@ class Backup(unittest.TestCase):
         self.shop.bought((1, 1))
         self.assertGreater(self.shop.get('/v1/books/1').json()['version'], version)
         self.assertNotIn('price', after) # remembered, but no purchase
-        self.ctl('audit', f'--wait={PATIENCE}') # sales that were under way are confirmed then
+        self.ctl('audit', f'--wait={TIMEOUT_S}') # sales that were under way are confirmed then
         self.shop.kill('order', 0) # the others are full members
         self.shop.bought((1, 1))
 
@@ -113,10 +113,10 @@ class Backup(unittest.TestCase):
             self.assertEqual(['catalog 0', 'catalog 1', 'order 0', 'order 1', 'order 2'], sorted(c['file'] for c in said['checked']))
             return done.returncode, {c['file']: c['result'] for c in said['checked']}
         wait_until(lambda: set(verified()[1].values()) == {'sound'}, what='all at one version')
-        victim = self.shop['order', 1]
+        target = self.shop['order', 1]
 
-        def noticed(): # the settler comes after the order and writes its row once more, perhaps after it was changed here
-            with sqlite3.connect(victim.data / 'order' / 'state.db', timeout=PATIENCE) as db:
+        def noticed(): # the reconciler comes after the order and writes its row once more, perhaps after it was changed here
+            with sqlite3.connect(target.data / 'order' / 'state.db', timeout=TIMEOUT_S) as db:
                 db.execute('pragma synchronous = off')  # holds up the replica's own writes no longer than it must
                 self.assertEqual(1, db.execute("update orders set key = 'another' where number = 1").rowcount)
             db.close()

@@ -4,14 +4,14 @@ import shutil
 import subprocess
 import unittest
 
-from support.shop import BIN, PATIENCE, TOP, UNHURRIED, environment
+from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, environment
 
 
 @unittest.skipUnless(shutil.which('wrk'), 'there is no wrk here; scripts/setup installs it')
 class BenchReads(unittest.TestCase):
     def test_a_table_can_be_pasted(self):
         done = subprocess.run([TOP / 'scripts' / 'bench' / 'reads', f'--bin={BIN}', '--only=bookstored,epoll', '--clients=1,8',
-                               '--at-once=1,4', '--seconds=1', '--rounds=1'], capture_output=True, text=True, timeout=3 * PATIENCE, env=environment(UNHURRIED))
+                               '--at-once=1,4', '--seconds=1', '--rounds=1'], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment(UNHURRIED))
         self.assertEqual(0, done.returncode, done.stderr)
         for peer in 'bookstored', 'a bare epoll loop':
             rows = re.findall(rf'^\| (\d+) \| {peer} \| [\d.]+ \| ([\d,]+) \| [\d,–]+ \| [\d,–]+ \|  \|', done.stdout, re.MULTILINE)

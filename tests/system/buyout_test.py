@@ -4,7 +4,7 @@ import unittest
 
 from support import http
 from support.clients import Clients
-from support.shop import PATIENCE, Shop
+from support.shop import TIMEOUT_S, Shop
 
 
 class Buyout(unittest.TestCase):
@@ -20,7 +20,7 @@ class Buyout(unittest.TestCase):
                 # All clients fight for one item at a time: the hardest case for the last copy.
                 with Clients(shop, buyers=64, items=[item]) as buyers:
                     for t in buyers.threads:
-                        t.join(3 * PATIENCE)
+                        t.join(3 * TIMEOUT_S)
                 self.assertEqual([], buyers.wrong)
                 self.assertEqual([], buyers.failed)
                 self.assertEqual(64, buyers.out_of_stock)

@@ -31,7 +31,7 @@ def seed():
 
 
 class ChaosTest(unittest.TestCase):
-    def suffer(self, shop, make_faults, **more):
+    def run_under_faults(self, shop, make_faults, **more):
         number = seed()
         print(f'\nseed {number}', flush=True)
         shop.start()
@@ -53,14 +53,14 @@ class ChaosTest(unittest.TestCase):
 
     def test_processes_killed_stopped_and_restarted(self):
         with Shop(*LAYOUT, books=BOOKS) as shop:
-            self.suffer(shop, Signals)
+            self.run_under_faults(shop, Signals)
 
     @needs_network
     def test_hosts_cut_off_from_each_other(self):
         network = Network()
         self.addCleanup(network.close)
         with Shop(*LAYOUT, books=BOOKS, network=network) as shop:
-            self.suffer(shop, lambda s: Partitions(s, network), everything=None)
+            self.run_under_faults(shop, lambda s: Partitions(s, network), everything=None)
 
 
 if __name__ == '__main__':

@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, PATIENCE, free_ports, wait_until
+from support.shop import BIN, TIMEOUT_S, free_ports, wait_until
 
 
 def consecutive_ports(count):
@@ -79,7 +79,7 @@ class Demo:
     def end(self):
         """As with Ctrl-C: what the demo has printed. Nothing may be lost."""
         self.process.send_signal(signal.SIGINT)
-        printed = self.process.communicate(timeout=PATIENCE)[0]
+        printed = self.process.communicate(timeout=TIMEOUT_S)[0]
         assert self.process.returncode == 0, printed
         bought, sold, lost = map(int, re.search(r'^bought (\d+), sold (\d+), lost (\d+)$', printed, re.M).groups())
         assert bought == sold and lost == 0, printed
@@ -87,7 +87,7 @@ class Demo:
 
 
 def command(port, *words):
-    return subprocess.run([BIN / 'bookstorectl', 'demo', f'--port={port}', *words], capture_output=True, text=True, timeout=PATIENCE)
+    return subprocess.run([BIN / 'bookstorectl', 'demo', f'--port={port}', *words], capture_output=True, text=True, timeout=TIMEOUT_S)
 
 
 class DemoTest(unittest.TestCase):
@@ -109,13 +109,13 @@ class DemoTest(unittest.TestCase):
         with Demo(layout='3+1+2') as demo:
             demo.wait_sales()
             for word, shows in (('pause', lambda p: p['paused']), ('disconnect', lambda p: not p['connected']), ('slow', lambda p: p['delay_ms'] > 0)):
-                victim = demo.leader('catalog')
-                with self.subTest(word=word, victim=victim):
-                    demo.type(f'{word} {victim}')
-                    demo.wait(lambda processes, _: shows(processes[victim]), f'{word} in the timeline')
+                target = demo.leader('catalog')
+                with self.subTest(word=word, target=target):
+                    demo.type(f'{word} {target}')
+                    demo.wait(lambda processes, _: shows(processes[target]), f'{word} in the timeline')
                     demo.wait_sales()
-                    demo.type(f'resume {victim}')
-                    demo.wait(lambda processes, _: not shows(processes[victim]) and processes[victim]['ready'], f'the end of {word}')
+                    demo.type(f'resume {target}')
+                    demo.wait(lambda processes, _: not shows(processes[target]) and processes[target]['ready'], f'the end of {word}')
             lost = [m for moment in demo.moments() for m in moment['messages'] if m[5] == -1]
             self.assertTrue(lost, 'the disconnected process was sent nothing')
             demo.end()

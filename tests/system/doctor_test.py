@@ -4,12 +4,12 @@ import re
 import subprocess
 import unittest
 
-from support.shop import BIN, PATIENCE, TOP, Shop, wait_until, whole
+from support.shop import BIN, TIMEOUT_S, TOP, Shop, wait_until, whole
 
 
 def run(shop, *arguments):
     return subprocess.run([str(BIN / 'bookstorectl'), f'--config={shop.config}', *map(str, arguments)], capture_output=True, text=True,
-                          timeout=PATIENCE)
+                          timeout=TIMEOUT_S)
 
 
 class Doctor(unittest.TestCase):

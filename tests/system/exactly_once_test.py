@@ -8,7 +8,7 @@ import unittest
 import uuid
 
 from support import http
-from support.shop import PATIENCE, Shop, wait_until
+from support.shop import TIMEOUT_S, Shop, wait_until
 from support.promises import order_book
 
 STOCK = 1000
@@ -37,23 +37,23 @@ class Volley:
     def fire(self, meanwhile=lambda: None):
         for t in self.threads:
             t.start()
-        self.barrier.wait(PATIENCE)
+        self.barrier.wait(TIMEOUT_S)
         meanwhile()
         for t in self.threads:
-            t.join(2 * PATIENCE)
+            t.join(2 * TIMEOUT_S)
         return self
 
     def _ask(self, client):
         method, target, body = self.wanted[client % len(self.wanted)]
         turn = client // len(self.wanted)
-        self.barrier.wait(PATIENCE)
-        end = time.monotonic() + PATIENCE
+        self.barrier.wait(TIMEOUT_S)
+        end = time.monotonic() + TIMEOUT_S
         first = True
         while time.monotonic() < end:
             answer = None
             try:
                 answer = http.request(self.addresses[turn % len(self.addresses)], method, target, body, {'Idempotency-Key': self.key},
-                                      timeout=PATIENCE)
+                                      timeout=TIMEOUT_S)
             except OSError:
                 pass
             if first:
@@ -163,12 +163,12 @@ class AGroupStopped(unittest.TestCase):
         answers = {}
 
         def ask(key):
-            answers[key] = http.request(self.shop.frontend().address, *once(1), {'Idempotency-Key': key}, timeout=PATIENCE)
+            answers[key] = http.request(self.shop.frontend().address, *once(1), {'Idempotency-Key': key}, timeout=TIMEOUT_S)
         threads = [threading.Thread(target=ask, args=(k,), daemon=True) for k in keys]
         for t in threads:
             t.start()
         for t in threads:
-            t.join(2 * PATIENCE)
+            t.join(2 * TIMEOUT_S)
         self.assertEqual(set(keys), set(answers), 'hanging or broken off')
         for answer in answers.values():
             self.assertEqual(503, answer.status, answer.text)
@@ -192,7 +192,7 @@ class AGroupStopped(unittest.TestCase):
                 self.signal(role, signal.SIGSTOP)
                 self.buy_in_vain(keys[-20:])
                 if role == 'catalog':
-                    wait_until(lambda: self.shop.get('/lookup?item=1', timeout=PATIENCE).status == 503, what='a read being refused')
+                    wait_until(lambda: self.shop.get('/lookup?item=1', timeout=TIMEOUT_S).status == 503, what='a read being refused')
                 self.signal(role, signal.SIGCONT)
         self.check_one_order_each(keys)
 

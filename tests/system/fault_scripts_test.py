@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support.shop import BIN, PATIENCE, SANITIZERS_SAY, TOP, free_ports
+from support.shop import BIN, TIMEOUT_S, SANITIZERS_SAY, TOP, free_ports
 
 FAULT = TOP / 'scripts' / 'fault'
 # The host is this one; a unit is a process of the local cluster.
@@ -30,7 +30,7 @@ class DrillsTest(unittest.TestCase):
         self.folder = Path(tempfile.mkdtemp(prefix='bookstored-fault-'))
         self.addCleanup(shutil.rmtree, self.folder)
         self.environment = {**{k: v for k, v in os.environ.items() if not k.startswith('FAULT_')}, 'SHOP_BIN': str(BIN),
-                            'SHOP_RUN': str(self.folder / 'run'), 'SHOP_TOP': str(TOP), 'TMPDIR': str(self.folder), 'FAULT_BOUND': str(PATIENCE)}
+                            'SHOP_RUN': str(self.folder / 'run'), 'SHOP_TOP': str(TOP), 'TMPDIR': str(self.folder), 'FAULT_BOUND': str(TIMEOUT_S)}
         port = iter(free_ports(5))
         config = self.folder / 'wanted.conf'
         config.write_text(''.join(f'[{role}]\n' + ''.join(f'replica = 127.0.0.1:{next(port)}\n' for _ in range(count))
@@ -46,7 +46,7 @@ class DrillsTest(unittest.TestCase):
 
     def run_script(self, *command, status=0, **environment):
         done = subprocess.run([str(c) for c in command], env={**self.environment, **environment}, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=8 * PATIENCE)
+                              stderr=subprocess.STDOUT, text=True, timeout=8 * TIMEOUT_S)
         self.assertEqual(status, done.returncode, done.stdout)
         return done.stdout
 
@@ -62,7 +62,7 @@ class DrillsTest(unittest.TestCase):
             self.assertEqual('0 / 0 / 0', row[5])
             self.assertGreater(int(row[1]), 0, 'a gap in buys cannot be none')
 
-    def test_a_slow_disk_is_handed_over_and_costs_no_purchase(self):
+    def test_a_leader_with_a_slow_disk_steps_down_and_no_purchase_fails(self):
         said = self.run_script(FAULT / 'slow-disk')
         self.assertEqual(2, len(re.findall(r'after \d+ ms catalog-0 leads', said)), said)
         self.assertRegex(said, r'purchases answered, 0 never;')

@@ -32,11 +32,11 @@ def check_books(test, shop, buyers):
 
 
 class KillingOneProcess(unittest.TestCase):
-    def kill_each_in_turn(self, shop, victims):
+    def kill_each_in_turn(self, shop, targets):
         shop.start()
         with Clients(shop, buyers=6, items=ITEMS) as buyers:
             buyers.wait_for(50)
-            for role, id_ in victims:
+            for role, id_ in targets:
                 with self.subTest(f'{role}-{id_}'):
                     shop.kill(role, id_)
                     buyers.wait_for(100)

@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
-from support.shop import PATIENCE, STEADY, Shop, wait_until
+from support.shop import TIMEOUT_S, STEADY, Shop, wait_until
 
 
 class SmallDisk:
@@ -87,7 +87,7 @@ class FullDisk(unittest.TestCase):
             self.addCleanup(disk.unmount)
             disk.make_read_only()
             target.start()
-            self.assertEqual(1, target.popen.wait(PATIENCE))
+            self.assertEqual(1, target.popen.wait(TIMEOUT_S))
             self.assertIn('Read-only file system', target.log_tail(1))
 
 

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support.shop import BIN, PATIENCE, STEADY, Shop
+from support.shop import BIN, TIMEOUT_S, STEADY, Shop
 
 
 class Import(unittest.TestCase):
@@ -19,7 +19,7 @@ class Import(unittest.TestCase):
 
     def ctl(self, *arguments, status=0, **options):
         done = subprocess.run([str(BIN / 'bookstorectl'), f'--endpoints={self.shop["frontend", 0].address}', *map(str, arguments)],
-                              capture_output=True, timeout=PATIENCE, **options)
+                              capture_output=True, timeout=TIMEOUT_S, **options)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return (done.stdout + done.stderr).decode()
 

@@ -5,7 +5,7 @@ import subprocess
 import unittest
 
 from support import http
-from support.shop import BIN, PATIENCE, STEADY, UNHURRIED, Shop, wait_until
+from support.shop import BIN, TIMEOUT_S, STEADY, UNHURRIED, Shop, wait_until
 
 
 class Members(unittest.TestCase):
@@ -18,7 +18,7 @@ class Members(unittest.TestCase):
 
     def run_ctl(self, *arguments):
         return subprocess.run([str(BIN / 'bookstorectl'), '--config', str(self.shop.config), *arguments], capture_output=True, text=True,
-                              timeout=PATIENCE)
+                              timeout=TIMEOUT_S)
 
     def ctl(self, *arguments, status=0):
         done = self.run_ctl(*arguments)
@@ -75,7 +75,7 @@ class Member(Members):
         shown = self.ctl('member', 'list')
         self.assertEqual(7, len([line for line in shown.splitlines() if 'voter' in line or 'standing' in line]), shown)
 
-    def test_who_is_removed_is_told_and_what_would_stall_the_group_is_refused(self):
+    def test_a_removed_member_is_told_and_a_change_that_risks_the_majority_is_refused(self):
         slot = self.follower()
         node = self.members()[slot][0]['node']
         other = next(i for i, (m,) in self.members().items() if i != slot and not m['leader'])

@@ -5,7 +5,7 @@ import unittest
 
 from support import http
 from support.network import Network, needs_network
-from support.shop import PATIENCE, Shop, wait_until
+from support.shop import TIMEOUT_S, Shop, wait_until
 
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 0, 'stock': 100} for i in range(1, 4)]
 READS = ('/lookup?item=1', '/v1/books/1', '/search?topic=ds', '/v1/books?q=book')
@@ -34,13 +34,13 @@ class NeverStale(unittest.TestCase):
         self.cost += 1
 
         def done():
-            answer = http.request(frontend.address, 'PATCH', '/v1/books/1', {'cost': self.cost}, frontend.shop.administrator, timeout=PATIENCE)
+            answer = http.request(frontend.address, 'PATCH', '/v1/books/1', {'cost': self.cost}, frontend.shop.administrator, timeout=TIMEOUT_S)
             return answer.status == 200
         wait_until(done, what=f'an answer to the change to {self.cost}')       # to say it twice changes nothing
 
     def look(self, frontend, target):
         """The cost that it shows, or None for 503."""
-        answer = frontend.get(target, timeout=PATIENCE)
+        answer = frontend.get(target, timeout=TIMEOUT_S)
         if answer.status == 503:
             self.assertIn('Retry-After', answer.headers)
             return None
@@ -71,7 +71,7 @@ class NeverStale(unittest.TestCase):
             reader.signal(signal.SIGSTOP)
             before, in_flight = self.cost, []
             # Asked before it was stopped, for all that the frontend can tell, and answered long after its lease.
-            threads = [threading.Thread(target=lambda t=t: in_flight.append(reader.get(t, timeout=PATIENCE))) for t in READS]
+            threads = [threading.Thread(target=lambda t=t: in_flight.append(reader.get(t, timeout=TIMEOUT_S))) for t in READS]
             for t in threads:
                 t.start()
             self.write(writer)
@@ -80,7 +80,7 @@ class NeverStale(unittest.TestCase):
             for target in READS:
                 self.assertIn(self.look(reader, target), (None, self.cost))
             for t in threads:
-                t.join(PATIENCE)
+                t.join(TIMEOUT_S)
             for answer in in_flight:
                 self.assertTrue(answer.status == 503 or before <= cost_in(answer) <= self.cost)
             self.see(reader)

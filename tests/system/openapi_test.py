@@ -11,7 +11,7 @@ from support.shop import STEADY, TOP, Shop, wait_until
 DOCUMENT = json.loads((TOP / 'docs' / 'openapi.json').read_text())
 METHODS = ('get', 'post', 'patch', 'put', 'delete')
 BOOK = {'title': 'Knots', 'topic': 'sea', 'cost': 900, 'stock': 2}
-SHELF = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_000}, {'id': 2, 'title': 'Winds', 'topic': 'sea', 'cost': 5, 'stock': 0},
+BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_000}, {'id': 2, 'title': 'Winds', 'topic': 'sea', 'cost': 5, 'stock': 0},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
 
@@ -184,7 +184,7 @@ class OpenApi(unittest.TestCase):
 
     def test_the_document_and_the_programs_agree(self):
         self.seen = set()
-        with Shop(catalogs=2, orders=2, frontends=1, settings=STEADY, books=SHELF, credentials=True) as self.shop:
+        with Shop(catalogs=2, orders=2, frontends=1, settings=STEADY, books=BOOKS, credentials=True) as self.shop:
             self.shop.start()
             self.shop.bought((1, 1), key='the-first')
             self.assertEqual(DOCUMENT, self.shop.get('/openapi.json').json())

@@ -10,7 +10,7 @@ import unittest
 from support import http
 from support.attackers import BODY, HEADER, READER, Attack, dribble, flood, garbage, idle, read, stream
 from support.customers import Customers
-from support.shop import PATIENCE, ROLES, STEADY, Shop, wait_until
+from support.shop import TIMEOUT_S, ROLES, STEADY, Shop, wait_until
 from support.vitals import Baseline, descriptors
 from support.stalls import StallMonitor
 
@@ -83,7 +83,7 @@ class Overload(unittest.TestCase):
 
     def survives(self, crowds, established, full=False):
         """Attacks each role's port in turn. `established`: what the attack has to count before it is one, and how often.
-        `full`: the process attacked may turn away whoever comes, if it says so."""
+        `full`: the process attacked may reject new clients, if it says so."""
         for role in ROLES:
             with self.subTest(role):
                 for _ in range(TRIES):
@@ -172,7 +172,7 @@ class Searches(unittest.TestCase):
                 began = time.monotonic()
                 catalog.get('/heartbeat')
                 silent.append(time.monotonic() - began)
-        clients = [socket.create_connection(http.split(shop.frontend().address), timeout=PATIENCE) for _ in targets]
+        clients = [socket.create_connection(http.split(shop.frontend().address), timeout=TIMEOUT_S) for _ in targets]
         watchers = [threading.Thread(target=watch, args=[catalog]) for catalog in shop.of('catalog')]
         for watcher in watchers:
             watcher.start()

@@ -12,11 +12,11 @@ import unittest
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, PATIENCE, UNHURRIED, Shop, free_ports, wait_until
+from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
 
 
 def bookstored(*arguments, environment=None):
-    return subprocess.run([str(BIN / 'bookstored'), *map(str, arguments)], capture_output=True, text=True, timeout=PATIENCE,
+    return subprocess.run([str(BIN / 'bookstored'), *map(str, arguments)], capture_output=True, text=True, timeout=TIMEOUT_S,
                           env={**os.environ, **(environment or {})})
 
 
@@ -289,7 +289,7 @@ class Signals(unittest.TestCase):
             for p in reversed(list(shop.processes.values())):
                 self.assertEqual(0, p.stop(), p.log_tail())
 
-    def test_a_leader_hands_over_before_it_goes(self):
+    def test_a_leader_transfers_leadership_before_it_stops(self):
         with Shop(catalogs=3, orders=3, frontends=1, settings=UNHURRIED) as shop:
             shop.start()
             for role in ('catalog', 'order'):
@@ -307,7 +307,7 @@ class UnderSystemd(unittest.TestCase):
         self.addCleanup(shutil.rmtree, folder)
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener, Shop(catalogs=3, orders=1, frontends=1) as shop:
             listener.bind(str(folder / 'notify'))
-            listener.settimeout(PATIENCE)
+            listener.settimeout(TIMEOUT_S)
             catalog = shop['catalog', 0]
             environment = {**os.environ, 'NOTIFY_SOCKET': str(folder / 'notify'), 'WATCHDOG_USEC': '400000'}
             catalog.start(environment=environment)
@@ -324,7 +324,7 @@ class UnderSystemd(unittest.TestCase):
             until('WATCHDOG=1')
             catalog.signal(signal.SIGTERM)
             until('STOPPING=1')
-            self.assertEqual(0, catalog.popen.wait(PATIENCE))
+            self.assertEqual(0, catalog.popen.wait(TIMEOUT_S))
 
     @unittest.skipUnless(shutil.which('systemd-socket-activate'), 'systemd-socket-activate is not installed')
     def test_a_socket_that_systemd_opened(self):
@@ -335,7 +335,7 @@ class UnderSystemd(unittest.TestCase):
             answer = http.request(f'127.0.0.1:{port}', 'GET', '/healthz')
             self.assertEqual(200, answer.status)
             catalog.signal(signal.SIGTERM)
-            self.assertEqual(0, catalog.popen.wait(PATIENCE))
+            self.assertEqual(0, catalog.popen.wait(TIMEOUT_S))
 
     @unittest.skipUnless(shutil.which('systemd-socket-activate'), 'systemd-socket-activate is not installed')
     def test_a_socket_of_systemd_that_other_hosts_can_reach_needs_both_secret_files(self):
@@ -344,7 +344,7 @@ class UnderSystemd(unittest.TestCase):
             catalog.start(before=['systemd-socket-activate', f'--listen=0.0.0.0:{port}'])
             wait_until(lambda: _accepts(port, '00000000'), what='the activator listening')
             with socket.create_connection(('127.0.0.1', port)):
-                self.assertEqual(2, catalog.popen.wait(PATIENCE))
+                self.assertEqual(2, catalog.popen.wait(TIMEOUT_S))
             self.assertIn(f'not given, but other hosts can reach the socket 0.0.0.0:{port} of systemd', catalog.log.read_text())
 
 

@@ -15,7 +15,7 @@ import uuid
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, PATIENCE, Shop, free_ports, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop, free_ports, wait_until
 
 PURCHASES = int(os.environ.get('PROXY_PURCHASES', '400'))
 CLIENTS = 8
@@ -82,7 +82,7 @@ class Proxies(unittest.TestCase):
 
         def stop():
             process.send_signal(signal.SIGTERM)
-            process.wait(PATIENCE)
+            process.wait(TIMEOUT_S)
         self.addCleanup(stop)
 
         def answers():
@@ -112,7 +112,7 @@ class Proxies(unittest.TestCase):
             address = self.proxy('nginx', ['nginx', '-g', 'daemon off;', '-p', '{folder}', '-c', '{folder}/config'], NGINX_KEEPALIVE)
             wait_until(lambda: 'bookstored_http_closed_idle_total 0' not in self.shop.get('/metrics').text, what='an idle connection being closed')
             done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', f'--endpoints={address}', 'doctor'],
-                                  capture_output=True, text=True, timeout=PATIENCE)
+                                  capture_output=True, text=True, timeout=TIMEOUT_S)
             self.assertEqual(1, done.returncode, done.stderr)
             self.assertRegex(done.stdout, f'idle connections before nginx.* at {address} did')
 

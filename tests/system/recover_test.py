@@ -3,7 +3,7 @@ import shutil
 import subprocess
 import unittest
 
-from support.shop import BIN, PATIENCE, Shop, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 
 
 class Recover(unittest.TestCase):
@@ -14,7 +14,7 @@ class Recover(unittest.TestCase):
 
     def recover(self, role, id_, *arguments, status=0, typed=''):
         done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', 'recover', str(self.shop[role, id_].data), *arguments],
-                              capture_output=True, text=True, timeout=PATIENCE, input=typed)
+                              capture_output=True, text=True, timeout=TIMEOUT_S, input=typed)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return done.stderr if status else done.stdout
 
@@ -55,8 +55,8 @@ class Recover(unittest.TestCase):
             self.rejoin(role, 1, 2)
         self.assertEqual([f'key-{i}' for i in range(5)] + ['after'],
                          [o['key'] for o in self.shop['order', 2].get('/v1/orders').json()['orders']])
-        done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', 'audit', f'--wait={PATIENCE}'], capture_output=True,
-                              text=True, timeout=3 * PATIENCE)
+        done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'], capture_output=True,
+                              text=True, timeout=3 * TIMEOUT_S)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         self.shop.kill('order', 0)
         self.shop.bought((2, 1))
@@ -65,7 +65,7 @@ class Recover(unittest.TestCase):
         """As docs/operations.md says: a backup of what there is, restored."""
         def run_ctl(*arguments):
             done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', *map(str, arguments)], capture_output=True,
-                                  text=True, timeout=3 * PATIENCE)
+                                  text=True, timeout=3 * TIMEOUT_S)
             return done.returncode, done.stdout + done.stderr
 
         def ctl(*arguments):
@@ -99,7 +99,7 @@ class Recover(unittest.TestCase):
             ctl('restore', saved, self.shop[role, 0].data, f'--role={role}')
         self.shop.start()
         wait_until(lambda: len(self.shop['order', 0].get('/v1/orders').json()['orders']) == 3, what='the lost orders')
-        ctl('audit', f'--wait={PATIENCE}')
+        ctl('audit', f'--wait={TIMEOUT_S}')
         again = self.shop.order((1, 2), key='late-1')
         self.assertEqual((201, 'late-1', 2), (again.status, again.json()['key'], again.json()['lines'][0]['quantity']))
         self.assertEqual(0, self.shop.wait_agreement()[0]['stock'])

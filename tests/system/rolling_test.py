@@ -6,7 +6,7 @@ import time
 import unittest
 
 from support.http import split
-from support.shop import PATIENCE, Shop, wait_until, whole
+from support.shop import TIMEOUT_S, Shop, wait_until, whole
 from support.clients import Clients
 from support.promises import bookstorectl
 from support.vitals import metrics
@@ -31,7 +31,7 @@ class Rolling(unittest.TestCase):
             self.assertEqual([], clients.failed)
             self.assertEqual([], clients.wrong)
             self.assertEqual(sorted(clients.orders.values()), list(range(1, len(clients.orders) + 1)))
-            audit = bookstorectl('audit', f'--config={shop.config}', f'--wait={PATIENCE}')
+            audit = bookstorectl('audit', f'--config={shop.config}', f'--wait={TIMEOUT_S}')
             self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
 
     def test_every_process_of_2_2_2(self):
@@ -60,7 +60,7 @@ class Upgrade(unittest.TestCase):
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
-            self.assertEqual(1, catalog.popen.wait(PATIENCE))
+            self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
             self.assertIn('its group uses feature level 2, and this process supports 1', catalog.log_tail())
 
 
@@ -82,7 +82,7 @@ class PlannedStop(unittest.TestCase):
         settings = '[process]\ndrain-ms = 60000\n[http]\nrequest-ms = 60000\n[health]\nfall = 100\n'
         with Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, settings=settings) as shop:
             shop.start()
-            connections = [http.client.HTTPConnection(*split(shop.frontend().address), timeout=PATIENCE) for _ in range(20)]
+            connections = [http.client.HTTPConnection(*split(shop.frontend().address), timeout=TIMEOUT_S) for _ in range(20)]
             for c in connections:       # kept, and idle from now on
                 c.request('GET', '/lookup?item=1')
                 self.assertIn(b'Book 1', c.getresponse().read())
@@ -103,14 +103,14 @@ class PlannedStop(unittest.TestCase):
                 self.assertEqual(b'', c.sock.recv(1))
             for c in connections:
                 c.close()
-            self.assertEqual(0, shop.frontend().popen.wait(PATIENCE))
+            self.assertEqual(0, shop.frontend().popen.wait(TIMEOUT_S))
 
     def stop_with_a_request_that_never_ends(self, settings, second=False):
         """The exit status, and how long it took, in seconds."""
         with Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, settings=f'[http]\nbody-ms = 600000\n{settings}') as shop:
             shop.start()
             frontend = shop.frontend()
-            with socket.create_connection(split(frontend.address), PATIENCE) as held:
+            with socket.create_connection(split(frontend.address), TIMEOUT_S) as held:
                 held.sendall(b'POST /v1/orders HTTP/1.1\r\nHost: shop\r\nContent-Length: 100\r\n\r\n{')  # and never more
                 wait_until(lambda: metrics(frontend)['bookstored_http_connections'] >= 2, what='its connection')
                 began = time.monotonic()
@@ -118,7 +118,7 @@ class PlannedStop(unittest.TestCase):
                 if second:
                     wait_until(lambda: 'stopping' in frontend.log.read_text(), what='the frontend stopping')
                     frontend.signal(signal.SIGTERM)
-                return frontend.popen.wait(PATIENCE), time.monotonic() - began
+                return frontend.popen.wait(TIMEOUT_S), time.monotonic() - began
 
     def test_the_drain_is_bounded(self):
         status, took = self.stop_with_a_request_that_never_ends('[process]\ndrain-ms = 3000\n')

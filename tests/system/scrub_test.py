@@ -3,10 +3,10 @@ import re
 import shutil
 import unittest
 
-from support.shop import PATIENCE, Shop, wait_until
+from support.shop import TIMEOUT_S, Shop, wait_until
 
 # Everything within a second, over and over.
-HURRY = '[storage]\nscrub-every-s = 1\nscrub-kb-s = 100000\n'
+FAST_SCRUB = '[storage]\nscrub-every-s = 1\nscrub-kb-s = 100000\n'
 
 
 def overwrite(path, what, by):
@@ -22,15 +22,15 @@ def overwrite(path, what, by):
 
 class Rot(unittest.TestCase):
     def test_a_state_and_a_log(self):
-        with Shop(catalogs=3, orders=1, frontends=1, settings=HURRY) as shop:
+        with Shop(catalogs=3, orders=1, frontends=1, settings=FAST_SCRUB) as shop:
             shop.start()
             shop.bought((1, 2))
             target = shop['catalog', 2]
 
-            def settled():  # a row that is written later would put its whole page right again
+            def confirmed():  # a row that is written later would put its whole page right again
                 shown = target.get('/resync')
                 return shown.headers['Bookstore-Unconfirmed'] == '0' and shown.json()[0]['stock'] == 3
-            wait_until(settled, what='the sale being settled there')
+            wait_until(confirmed, what='the sale being confirmed there')
             self.assertEqual(0, target.stop())  # all of its state is in state.db now, and nothing beside it
             shop.restart('catalog', 2)
             data = target.data / 'catalog'
@@ -47,7 +47,7 @@ class Rot(unittest.TestCase):
             with self.subTest('a step of the log'):
                 oldest = sorted((data / 'log').glob('*.log'))[0]
                 overwrite(oldest, oldest.read_bytes()[100:110], b'not so now')
-                self.assertEqual(1, target.popen.wait(PATIENCE))
+                self.assertEqual(1, target.popen.wait(TIMEOUT_S))
                 self.assertIn('its log is damaged on its disk', target.log_tail(20))
                 shop.bought((1, 1))
                 target.start()
@@ -74,7 +74,7 @@ class Rot(unittest.TestCase):
             shutil.copytree(copy, target.data)
 
             target.start()
-            self.assertEqual(1, target.popen.wait(PATIENCE))
+            self.assertEqual(1, target.popen.wait(TIMEOUT_S))
             self.assertIn('its log lacks entries that it had acknowledged', target.log_tail(20))
             shop.restart('catalog', target.id)
             wait_until(lambda: shop.voters('catalog'), what='its new vote')

@@ -6,15 +6,15 @@ import subprocess
 import unittest
 
 from support import http
-from support.shop import BIN, PATIENCE, STEADY, Shop, free_ports, wait_until
+from support.shop import BIN, TIMEOUT_S, STEADY, Shop, free_ports, wait_until
 
 
 def bookstorectl(*arguments):
-    return subprocess.run([str(BIN / 'bookstorectl'), *map(str, arguments)], capture_output=True, text=True, timeout=PATIENCE)
+    return subprocess.run([str(BIN / 'bookstorectl'), *map(str, arguments)], capture_output=True, text=True, timeout=TIMEOUT_S)
 
 
 def certificate_of(address, context):
-    with socket.create_connection(http.split(address), PATIENCE) as plain:
+    with socket.create_connection(http.split(address), TIMEOUT_S) as plain:
         with context.wrap_socket(plain, server_hostname=http.split(address)[0]) as stream:
             return stream.getpeercert()['serialNumber']
 
@@ -41,7 +41,7 @@ class Tls(unittest.TestCase):
 
     def test_a_client_without_tls_is_told_to_use_it(self):
         for p in self.shop.processes.values():
-            with socket.create_connection(http.split(p.address), PATIENCE) as plain:
+            with socket.create_connection(http.split(p.address), TIMEOUT_S) as plain:
                 plain.sendall(b'GET /lookup?item=1 HTTP/1.1\r\nHost: x\r\n\r\n')
                 answer = plain.recv(1000)
                 self.assertTrue(answer.startswith(b'HTTP/1.1 400 ') and b'This port uses TLS' in answer, answer)
@@ -54,7 +54,7 @@ class Tls(unittest.TestCase):
             context = self.shop.client_tls(certificate=False)
             context.load_cert_chain(foreign.folder / 'cert.pem', foreign.folder / 'key.pem')
             with self.assertRaises(ssl.SSLError):
-                with context.wrap_socket(socket.create_connection(http.split(self.shop.frontend().address), PATIENCE),
+                with context.wrap_socket(socket.create_connection(http.split(self.shop.frontend().address), TIMEOUT_S),
                                          server_hostname='127.0.0.1') as stream:
                     stream.sendall(b'GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n')
                     stream.recv(1000)
@@ -65,7 +65,7 @@ class Tls(unittest.TestCase):
         incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         client = self.shop.client_tls(certificate=False).wrap_bio(incoming, outgoing, server_hostname='127.0.0.1')
         recorded = []
-        with socket.create_connection(http.split(self.shop.frontend().address), PATIENCE) as server:
+        with socket.create_connection(http.split(self.shop.frontend().address), TIMEOUT_S) as server:
             def attempt(operation):
                 while True:
                     try:
@@ -82,7 +82,7 @@ class Tls(unittest.TestCase):
             attempt(lambda: client.write(b'POST /buy?item=2 HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n'))
             self.assertIn(b' 200 ', attempt(lambda: client.read(1000)))
         self.assertEqual(stock - 1, self.shop.get('/lookup?item=2').json()['books'][0]['stock'])
-        with socket.create_connection(http.split(self.shop.frontend().address), PATIENCE) as again:
+        with socket.create_connection(http.split(self.shop.frontend().address), TIMEOUT_S) as again:
             try:
                 again.sendall(b''.join(recorded))
                 while again.recv(65536):

@@ -8,7 +8,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from support.shop import BIN, PATIENCE, STEADY, TOP, Shop
+from support.shop import BIN, TIMEOUT_S, STEADY, TOP, Shop
 
 
 class Bookstorectl(unittest.TestCase):
@@ -21,7 +21,7 @@ class Bookstorectl(unittest.TestCase):
 
     def ctl(self, *arguments, endpoints=None, status=0):
         done = subprocess.run([str(BIN / 'bookstorectl'), '--endpoints', endpoints or self.endpoints, *arguments], capture_output=True,
-                              text=True, timeout=PATIENCE)
+                              text=True, timeout=TIMEOUT_S)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return done.stderr if status else done.stdout
 
@@ -77,13 +77,13 @@ class Bookstorectl(unittest.TestCase):
             for output, reason in ((full, 'No space left on device'), (closed, 'Broken pipe')):
                 for command, more in commands:
                     with self.subTest(command[1:], reason=reason):
-                        ended = subprocess.run(command, stdout=output, stderr=subprocess.PIPE, text=True, timeout=PATIENCE)
+                        ended = subprocess.run(command, stdout=output, stderr=subprocess.PIPE, text=True, timeout=TIMEOUT_S)
                         self.assertEqual((1, f'{Path(command[0]).name}: cannot write the output: {reason}{more}\n'), (ended.returncode, ended.stderr))
 
     def test_a_file_does_not_take_the_place_of_a_closed_output(self):
         backup = self.shop.folder / 'backup.shop'
         done = subprocess.run(['sh', '-c', '"$@" >&-', 'sh', str(BIN / 'bookstorectl'), f'--config={self.shop.config}', 'backup', str(backup)],
-                              stderr=subprocess.PIPE, text=True, timeout=PATIENCE)
+                              stderr=subprocess.PIPE, text=True, timeout=TIMEOUT_S)
         self.assertEqual(1, done.returncode, done.stderr)
         self.assertIn('orders', self.ctl('verify', str(backup)))
 
@@ -91,7 +91,7 @@ class Bookstorectl(unittest.TestCase):
         book = {'id': 991, 'title': 'Sale \u202e today', 'topic': 'offers', 'cost': 1200, 'stock': 34}
         request = urllib.request.Request(f'http://{self.shop["frontend", 0].address}/v1/books', json.dumps(book).encode(),
                                          {'Content-Type': 'application/json'})
-        urllib.request.urlopen(request, timeout=PATIENCE).close()
+        urllib.request.urlopen(request, timeout=TIMEOUT_S).close()
         shown = self.ctl('search', '--query=sale')
         self.assertIn('Sale ? today  offers  12.00     34', shown)
 
@@ -108,7 +108,7 @@ class Bookstorectl(unittest.TestCase):
 
 class Scripts(unittest.TestCase):
     def run_script(self, name, *arguments, status=0):
-        done = subprocess.run([str(TOP / 'scripts' / name), *arguments], capture_output=True, text=True, timeout=3 * PATIENCE, env=self.environment)
+        done = subprocess.run([str(TOP / 'scripts' / name), *arguments], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=self.environment)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return done.stdout
 

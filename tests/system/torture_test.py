@@ -10,12 +10,12 @@ import unittest
 import xml.etree.ElementTree
 from pathlib import Path
 
-from support.shop import BIN, PATIENCE, TOP, Shop
+from support.shop import BIN, TIMEOUT_S, TOP, Shop
 
 SVG = '{http://www.w3.org/2000/svg}'
 
 
-def bookstorectl(*arguments, environment=None, seconds=4 * PATIENCE):
+def bookstorectl(*arguments, environment=None, seconds=4 * TIMEOUT_S):
     return subprocess.run([str(BIN / 'bookstorectl'), *map(str, arguments)], capture_output=True, text=True, timeout=seconds,
                           env={**os.environ, **(environment or {})})
 
@@ -26,7 +26,7 @@ class Torture(unittest.TestCase):
             run = shop.folder / 'run'
             environment = {'SHOP_RUN': str(run), 'SHOP_BIN': str(BIN)}
             scripts = TOP / 'scripts'
-            started = subprocess.run([str(scripts / 'run-local'), str(shop.config)], env={**os.environ, **environment}, timeout=2 * PATIENCE)
+            started = subprocess.run([str(scripts / 'run-local'), str(shop.config)], env={**os.environ, **environment}, timeout=2 * TIMEOUT_S)
             self.assertEqual(0, started.returncode)
             try:
                 history, report = shop.folder / 'history.jsonl', shop.folder / 'report.svg'
@@ -45,7 +45,7 @@ class Torture(unittest.TestCase):
                 self.assertEqual(0, bookstorectl('check-history', history).returncode)
                 xml.etree.ElementTree.parse(report)
             finally:
-                subprocess.run([str(scripts / 'run-local'), '--stop'], env={**os.environ, **environment}, timeout=2 * PATIENCE)
+                subprocess.run([str(scripts / 'run-local'), '--stop'], env={**os.environ, **environment}, timeout=2 * TIMEOUT_S)
 
     def test_without_hooks_it_loads_and_checks_and_touches_no_book_of_the_shop(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:
@@ -59,7 +59,7 @@ class Torture(unittest.TestCase):
             self.assertEqual([], run['faults'])
             self.assertEqual(before, [b for b in shop.get('/v1/books').json()['books'] if b['topic'] != 'torture'])
 
-    def test_interrupted_it_mends_what_it_broke_and_judges_what_it_saw(self):
+    def test_an_interrupted_run_ends_its_faults_and_checks_its_history(self):
         with Shop(catalogs=3, orders=3, frontends=1) as shop:
             shop.start()
             pids = shop.folder / 'pids'
@@ -74,7 +74,7 @@ class Torture(unittest.TestCase):
                 if '; pause ' in line:
                     break
             torture.send_signal(signal.SIGINT)
-            said.append(torture.communicate(timeout=2 * PATIENCE)[0])
+            said.append(torture.communicate(timeout=2 * TIMEOUT_S)[0])
             self.assertEqual(0, torture.returncode, ''.join(said))
             self.assertIn('torture: clean', said[-1])
             for p in shop.processes.values():

@@ -29,12 +29,12 @@ public:
 using cluster::Repeat;
 
 /// What one attempt means for the next.
-enum class Verdict {
+enum class AttemptOutcome {
     answered,    ///< hand it to the command, whatever its status
     try_another, ///< certainly not executed, or harmless to repeat
     unknown,     ///< may have been executed, and must not be repeated
 };
-Verdict judge(const base::result<http::Response>& attempt, Repeat repeat);
+AttemptOutcome classify(const base::result<http::Response>& attempt, Repeat repeat);
 
 /// Loop thread only; one call at a time. References outlive the client.
 class ShopClient {

@@ -139,7 +139,7 @@ struct MemberStatus {
     enum class Standing : std::uint8_t {
         voter,
         learner, ///< in the configuration without a vote
-        guest,   ///< asked to join or is being removed; not in the configuration
+        joining, ///< asked to join or is being removed; not in the configuration
     };
     consensus::NodeId node = consensus::no_node;
     unsigned slot = 0;

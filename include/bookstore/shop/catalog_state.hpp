@@ -96,7 +96,7 @@ public:
     std::uint64_t last_outcome() const; ///< number of the last refusal or keyed change
     /// Remembered outcomes use about this much memory at most; the same on every replica. A sixteenth of it
     /// is for refusals, which clients can cause at will, and an eighth for keyed changes. A request that
-    /// needs more gets NoRoom.
+    /// needs more gets MemoryFull.
     std::uint64_t memory_max() const;
     /// Refusals use more than half of their memory.
     bool crowded_by_refusals() const;

@@ -198,8 +198,8 @@ struct NotReady {
     bool operator==(const NotReady&) const = default;
 };
 /// The memory for remembered outcomes is full, so the request was not decided.
-struct NoRoom {
-    bool operator==(const NoRoom&) const = default;
+struct MemoryFull {
+    bool operator==(const MemoryFull&) const = default;
 };
 /// The book's change number is not an expected one. Nothing changed; the key can be used again.
 struct ConditionFailed {
@@ -210,7 +210,7 @@ struct ConditionFailed {
 
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
-                 InvalidCommand, NotReady, NoRoom, ConditionFailed>;
+                 InvalidCommand, NotReady, MemoryFull, ConditionFailed>;
 using OrderOutcome = std::variant<Done, InvalidCommand>;
 
 // ---- Encoding ----

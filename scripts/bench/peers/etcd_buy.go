@@ -2,7 +2,7 @@
 // if the stock is as it was read and the order's key is new; again with what it found when not.
 //
 //	etcd_buy ENDPOINTS CLIENTS SECONDS WARM-UP ITEMS     prints JSON as load.cpp does, and conflicts
-//	etcd_buy ENDPOINTS stock ITEMS                       fills the shelves
+//	etcd_buy ENDPOINTS stock ITEMS                       fills the books
 //	etcd_buy ENDPOINTS accounts ITEMS                    orders on record, and copies taken
 package main
 
@@ -105,11 +105,11 @@ func accounts(endpoints string, items int) {
 	client := connect(endpoints)
 	orders, err := client.Get(context.Background(), "order/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	must(err)
-	shelves, err := client.Get(context.Background(), "stock/", clientv3.WithPrefix())
+	books, err := client.Get(context.Background(), "stock/", clientv3.WithPrefix())
 	must(err)
 	copies := 0
-	for _, shelf := range shelves.Kvs {
-		copies += stock - int(number(string(shelf.Value)))
+	for _, book := range books.Kvs {
+		copies += stock - int(number(string(book.Value)))
 	}
 	fmt.Printf("{\"orders\": %d, \"copies\": %d}\n", orders.Count, copies)
 }

@@ -45,11 +45,11 @@ struct Plan {
 
 class Requests {
 public:
-    explicit Requests(const Plan& plan) : plan_(plan), dice_(std::random_device{}()) {}
+    explicit Requests(const Plan& plan) : plan_(plan), rng_(std::random_device{}()) {}
 
     std::string next() {
         std::string text = plan_.request;
-        put(text, "%I", std::to_string(1 + dice_() % plan_.items));
+        put(text, "%I", std::to_string(1 + rng_() % plan_.items));
         char key[24];
         std::snprintf(key, sizeof key, "%08llx%08llx", static_cast<unsigned long long>(salt_),
                       static_cast<unsigned long long>(++number_));
@@ -64,8 +64,8 @@ private:
     }
 
     const Plan& plan_;
-    std::mt19937_64 dice_;
-    std::uint64_t salt_ = dice_() >> 32, number_ = 0;
+    std::mt19937_64 rng_;
+    std::uint64_t salt_ = rng_() >> 32, number_ = 0;
 };
 
 class Connection {

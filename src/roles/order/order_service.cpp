@@ -53,7 +53,7 @@ struct NotSold {
     }
     Answer operator()(const shop::KeyReused&) const { return answer_of(PurchaseAnswer::Result::key_reused); }
     Answer operator()(const shop::NotReady&) const { return Errc::not_ready; }
-    Answer operator()(const shop::NoRoom&) const { return Errc::overloaded; }
+    Answer operator()(const shop::MemoryFull&) const { return Errc::overloaded; }
     Answer operator()(const auto&) const { return Errc::protocol_error; }
 };
 

@@ -24,10 +24,10 @@ function silence(since: number): Assessment {
     };
 }
 
-function Verdict({now}: {now: Assessment}) {
+function Summary({now}: {now: Assessment}) {
     const [calm] = now.problems.length === 0 ? ['Every process is up, and the shop sells.'] : [];
     return (
-        <section class={`verdict ${now.level}`} role="status" aria-live="polite">
+        <section class={`summary ${now.level}`} role="status" aria-live="polite">
             <h1>{now.headline}</h1>
             {calm && <p>{calm}</p>}
             <ul>
@@ -74,7 +74,7 @@ function Overview({status: now}: {status: Status}) {
     const silent = silent_since.use();
     return (
         <>
-            <Verdict now={silent === null ? assess(now) : silence(silent)} />
+            <Summary now={silent === null ? assess(now) : silence(silent)} />
             <Measures />
             <div class="details"><Processes status={now} /><Events /></div>
             <Administration />
@@ -91,7 +91,7 @@ function Console() {
                 <p><strong>{name}</strong> <span class="soft">Console{now && ` of frontend-${now.frontend.id}, ${now.frontend.address}`}</span></p>
                 <a href="/">Shop</a>
             </header>
-            <main>{now ? <Overview status={now} /> : silent !== null && <Verdict now={silence(silent)} />}</main>
+            <main>{now ? <Overview status={now} /> : silent !== null && <Summary now={silence(silent)} />}</main>
         </>
     );
 }

@@ -42,7 +42,7 @@ void ReplicaChecker::check_disk(HostDisk& disk) {
     }
 }
 
-bool ReplicaChecker::settled() {
+bool ReplicaChecker::converged() {
     return same_version("catalog", Role::catalog) && same_version("order", Role::order) &&
            load<shop::CatalogState>(files_of("catalog"))->unconfirmed_count() == 0;
 }

@@ -34,8 +34,8 @@ public:
     /// Checks that the states on a disk are consistent in themselves.
     static void check_disk(HostDisk& disk);
     /// All replicas have stored the same version, and no sale is unconfirmed.
-    bool settled();
-    /// Compares all replicas and both groups once they are settled. Returns the orders.
+    bool converged();
+    /// Compares all replicas and both groups once they have converged. Returns the orders.
     verify::OrderBook check();
 
 private:

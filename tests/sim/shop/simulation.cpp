@@ -138,13 +138,14 @@ void Simulation::end_faults() {
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout,
               "the last responses to the clients");
-    wait_until_settled();
+    wait_until_converged();
 }
 
-void Simulation::wait_until_settled() {
+void Simulation::wait_until_converged() {
     const auto all_reported = schedule_.now() + seconds(1); // replicas report their versions periodically
-    run_until([this, all_reported] { return schedule_.now() >= all_reported && replica_checker_.settled(); },
-              recovery_timeout, "all replicas to store the same version without unconfirmed sales");
+    run_until(
+        [this, all_reported] { return schedule_.now() >= all_reported && replica_checker_.converged(); },
+        recovery_timeout, "all replicas to store the same version without unconfirmed sales");
 }
 
 void Simulation::read_everything() {
@@ -153,7 +154,7 @@ void Simulation::read_everything() {
     const auto unknown = journal_.unknown;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout, "the final reads");
     if (journal_.unknown > unknown) fail("a read failed although there are no faults");
-    wait_until_settled();
+    wait_until_converged();
 }
 
 void Simulation::spawn_client(std::function<boost::asio::awaitable<void>()> task) {

@@ -51,7 +51,7 @@ private:
     void open_shop();
     void run_with_faults();
     void end_faults();
-    void wait_until_settled();
+    void wait_until_converged();
     void read_everything();
 
     // Faults: faults.cpp.

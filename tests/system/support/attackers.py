@@ -15,7 +15,7 @@ import time
 import uuid
 
 from .http import split
-from .shop import PATIENCE
+from .shop import TIMEOUT_S
 
 HEADER, BODY, READER = 'header', 'body', 'reader'
 _lines = (b'GET /lookup?item=1 HTTP/1.1\r\nHost: shop\r\n\r\n', b'POST /v1/orders HTTP/1.1\r\nHost: shop\r\nContent-Length: 99999999999\r\n\r\n{',
@@ -48,10 +48,10 @@ class Attack:
     def __exit__(self, *_):
         self.running = False
         self.loop.call_soon_threadsafe(self.loop.stop)
-        self.thread.join(PATIENCE)
+        self.thread.join(TIMEOUT_S)
         assert not self.thread.is_alive(), 'the attack does not end'
 
-    def wait_for(self, what, count, seconds=PATIENCE):
+    def wait_for(self, what, count, seconds=TIMEOUT_S):
         end = time.monotonic() + seconds
         while self.counts[what] < count:
             assert time.monotonic() < end, f'{what}: {self.counts[what]} of {count} after {seconds} s; {dict(self.counts)}'

@@ -11,7 +11,7 @@ import signal
 import threading
 import time
 
-from .shop import PATIENCE, ROLES, wait_until
+from .shop import TIMEOUT_S, ROLES, wait_until
 
 LEASE = 1.0     # of a frontend, in seconds
 
@@ -94,7 +94,7 @@ class Chaos:
         self.ending.wait(seconds)       # ends early when a thread fails
         self.ending.set()
         for t in self.threads:
-            t.join(3 * PATIENCE)
+            t.join(3 * TIMEOUT_S)
             if t.is_alive():
                 self.failed.append('a fault does not come to an end')
         assert not self.failed, f'seed {self.seed}: {self.failed}'

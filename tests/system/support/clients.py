@@ -5,7 +5,7 @@ import time
 import uuid
 
 from .http import Connection
-from .shop import PATIENCE
+from .shop import TIMEOUT_S
 
 
 def longest_gap(times, since, until=None):
@@ -18,7 +18,7 @@ def longest_gap(times, since, until=None):
 class ThreadGroup:
     """Threads that run while the block lasts. `tasks`: a function and its arguments for each; it returns soon after self.stopping is set."""
 
-    def __init__(self, tasks, end_within=PATIENCE):
+    def __init__(self, tasks, end_within=TIMEOUT_S):
         self.end_within = end_within    # seconds, for each thread
         self.lock = threading.Lock()
         self.stopping = threading.Event()
@@ -40,7 +40,7 @@ class Clients(ThreadGroup):
     request, with the same Idempotency-Key, goes to the next frontend. Requests that they report as failed would fail for a user, too.
 
     `items`: one of them is drawn for each request. `pace`: seconds between two requests of a client. `attempts`: of one request, with a
-    pause that grows after each round of the frontends; None: until PATIENCE is over. A buyer ends when its item is out of stock."""
+    pause that grows after each round of the frontends; None: until TIMEOUT_S is over. A buyer ends when its item is out of stock."""
 
     def __init__(self, shop, buyers=8, readers=0, items=(1,), pace=0.0, attempts=None):
         self.addresses = [f.address for f in shop.of('frontend')]
@@ -52,7 +52,7 @@ class Clients(ThreadGroup):
         self.wrong = []                         # unexpected answers
         super().__init__([(self._run, 'buy', n) for n in range(buyers)] + [(self._run, 'read', n) for n in range(readers)])
 
-    def wait_for(self, more, seconds=PATIENCE):
+    def wait_for(self, more, seconds=TIMEOUT_S):
         """Until `more` further requests of each kind have been answered."""
         goals = {kind: len(done) + more for kind, done in self.done.items()}
         end = time.monotonic() + seconds
@@ -83,7 +83,7 @@ class Clients(ThreadGroup):
     def _request(self, kind, connections, turn, item):
         """One request with all its attempts. False when the item is out of stock."""
         key, began, errors = str(uuid.uuid4()), time.monotonic(), []
-        while len(errors) < self.attempts if self.attempts else time.monotonic() < began + PATIENCE:
+        while len(errors) < self.attempts if self.attempts else time.monotonic() < began + TIMEOUT_S:
             connection = connections[(turn + len(errors)) % len(connections)]
             try:
                 if kind == 'buy':

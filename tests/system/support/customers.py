@@ -4,22 +4,22 @@ import uuid
 
 from .clients import ThreadGroup
 from .http import Connection, request
-from .shop import PATIENCE
+from .shop import TIMEOUT_S
 
 
 class Customers(ThreadGroup):
     """`kept`: half of the clients keep their connections, as HTTP clients do; the other half opens one for each request.
-    A refusal is 503 with Retry-After; it is taken at its word, but for no longer than `patience` seconds."""
+    A refusal is 503 with Retry-After; it is taken at its word, but for no longer than `timeout` seconds."""
 
-    def __init__(self, shop, clients=4, patience=0.1):
-        self.shop, self.patience = shop, patience
+    def __init__(self, shop, clients=4, timeout=0.1):
+        self.shop, self.timeout = shop, timeout
         self.times = {'buy': [], 'read': [], 'health': []}   # seconds of each good answer
         self.refused = {'buy': [], 'read': [], 'health': []}   # seconds of each 503
         self.broken, self.wrong = [], []
         tasks = [(self._buy, n) for n in range(clients)] + [(self._read, n) for n in range(clients)] + [(self._health, 0)]
         super().__init__([(self._run, *task) for task in tasks])
 
-    def wait_for(self, count, seconds=PATIENCE, or_refused=False):
+    def wait_for(self, count, seconds=TIMEOUT_S, or_refused=False):
         """Until `count` of each have been answered well (`or_refused`: or refused as is right)."""
         def done(kind):
             return len(self.times[kind]) + (len(self.refused[kind]) if or_refused else 0)
@@ -66,7 +66,7 @@ class Customers(ThreadGroup):
                 self.refused[kind].append(took)
             else:
                 self.wrong.append(f'{kind}: {answer.status} {answer.text}')
-        self.stopping.wait(self.patience)
+        self.stopping.wait(self.timeout)
         return False
 
     def _buy(self, number, connections):

@@ -81,12 +81,12 @@ def _post(connection, target, body):
 
 
 class Writers(ThreadGroup):
-    """Write without a pause, each to one member after the other; what is not answered within `patience` seconds is sent again
+    """Write without a pause, each to one member after the other; what is not answered within `timeout` seconds is sent again
     to the next."""
 
-    def __init__(self, etcd, clients=4, patience=0.025, avoid=None):
+    def __init__(self, etcd, clients=4, timeout=0.025, avoid=None):
         super().__init__([(self._run, n) for n in range(clients)])
-        self.etcd, self.patience, self.avoid = etcd, patience, avoid
+        self.etcd, self.timeout, self.avoid = etcd, timeout, avoid
         self.done = []      # (when it began, when it was answered)
 
     def gap(self, since, until):
@@ -101,7 +101,7 @@ class Writers(ThreadGroup):
             port = ports[turn % len(ports)]
             began = time.monotonic()
             try:
-                connection = connections.setdefault(port, http.client.HTTPConnection('127.0.0.1', port, timeout=self.patience))
+                connection = connections.setdefault(port, http.client.HTTPConnection('127.0.0.1', port, timeout=self.timeout))
                 _post(connection, '/v3/kv/put', {'key': base64.b64encode(b'k%d' % number).decode(), 'value': value})
                 self.done.append((began, time.monotonic()))
                 time.sleep(0.002)

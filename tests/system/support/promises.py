@@ -5,12 +5,12 @@ import time
 
 from . import http
 from .history import write_orders
-from .shop import BIN, PATIENCE, wait_until
+from .shop import BIN, TIMEOUT_S, wait_until
 
 REQUEST_TIME = 4    # in seconds; more than request-ms: requests that a client has given up end within it
 
 
-def bookstorectl(*arguments, seconds=3 * PATIENCE):
+def bookstorectl(*arguments, seconds=3 * TIMEOUT_S):
     return subprocess.run([str(BIN / 'bookstorectl'), *map(str, arguments)], capture_output=True, text=True, timeout=seconds)
 
 
@@ -48,7 +48,7 @@ def _find(connection, number, administrator):
     return answer if answer.status != 503 else None
 
 
-def audited_orders(shop, seconds=PATIENCE):
+def audited_orders(shop, seconds=TIMEOUT_S):
     """The order book, after the last purchase has ended, the order leader has recorded the interrupted ones, and an audit has
     found no disagreement."""
     shop.wait_ready(seconds)

@@ -29,7 +29,7 @@ BIN = Path(os.environ.get('SHOP_BIN', TOP / 'build' / 'dev'))
 ROLES = ('catalog', 'order', 'frontend')
 # When a test gives up waiting for what must come, in seconds. It measures nothing: far more than any machine takes, however slow
 # it is and whoever else works on it.
-PATIENCE = 120
+TIMEOUT_S = 120
 # For tests whose subject is not time: what a busy machine holds up for seconds is neither refused nor taken for a death.
 UNHURRIED = '[health]\nfall = 30\n[http]\nrequest-ms = 10000\n'
 # For those that ask a replica because it leads: nor does another come to lead meanwhile.
@@ -37,7 +37,7 @@ STEADY = '[consensus]\nelection-ms = 1500\n' + UNHURRIED
 SANITIZERS_SAY = ('ERROR: AddressSanitizer', 'ERROR: LeakSanitizer', 'WARNING: ThreadSanitizer', ': runtime error: ')
 
 
-def wait_until(condition, seconds=PATIENCE, what='the condition'):
+def wait_until(condition, seconds=TIMEOUT_S, what='the condition'):
     """The first true value of condition(); AssertionError when there is none in time."""
     end = time.monotonic() + seconds
     while True:
@@ -129,7 +129,7 @@ class Process:
     def signal(self, number):
         self.popen.send_signal(number)
 
-    def stop(self, seconds=PATIENCE):
+    def stop(self, seconds=TIMEOUT_S):
         """SIGTERM; the exit status."""
         self.signal(signal.SIGTERM)
         return self.popen.wait(seconds)
@@ -206,7 +206,7 @@ class Shop:
     def make_certificates(self):
         """The authority's once, the processes' anew with each call. A copy replaces the file, as an administrator's would."""
         def openssl(*arguments):
-            subprocess.run(['openssl', *arguments], cwd=self.folder, check=True, capture_output=True, timeout=PATIENCE)
+            subprocess.run(['openssl', *arguments], cwd=self.folder, check=True, capture_output=True, timeout=TIMEOUT_S)
         key = ('-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes')
         if not (self.folder / 'ca.pem').exists():
             openssl('req', '-x509', *key, '-keyout', 'ca-key.pem', '-out', 'ca.pem', '-subj', '/CN=authority', '-days', '2')
@@ -248,12 +248,12 @@ class Shop:
     def __getitem__(self, key):
         return self.processes[key]
 
-    def start(self, *arguments, seconds=PATIENCE):
+    def start(self, *arguments, seconds=TIMEOUT_S):
         for p in self.processes.values():
             p.start(*arguments)
         self.wait_ready(seconds)
 
-    def wait_ready(self, seconds=PATIENCE):
+    def wait_ready(self, seconds=TIMEOUT_S):
         for p in self.processes.values():
             wait_until(lambda p=p: p.ready() or not p.running(), seconds, f'{p.name} being ready')
             assert p.running(), f'{p.name} ended: {p.log_tail(3)}'
@@ -261,7 +261,7 @@ class Shop:
     def kill(self, role, id_):
         self[role, id_].kill()
 
-    def restart(self, role, id_, *arguments, seconds=PATIENCE):
+    def restart(self, role, id_, *arguments, seconds=TIMEOUT_S):
         p = self[role, id_]
         p.start(*arguments)
         wait_until(p.ready, seconds, f'{p.name} being ready again')
@@ -326,7 +326,7 @@ class Shop:
         answers = [p.get('/resync') for p in self.of('catalog')]
         return [(int(a.headers['Bookstore-Version']), a.json()) for a in answers]
 
-    def wait_agreement(self, seconds=PATIENCE):
+    def wait_agreement(self, seconds=TIMEOUT_S):
         """The books, once all catalogs show the same at the same version."""
         def agreed():
             try:

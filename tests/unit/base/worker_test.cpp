@@ -109,16 +109,16 @@ TEST_CASE("a completion receives the exception of its job, and the next job runs
 
 TEST_CASE("the destructor waits for all submitted jobs", "[base][worker]") {
     TestLoop loop;
-    std::promise<void> gate;
+    std::promise<void> latch;
     int ran = 0; // the join in the destructor orders these writes before the reads below
     int completed = 0;
     {
         auto worker = make_thread_worker(loop, "test-worker");
-        worker->submit([opened = gate.get_future().share()] { opened.wait(); },
+        worker->submit([opened = latch.get_future().share()] { opened.wait(); },
                        [&](std::exception_ptr) { ++completed; });
         for (int i = 0; i < 9; ++i)
             worker->submit([&] { ++ran; }, [&](std::exception_ptr) { ++completed; });
-        gate.set_value();
+        latch.set_value();
     }
     CHECK(ran == 9);
     CHECK(completed == 0);

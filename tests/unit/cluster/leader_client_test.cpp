@@ -149,10 +149,10 @@ TEST_CASE_METHOD(Fixture, "waiting calls replace searching calls that time out",
     transport.members = {{1, fails(Errc::timed_out)}, {2, fails(Errc::timed_out)}};
     std::vector<std::shared_ptr<std::optional<Answer>>> answers;
     const auto began = time.now();
-    const auto ask = [&](int count, milliseconds patience) {
+    const auto ask = [&](int count, milliseconds timeout) {
         for (int n = 0; n < count; ++n)
             answers.push_back(
-                test::begin(time, client.call(rpc::Method{7}, "it", began + patience, Repeat::always)));
+                test::begin(time, client.call(rpc::Method{7}, "it", began + timeout, Repeat::always)));
     };
     ask(16, milliseconds(1'000)); // they look, and those behind them wait
     time.run_for(milliseconds(700));

@@ -51,9 +51,9 @@ struct Frontend {
     std::optional<std::uint64_t> cached;                   ///< version of the key
 };
 
-class World {
+class Simulation {
 public:
-    explicit World(std::uint64_t seed) : dice_(seed) {
+    explicit Simulation(std::uint64_t seed) : rng_(seed) {
         for (unsigned i = 0; i < frontends; ++i) {
             fronts_[i].id = i;
             fronts_[i].clock = any_clock();
@@ -81,12 +81,12 @@ private:
     void after(Duration delay, Task task) { events_.emplace(now_ + delay, std::move(task)); }
     Duration up_to(std::int64_t ms) {
         return std::chrono::microseconds(
-            static_cast<std::int64_t>(dice_.below(static_cast<std::uint64_t>(ms) * 1'000)));
+            static_cast<std::int64_t>(rng_.below(static_cast<std::uint64_t>(ms) * 1'000)));
     }
-    bool one_in(std::uint64_t n) { return dice_.below(n) == 0; }
+    bool one_in(std::uint64_t n) { return rng_.below(n) == 0; }
     Clock any_clock() {
-        return {milliseconds(static_cast<std::int64_t>(dice_.below(1'000'000))),
-                static_cast<std::int64_t>(dice_.below(281)) - 140};
+        return {milliseconds(static_cast<std::int64_t>(rng_.below(1'000'000))),
+                static_cast<std::int64_t>(rng_.below(281)) - 140};
     }
 
     /// Mostly quick; now and then later than a lease, twice, or never.
@@ -200,7 +200,7 @@ private:
         if (one_in(60)) restart(front);
         if (one_in(60)) front.holding.lost();
         // Mostly of the leader of the day, now and then of one that was.
-        const std::size_t term = one_in(8) ? 1 + dice_.below(leaders_.size()) : leaders_.size();
+        const std::size_t term = one_in(8) ? 1 + rng_.below(leaders_.size()) : leaders_.size();
         const TimePoint asked_at = front.clock.read(now_);
         const FrontendSession who{front.id, front.session};
         send([this, &front, who, term, asked_at, known = front.holding.known_term()] {
@@ -234,8 +234,7 @@ private:
             if (*front.cached < seen_) ++stale;
             expose(*front.cached);
         } else if (front.fence <= commit_) {
-            const std::uint64_t index =
-                front.fence + dice_.below(commit_ - front.fence + 1); // of any replica
+            const std::uint64_t index = front.fence + rng_.below(commit_ - front.fence + 1); // of any replica
             const auto before = seen_;
             after(one_in(10) ? up_to(1'500) : up_to(5),
                   [this, &front, index, before, ticket = front.registration] {
@@ -247,7 +246,7 @@ private:
         }
     }
 
-    base::Random dice_;
+    base::Random rng_;
     Duration now_{};
     std::multimap<Duration, Task> events_;
     std::vector<Leader> leaders_; ///< of terms 1, 2, ...
@@ -262,14 +261,14 @@ private:
 TEST_CASE("no read is stale, whatever the network and the clocks do", "[cluster][lease]") {
     unsigned hits = 0, writes = 0, elections = 0, registrations = 0;
     for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-        World world(seed);
-        world.run(std::chrono::minutes(1));
+        Simulation simulation(seed);
+        simulation.run(std::chrono::minutes(1));
         INFO("seed " << seed);
-        REQUIRE(world.stale == 0);
-        hits += world.hits;
-        writes += world.writes;
-        elections += world.elections;
-        registrations += world.registrations;
+        REQUIRE(simulation.stale == 0);
+        hits += simulation.hits;
+        writes += simulation.writes;
+        elections += simulation.elections;
+        registrations += simulation.registrations;
     }
     // It would be no wonder if nothing had happened.
     CHECK(hits > 100'000);

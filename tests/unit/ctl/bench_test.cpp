@@ -71,10 +71,10 @@ TEST_CASE("a mix draws each operation as often as it says", "[ctl][bench]") {
 
 TEST_CASE("in an open loop requests are due by the clock", "[ctl][bench]") {
     const base::TimePoint start{base::seconds(100)};
-    Pace open(start, 1'000);
+    RateSchedule open(start, 1'000);
     CHECK(open.next(start + base::seconds(5)) == start);
     CHECK(open.next(start + base::seconds(5)) == start + base::milliseconds(1));
-    Pace closed(start, std::nullopt);
+    RateSchedule closed(start, std::nullopt);
     CHECK(closed.next(start + base::seconds(5)) == start + base::seconds(5));
 }
 

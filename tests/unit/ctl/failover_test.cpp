@@ -20,26 +20,26 @@ const std::string order = R"({"order":17,"key":"k","at":"2026-01-31T12:00:00.000
 
 TEST_CASE("a call that was certainly not executed is tried elsewhere", "[ctl][failover]") {
     for (const Errc refusal : {Errc::unreachable, Errc::not_ready, Errc::overloaded, Errc::stopping}) {
-        CHECK(judge(refusal, Repeat::always) == Verdict::try_another);
-        CHECK(judge(refusal, Repeat::if_refused) == Verdict::try_another);
+        CHECK(classify(refusal, Repeat::always) == AttemptOutcome::try_another);
+        CHECK(classify(refusal, Repeat::if_refused) == AttemptOutcome::try_another);
     }
 }
 
 TEST_CASE("a call that may have been executed is repeated only if that is harmless", "[ctl][failover]") {
     for (const Errc unknown : {Errc::timed_out, Errc::connection_lost, Errc::protocol_error}) {
-        CHECK(judge(unknown, Repeat::always) == Verdict::try_another);
-        CHECK(judge(unknown, Repeat::if_refused) == Verdict::unknown);
+        CHECK(classify(unknown, Repeat::always) == AttemptOutcome::try_another);
+        CHECK(classify(unknown, Repeat::if_refused) == AttemptOutcome::unknown);
     }
     for (const int status : {502, 503, 504}) {
-        CHECK(judge(http::text_response("", status), Repeat::always) == Verdict::try_another);
-        CHECK(judge(http::text_response("", status), Repeat::if_refused) == Verdict::unknown);
+        CHECK(classify(http::text_response("", status), Repeat::always) == AttemptOutcome::try_another);
+        CHECK(classify(http::text_response("", status), Repeat::if_refused) == AttemptOutcome::unknown);
     }
 }
 
 TEST_CASE("every other answer is an answer", "[ctl][failover]") {
     for (const int status : {200, 201, 400, 401, 404, 409, 422, 500}) {
-        CHECK(judge(http::text_response("", status), Repeat::always) == Verdict::answered);
-        CHECK(judge(http::text_response("", status), Repeat::if_refused) == Verdict::answered);
+        CHECK(classify(http::text_response("", status), Repeat::always) == AttemptOutcome::answered);
+        CHECK(classify(http::text_response("", status), Repeat::if_refused) == AttemptOutcome::answered);
     }
 }
 

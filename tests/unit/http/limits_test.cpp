@@ -486,25 +486,25 @@ TEST_CASE("a request damaged at random never harms the server", "[http][hostile]
     ServerFixture shop(limits);
     const std::uint64_t seed = base::random_seed();
     CAPTURE(seed);
-    base::Random dice(seed);
+    base::Random rng(seed);
     const std::vector<std::string> good{
         get_hello, post_head + "Content-Length: 5\r\n\r\nhello",
         post_head + "Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\nT: x\r\n\r\n",
         "GET /items/7?q=a%20b HTTP/1.1\r\nHost: shop\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n"};
     const auto scenario = [&]() -> awaitable<void> {
         for (int round = 0; round < 300; ++round) {
-            std::string bytes = good[dice.below(good.size())] + good[dice.below(good.size())];
-            for (std::uint64_t damage = dice.below(4); damage > 0; --damage) {
-                const auto at = dice.below(bytes.size());
-                switch (dice.below(3)) {
+            std::string bytes = good[rng.below(good.size())] + good[rng.below(good.size())];
+            for (std::uint64_t damage = rng.below(4); damage > 0; --damage) {
+                const auto at = rng.below(bytes.size());
+                switch (rng.below(3)) {
                 case 0:
-                    bytes[at] = static_cast<char>(dice.below(256));
+                    bytes[at] = static_cast<char>(rng.below(256));
                     break;
                 case 1:
-                    bytes.erase(at, 1 + dice.below(8));
+                    bytes.erase(at, 1 + rng.below(8));
                     break;
                 default:
-                    bytes.insert(at, bytes.substr(dice.below(bytes.size()), dice.below(16)));
+                    bytes.insert(at, bytes.substr(rng.below(bytes.size()), rng.below(16)));
                 }
             }
             auto client = shop.connect();

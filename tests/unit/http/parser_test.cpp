@@ -151,7 +151,7 @@ TEST_CASE("the fast parser rejects a body that is too long", "[http][parser]") {
 TEST_CASE("both parsers agree on every request that the fast one accepts", "[http][parser][property]") {
     const auto seed = GENERATE(range<std::uint64_t>(1, 21));
     CAPTURE(seed);
-    base::Random dice(seed);
+    base::Random rng(seed);
     const std::vector<std::string> pieces{"GET ",
                                           "POST ",
                                           "/lookup?item=1",
@@ -201,8 +201,8 @@ TEST_CASE("both parsers agree on every request that the fast one accepts", "[htt
     for (int n = 0; n < 20'000; ++n) {
         std::string bytes;
         for (const auto& piece : frame) {
-            if (dice.below(8) != 0) bytes += piece;
-            if (dice.below(6) == 0) bytes += pieces[dice.below(pieces.size())];
+            if (rng.below(8) != 0) bytes += piece;
+            if (rng.below(6) == 0) bytes += pieces[rng.below(pieces.size())];
         }
         const auto fast = parse(bytes);
         if (!fast) continue;

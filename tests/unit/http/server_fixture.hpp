@@ -42,7 +42,7 @@ public:
         return metric("bookstored_http_rejected_total{reason=\"" + why + "\"}");
     }
 
-    Gate release;                  ///< lets /wait answer
+    Latch release;                 ///< lets /wait answer
     int waiting = 0;               ///< requests in /wait
     int cached = 0;                ///< responses from the cache
     std::optional<Responder> kept; ///< of the last request for /keep

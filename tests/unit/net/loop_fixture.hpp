@@ -28,7 +28,7 @@ namespace bookstore::net::test {
 inline const bool quiet = (base::log::start("unit_net", base::log::Level::off), true);
 
 /// Where coroutines wait until a test lets them go on.
-class Gate {
+class Latch {
 public:
     boost::asio::awaitable<void> wait() {
         if (open_) co_return;

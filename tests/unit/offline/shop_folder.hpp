@@ -14,15 +14,15 @@ namespace bookstore::offline {
 
 inline constexpr consensus::NodeId a{0x100}, b{0x201}, c{0x302}; ///< of slots 0, 1 and 2
 
-/// One book on the shelf; the state at version 3 of term 2, the log from 3 to 4, this replica in slot 0.
+/// One book in the catalogue; the state at version 3 of term 2, the log from 3 to 4, this replica in slot 0.
 inline void fill_catalog(const std::filesystem::path& data) {
     const auto folder = data / "catalog";
     std::filesystem::create_directories(folder);
-    shop::CatalogState shelf;
+    shop::CatalogState catalog;
     shop::Book book{shop::ItemId{1}, "A title long enough to be found in a file", "ds", 100, 5};
-    shelf.apply(shop::LoadCatalog{0, true, {book}});
-    const auto state = storage::open_sqlite_state(folder.string(), shelf.tables());
-    state->apply(shelf.take_changes(), {3, 2}, shelf.digest());
+    catalog.apply(shop::LoadCatalog{0, true, {book}});
+    const auto state = storage::open_sqlite_state(folder.string(), catalog.tables());
+    state->apply(catalog.take_changes(), {3, 2}, catalog.digest());
     state->checkpoint();
 
     const auto log = storage::open_log(folder.string());
@@ -48,10 +48,10 @@ inline void interrupt_installation(const std::filesystem::path& data) {
     auto identity = *replication::decode_identity(log->load().metadata);
     identity.installing = {{9, 3}, {{a, b}, {}}};
     log->write({.metadata = replication::encode(identity)});
-    shop::CatalogState shelf;
-    const auto state = storage::open_sqlite_state(folder, shelf.tables());
-    state->load(shelf);
-    state->apply({}, {9, 3}, shelf.digest());
+    shop::CatalogState catalog;
+    const auto state = storage::open_sqlite_state(folder, catalog.tables());
+    state->load(catalog);
+    state->apply({}, {9, 3}, catalog.digest());
     state->checkpoint();
 }
 

@@ -106,7 +106,7 @@ TEST_CASE("after a failed write nothing is written, reported or sent") {
 namespace {
 
 /// A threshold of 150 ms and a time-out of 300.
-struct Judged {
+struct MeasuredDisk {
     void write(milliseconds takes) {
         latency.write_started(now);
         now += takes;
@@ -125,7 +125,7 @@ struct Judged {
 } // namespace
 
 TEST_CASE("one slow write does not make a disk slow, three in a row do") {
-    Judged disk;
+    MeasuredDisk disk;
     disk.write(10, milliseconds(2));
     disk.write(milliseconds(5'000));
     CHECK_FALSE(disk.slow());
@@ -134,7 +134,7 @@ TEST_CASE("one slow write does not make a disk slow, three in a row do") {
 }
 
 TEST_CASE("a disk is slow when its average write exceeds the threshold") {
-    Judged disk;
+    MeasuredDisk disk;
     disk.write(100, milliseconds(140));
     CHECK_FALSE(disk.slow());
     disk.write(20, milliseconds(160));
@@ -143,7 +143,7 @@ TEST_CASE("a disk is slow when its average write exceeds the threshold") {
 }
 
 TEST_CASE("a disk stays slow until its writes are well below the threshold") {
-    Judged disk;
+    MeasuredDisk disk;
     disk.write(20, milliseconds(200));
     disk.write(100, milliseconds(100));
     CHECK(disk.slow());
@@ -152,7 +152,7 @@ TEST_CASE("a disk stays slow until its writes are well below the threshold") {
 }
 
 TEST_CASE("a write in progress makes a disk slow after the time-out") {
-    Judged disk;
+    MeasuredDisk disk;
     disk.write(10, milliseconds(2));
     disk.latency.write_started(disk.now);
     CHECK_FALSE(disk.latency.slow(disk.now + milliseconds(299)));
@@ -163,7 +163,7 @@ TEST_CASE("a write in progress makes a disk slow after the time-out") {
 }
 
 TEST_CASE("latencies older than a minute are ignored") {
-    Judged disk;
+    MeasuredDisk disk;
     disk.write(20, milliseconds(500));
     CHECK(disk.latency.slow(disk.now + base::seconds(59)));
     CHECK_FALSE(disk.latency.slow(disk.now + base::seconds(61)));

@@ -52,7 +52,7 @@ struct Members : ReplicaGroup {
     std::vector<unsigned> configured(unsigned slot) {
         std::vector<unsigned> slots;
         for (const auto& one : members(slot))
-            if (one.standing != MemberStatus::Standing::guest) slots.push_back(one.slot);
+            if (one.standing != MemberStatus::Standing::joining) slots.push_back(one.slot);
         std::sort(slots.begin(), slots.end());
         return slots;
     }
@@ -260,9 +260,9 @@ TEST_CASE("an administrator may add a new member early") {
     REQUIRE(group.run([&] { return group.replica(slot).status().phase == Phase::failed; }));
     group.wipe(slot);
     REQUIRE(group.run_until_serving(slot));
-    const auto guest = group.member(group.members(other), slot);
-    REQUIRE(guest.standing == MemberStatus::Standing::guest);
-    const auto added = group.change(slot, {Change::Kind::add_learner, guest.node});
+    const auto joining = group.member(group.members(other), slot);
+    REQUIRE(joining.standing == MemberStatus::Standing::joining);
+    const auto added = group.change(slot, {Change::Kind::add_learner, joining.node});
     REQUIRE(added);
     CHECK_FALSE(added->error);
     CHECK(group.run_until_voter(slot));
@@ -277,7 +277,7 @@ TEST_CASE("a leader completes its own removal, and another one is elected") {
         begin(group.scheduler,
               group.replica(leader).change_member({Change::Kind::remove, node}, group.in(base::seconds(5))));
     group.scheduler.run_for(base::Duration::zero());
-    CHECK(group.member(group.members(leader), leader).standing == MemberStatus::Standing::guest);
+    CHECK(group.member(group.members(leader), leader).standing == MemberStatus::Standing::joining);
     REQUIRE(group.wait(outcome));
     CHECK_FALSE((*outcome)->value().error);
     REQUIRE(group.run_until_leader(leader));
@@ -309,7 +309,7 @@ TEST_CASE("the messages about members keep their content") {
           ChangeError::change_in_progress);
     using Standing = MemberStatus::Standing;
     const std::vector<MemberStatus> members{{NodeId{0x101}, 1, Standing::voter, true, true, 77},
-                                            {NodeId{0x202}, 2, Standing::guest, false, false, 0}};
+                                            {NodeId{0x202}, 2, Standing::joining, false, false, 0}};
     const auto bytes = encode(members);
     const auto back = decode_members(bytes);
     REQUIRE(back);
@@ -317,7 +317,7 @@ TEST_CASE("the messages about members keep their content") {
     CHECK((*back)[0].match == 77);
     CHECK((*back)[0].leader);
     CHECK((*back)[1].node == NodeId{0x202});
-    CHECK((*back)[1].standing == Standing::guest);
+    CHECK((*back)[1].standing == Standing::joining);
     for (std::size_t size = 0; size < bytes.size(); ++size)
         CHECK_FALSE(decode_members(std::string_view(bytes).substr(0, size)));
 }

@@ -75,7 +75,7 @@ struct Story final : Source, SnapshotReceiver::Client {
             CHECK(send(from, 1'000)->done == from + 1'000);
         return send(from, 1'000);
     }
-    void settle() { scheduler.run_for(base::seconds(5)); }
+    void run_until_idle() { scheduler.run_for(base::seconds(5)); }
 
     StateDisk& disk;
     VirtualScheduler scheduler;
@@ -117,7 +117,7 @@ TEST_CASE("a snapshot replaces the state, then the log, then the machine's conte
     CHECK(story.ask()->stage == Stage::installing);
     CHECK(story.machine.value("counter 7") == 0);
     CHECK_THAT(story.receiver.status_text(), Contains("installs a snapshot of version 40"));
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "bli");
     CHECK_FALSE(story.receiver.installing());
     CHECK(story.receiver.status_text().empty());
@@ -138,7 +138,7 @@ TEST_CASE("loading a snapshot does not block the loop") {
         if (story.machine.loaded < counters) story.scheduler.post(other);
     };
     story.machine.on_first = [&] { story.scheduler.post(other); };
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "bli");
     CHECK(story.machine.loaded == counters);
     CHECK(turns == 3); // of at most 256 rows each
@@ -155,7 +155,7 @@ TEST_CASE("a chunk that is not the next one changes nothing") {
     CHECK(story.receiver.status_text().empty());
     CHECK(*story.ask() == receiving(10));
     CHECK(story.send_rest(10)->stage == Stage::installing);
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "bli");
     CHECK(story.disk.received_bytes == story.bytes.size()); // every byte was sent once
 }
@@ -170,7 +170,7 @@ TEST_CASE("a restarted receiver continues where it was") {
     Story story(disk);
     CHECK(*story.ask() == receiving(5'000));
     CHECK(story.send_rest(5'000)->stage == Stage::installing);
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "bli");
     CHECK(disk.received_bytes == story.bytes.size());
 }
@@ -218,7 +218,7 @@ TEST_CASE("a snapshot that is forgotten during a write can be received again") {
     CHECK((**piece).error() == base::Errc::not_ready);
     CHECK(*story.send(20, 10) == receiving(0));
     CHECK(story.send_rest(0)->stage == Stage::installing);
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "bli");
 }
 
@@ -233,7 +233,7 @@ TEST_CASE("two calls with the last chunk install the snapshot once") {
         story.while_writing = nullptr;
     };
     const auto first = begin(story.scheduler, story.receiver.receive(story.header, 0, story.bytes));
-    story.settle();
+    story.run_until_idle();
     CHECK((***first).stage == Stage::installing);
     CHECK((***other).stage == Stage::installing);
     CHECK(story.calls == "bli");
@@ -257,13 +257,13 @@ TEST_CASE("a damaged snapshot is not installed") {
     CHECK(*story.ask() == receiving(0));
     story.bytes[3'000] = static_cast<char>(story.bytes[3'000] ^ 1);
     CHECK(story.send_rest(0)->stage == Stage::installing);
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "ba");
     CHECK(disk.written.position.index == 0);
     story.bytes[3'000] = static_cast<char>(story.bytes[3'000] ^ 1);
     CHECK(*story.ask() == receiving(0)); // the damaged file was removed
     CHECK(story.send_rest(0)->stage == Stage::installing);
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "babli");
 }
 
@@ -273,7 +273,7 @@ TEST_CASE("a snapshot of an unexpected version is not installed") {
     story.header.last_index = consensus::LogIndex{41};
     CHECK(*story.ask() == receiving(0));
     CHECK(story.send_rest(0)->stage == Stage::installing);
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "ba");
     CHECK(disk.written.position.index == 0);
 }
@@ -300,7 +300,7 @@ TEST_CASE("a receiver does not fill its disk") {
     const auto there = story.ask();
     REQUIRE(there);
     CHECK(story.send_rest(there->done)->stage == Stage::installing);
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "bli");
     CHECK(story.receiver.status_text().empty());
 }
@@ -312,7 +312,7 @@ TEST_CASE("a failure to put the new state in place is final") {
     CHECK(story.send_rest(0)->stage == Stage::installing);
     REQUIRE(story.scheduler.run_until([&] { return disk.verified.has_value(); }, base::seconds(10)));
     disk.broken = true;
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "bf");
 }
 
@@ -322,7 +322,7 @@ TEST_CASE("an installation ends with its replica") {
     CHECK(*story.ask() == receiving(0));
     CHECK(story.send_rest(0)->stage == Stage::installing);
     story.receiver.close();
-    story.settle();
+    story.run_until_idle();
     CHECK(story.calls == "b");
     CHECK(disk.written.position.index == 0);
     CHECK(story.ask().error() == base::Errc::stopping);

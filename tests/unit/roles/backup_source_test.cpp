@@ -19,24 +19,24 @@ namespace {
 
 constexpr std::uint64_t stored_version = 1'000;
 
-/// A replica that serves, and whose disk holds a shelf of more than two pieces.
+/// A replica that serves, and whose disk holds a catalogue of more than two pieces.
 struct Saving {
     Saving() {
         group.start(0);
         REQUIRE(group.run_until_all_serve());
         store(stored_version);
-        source.emplace(context, group.replica(0), folder, shelf.tables(),
+        source.emplace(context, group.replica(0), folder, catalog.tables(),
                        [this] { return std::make_unique<VirtualWorker>(group.scheduler, latency); });
     }
     void store(std::uint64_t version) {
         std::filesystem::remove_all(folder);
         std::filesystem::create_directories(folder);
-        const auto state = storage::open_sqlite_state(folder.string(), shelf.tables());
+        const auto state = storage::open_sqlite_state(folder.string(), catalog.tables());
         std::vector<shop::Book> books;
         for (unsigned id = 1; id <= 6'000; ++id)
             books.push_back({shop::ItemId{id}, std::to_string(id) + std::string(400, 't'), "ds", 100, 5});
-        shelf.apply(shop::LoadCatalog{0, true, std::move(books)});
-        state->apply(shelf.take_changes(), {version, 1}, shelf.digest());
+        catalog.apply(shop::LoadCatalog{0, true, std::move(books)});
+        state->apply(catalog.take_changes(), {version, 1}, catalog.digest());
     }
 
     base::result<std::string> begin() {
@@ -65,7 +65,7 @@ struct Saving {
     VirtualTransport transport{group.network, {"10.0.1.1", 1}};
     roles::NodeContext context{config,   group.scheduler.executor(), group.scheduler, random, metrics,
                                transport};
-    shop::CatalogState shelf;
+    shop::CatalogState catalog;
     base::Duration latency = base::milliseconds(5);
     std::optional<BackupSource> source;
 };
@@ -81,7 +81,7 @@ TEST_CASE("a backup is read in pieces of a megabyte, each as often as requested"
     REQUIRE(replica.run_until_complete(*name));
     const auto made = replica.source->look(*name)->summary;
     CHECK(made.position.index == stored_version);
-    CHECK(made.digest == replica.shelf.digest());
+    CHECK(made.digest == replica.catalog.digest());
     REQUIRE(made.bytes > 2 * BackupSource::piece_bytes);
     std::string whole;
     while (whole.size() < made.bytes) {
@@ -117,7 +117,7 @@ TEST_CASE("the time of the last complete backup is known, also after a restart")
                                      replica.random,
                                      metrics,
                                      replica.transport};
-    const BackupSource restarted(context, replica.group.replica(0), replica.folder, replica.shelf.tables());
+    const BackupSource restarted(context, replica.group.replica(0), replica.folder, replica.catalog.tables());
     CHECK(time_in(metrics) == time);
 }
 

@@ -124,8 +124,8 @@ TEST_CASE("a flood of refused purchases is deleted early and does not stop other
         const auto applied = shop.propose_to_catalog(std::move(purchases));
         REQUIRE(applied);
         for (const std::string_view outcome : applied->outcomes)
-            full =
-                full || std::holds_alternative<shop::NoRoom>(shop::decode_catalog_outcome(outcome).value());
+            full = full ||
+                   std::holds_alternative<shop::MemoryFull>(shop::decode_catalog_outcome(outcome).value());
     }
     REQUIRE(full);
     CHECK(shop.buy(0, "late", {line(2, 6)}).error() == Errc::overloaded);
@@ -218,7 +218,7 @@ TEST_CASE("a replica without a majority says so and does not guess", "[roles][sh
     CHECK_FALSE(shop.buy(0, "k", {line(1)}));
 }
 
-TEST_CASE("a node that stops refuses new purchases and hands over", "[roles][shop]") {
+TEST_CASE("a node that stops refuses new purchases and transfers leadership", "[roles][shop]") {
     ShopCluster shop(1, 3);
     REQUIRE(shop.run_until_ready());
     const auto stopped = std::make_shared<bool>(false);

@@ -232,17 +232,17 @@ TEST_CASE("a peer's bytes damaged at random never harm this process", "[rpc][fau
     Process here(fixture);
     const std::uint64_t seed = base::random_seed();
     CAPTURE(seed);
-    base::Random dice(seed);
+    base::Random rng(seed);
     const auto scenario = [&]() -> awaitable<void> {
         for (int round = 0; round < 100; ++round) {
             std::string bytes;
             for (int n = 0; n < 4; ++n) {
-                const auto kind = static_cast<rpc::FrameKind>(1 + dice.below(2));
-                const auto method = static_cast<rpc::Method>(1 + dice.below(5));
-                rpc::append_frame(
-                    bytes, {kind, method == never ? echo : method, dice.next(), dice.next(), 0, "text"});
+                const auto kind = static_cast<rpc::FrameKind>(1 + rng.below(2));
+                const auto method = static_cast<rpc::Method>(1 + rng.below(5));
+                rpc::append_frame(bytes,
+                                  {kind, method == never ? echo : method, rng.next(), rng.next(), 0, "text"});
             }
-            bytes[dice.below(bytes.size())] = static_cast<char>(dice.below(256));
+            bytes[rng.below(bytes.size())] = static_cast<char>(rng.below(256));
             http::test::RawClient peer(fixture.loop, here.where);
             const auto upgraded = co_await peer.ask(hello + bytes);
             REQUIRE(upgraded.status == 101);

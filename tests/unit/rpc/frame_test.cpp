@@ -142,13 +142,13 @@ TEST_CASE("malformed content ends the stream", "[rpc][frame]") {
 TEST_CASE("random bytes never form a frame", "[rpc][frame]") {
     const std::uint64_t seed = base::random_seed();
     CAPTURE(seed);
-    base::Random dice(seed);
+    base::Random rng(seed);
     int refused = 0;
     for (int round = 0; round < 2'000; ++round) {
         std::string bytes = encoded({FrameKind::message, Method{1}, 0, 0, 0, "good"});
-        const auto noise = 8 + dice.below(64);
+        const auto noise = 8 + rng.below(64);
         for (std::uint64_t n = 0; n < noise; ++n)
-            bytes.push_back(static_cast<char>(dice.below(256)));
+            bytes.push_back(static_cast<char>(rng.below(256)));
         FrameReader reader;
         give(reader, bytes);
         REQUIRE(reader.next().value().value().payload == "good");

@@ -73,7 +73,7 @@ public:
     std::vector<bool> states;
     int waiting = 0; ///< calls of `never` that have begun
     base::TimePoint last_deadline;
-    Gate release;
+    Latch release;
 };
 
 } // namespace bookstore::rpc::test

@@ -36,8 +36,8 @@ TEST_CASE("a call is answered by the handler of its method", "[rpc]") {
         CHECK(refused.error() == Errc::not_leader);
         const auto failed = co_await here.transport.call(there.where, fault, "", deadline);
         CHECK(failed.error() == Errc::outcome_unknown);
-        const auto unheard = co_await here.transport.call(there.where, unknown, "", deadline);
-        CHECK(unheard.error() == Errc::protocol_error);
+        const auto unhandled = co_await here.transport.call(there.where, unknown, "", deadline);
+        CHECK(unhandled.error() == Errc::protocol_error);
         CHECK(here.states == std::vector{true});
         CHECK(there.states.empty());
         CHECK(fixture.metric("bookstored_peer_streams") == 2); // both ends are in this process

@@ -300,7 +300,7 @@ TEST_CASE("the memory for keyed changes is limited", "[shop][catalog][keys]") {
         ++made;
     CHECK(made > 100'000);
     CHECK(stock_of(shop, 1) == 5 + made);
-    CHECK(shop.apply(delivery("one-more", 1)) == CatalogOutcome{NoRoom{}});
+    CHECK(shop.apply(delivery("one-more", 1)) == CatalogOutcome{MemoryFull{}});
     CHECK(std::holds_alternative<Updated>(shop.apply(delivery("", 1)))); // changes without a key still work
     CHECK(std::holds_alternative<Updated>(shop.apply(delivery(key(0), 1))));
     CHECK(stock_of(shop, 1) == 5 + made + 1);

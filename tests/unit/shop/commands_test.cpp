@@ -51,7 +51,7 @@ const std::vector<CatalogOutcome> catalog_outcomes{
     IdTaken{},
     InvalidCommand{},
     NotReady{},
-    NoRoom{},
+    MemoryFull{},
     ConditionFailed{id_max},
 };
 

@@ -225,7 +225,7 @@ TEST_CASE("the memory for refusals is limited", "[shop][catalog]") {
         std::string text = std::to_string(i);
         return text + std::string(base::limits::idempotency_key_bytes_max - text.size(), 'k');
     };
-    const CatalogOutcome unknown{UnknownItem{ItemId{item_number_max}}}, no_room{NoRoom{}};
+    const CatalogOutcome unknown{UnknownItem{ItemId{item_number_max}}}, no_room{MemoryFull{}};
     int refused = 0;
     while (shop.apply(sell(key(refused), lines)) == unknown)
         ++refused;
@@ -257,7 +257,7 @@ TEST_CASE("the memory for sold keys is limited, and no key is forgotten for a ne
     while (std::holds_alternative<Sold>(buy(sold + 1)))
         shop.apply(ConfirmSales{{one_order(++sold)}});
     CHECK(sold == limit / 40);
-    CHECK(buy(sold + 1) == CatalogOutcome{NoRoom{}});
+    CHECK(buy(sold + 1) == CatalogOutcome{MemoryFull{}});
     CHECK(buy(1) == CatalogOutcome{AlreadySold{OrderNumber{1}}});
     CHECK(stock_of(shop, 1) == 5'005 - static_cast<std::int64_t>(sold));
     shop.apply(ForgetKeys{OrderNumber{1}});

@@ -82,7 +82,7 @@ TEST_CASE("the shop's refusals of a change", "[frontend][admin]") {
         CHECK(patch() == 422);
     }
     SECTION("too many keys are remembered") {
-        leader_says(*shop, applied(shop::NoRoom{}));
+        leader_says(*shop, applied(shop::MemoryFull{}));
         CHECK(patch() == 503);
     }
     SECTION("an outcome that is none") {

@@ -87,13 +87,13 @@ TEST_CASE("an idle shop keeps its limit, and one that hangs the minimum", "[orde
 class PurchaseTest : PurchaseBackends {
 protected:
     PurchaseTest() {
-        shelf_.apply(shop::CatalogCommand{shop::LoadCatalog{0, true, shop::default_catalog()}});
+        catalog_.apply(shop::CatalogCommand{shop::LoadCatalog{0, true, shop::default_catalog()}});
     }
 
     /// As the reconciler does.
     void confirm() {
         const shop::CatalogCommand confirmed = shop::ConfirmSales{book_.recorded({}, 100)};
-        shelf_.apply(confirmed);
+        catalog_.apply(confirmed);
     }
     awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::Sell> sales,
                                                base::TimePoint deadline) override {
@@ -102,7 +102,7 @@ protected:
         if (sell_failure_) co_return *sell_failure_;
         SaleOutcomes answers{{}, milliseconds(1)};
         for (shop::Sell& sale : sales)
-            answers.outcomes.push_back(shelf_.apply(shop::CatalogCommand(std::move(sale))));
+            answers.outcomes.push_back(catalog_.apply(shop::CatalogCommand(std::move(sale))));
         if (!lose_sale_) co_return answers;
         co_await net::sleep_until(scheduler_, deadline);
         co_return Errc::timed_out;
@@ -144,14 +144,14 @@ protected:
         const auto orders = book_.not_stored(shop::OrderNumber{shop::number(answer->order.number) - 1}, 1);
         return answer_repeated({key, lines}, *answer, FindOrderAnswer{orders.at(0)});
     }
-    std::int64_t stock(std::uint64_t item) const { return shelf_.find(shop::ItemId{item})->stock; }
+    std::int64_t stock(std::uint64_t item) const { return catalog_.find(shop::ItemId{item})->stock; }
     static shop::Line line(std::uint64_t item, std::int64_t quantity = 1) {
         return {shop::ItemId{item}, quantity};
     }
 
     test::VirtualScheduler scheduler_;
     base::Metrics metrics_;
-    shop::CatalogState shelf_;
+    shop::CatalogState catalog_;
     shop::OrderState book_;
     unsigned sells_ = 0, records_ = 0, record_failures_ = 0;
     Errc record_failure_ = Errc::not_leader;
