@@ -15,6 +15,9 @@ if(BOOKSTORE_MUTANTS)
   add_compile_definitions(BOOKSTORE_MUTANTS)
 endif()
 
+# A clean build is faster this way, a build after a small change is slower.
+option(BOOKSTORE_UNITY "Compile each layer as one translation unit" ON)
+
 set(BOOKSTORE_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
 
 find_program(CCACHE ccache)
@@ -36,6 +39,11 @@ target_compile_options(bookstore_options INTERFACE
   # GCC 12 reports uninitialised and dangling members inside Asio's coroutine frames (GCC bug 105562 and kin).
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-null-dereference>
   $<$<CXX_COMPILER_ID:GNU>:${FALSE_WHEN_OPTIMISED}>)
+
+if(BOOKSTORE_UNITY)
+  # Joining files causes these warnings. The dev preset compiles each file by itself, and keeps them.
+  target_compile_options(bookstore_options INTERFACE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(bookstore_options INTERFACE -fcoroutines)

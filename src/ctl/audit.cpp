@@ -257,7 +257,7 @@ awaitable<int> audit(Context& context) {
     co_return result.conclusion == Conclusion::disagreement ? 1 : 3;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption audit_options[] = {
     {"wait", "SECONDS", "For a quiet moment, at most: 30."},
     {"secret-file", "FILE", "The cluster's credential, when it has one."},
 };
@@ -275,7 +275,7 @@ const Command audit_command{
         "listed by replica, item and order. On a busy shop it waits for a moment in which nothing changes.\n"
         "\nExit status: 0 all agrees, 1 something disagrees, 3 not conclusive: the shop was too busy, or a\n"
         "replica could not be read.\n",
-    .options = options,
+    .options = audit_options,
     .arguments_min = 0,
     .arguments_max = 0,
     .run = &audit,

@@ -96,7 +96,7 @@ awaitable<int> backup(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption backup_options[] = {
     {"secret-file", "FILE", "The cluster's credential, when it has one."},
 };
 
@@ -114,7 +114,7 @@ const Command backup_command{
         "and\n"
         "verify FILE.\n"
         "\nExit status: 0 done; 1 failed, nothing is kept; 2 bad usage.\n",
-    .options = options,
+    .options = backup_options,
     .arguments_min = 1,
     .arguments_max = 1,
     .run = &backup,

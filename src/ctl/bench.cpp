@@ -23,7 +23,7 @@ namespace json = boost::json;
 
 // Options
 
-struct Plan {
+struct BenchPlan {
     Mix mix{};
     std::size_t clients = 16;
     std::optional<double> rate;            ///< requests per second; none: a closed loop
@@ -63,10 +63,10 @@ std::vector<std::int64_t> parse_items(const Options& options) {
 }
 
 /// `seed`: unless --seed is given.
-Plan parse_plan(const Options& options, std::uint64_t seed) {
+BenchPlan parse_plan(const Options& options, std::uint64_t seed) {
     constexpr std::int64_t clients_max = 1024, seconds_max = 86'400;
     constexpr std::int64_t any = std::numeric_limits<std::int64_t>::max();
-    Plan plan;
+    BenchPlan plan;
     plan.mix = parse_mix(options.setting("mix").value_or("browse"));
     plan.clients = static_cast<std::size_t>(options.number("clients", 16, 1, clients_max));
     plan.rate = parse_rate(options);
@@ -127,7 +127,7 @@ struct Results {
 /// State that all clients share. Outlives them. Loop thread only.
 struct Load {
     Context& context;
-    const Plan& plan;
+    const BenchPlan& plan;
     std::string run;                 ///< unique prefix of the purchases' keys
     std::vector<std::int64_t> items; ///< never empty
     std::vector<std::string> topics; ///< never empty
@@ -248,7 +248,7 @@ std::vector<std::string> table_row(std::string name, const Stats& stats, const R
     return row;
 }
 
-std::string to_text(const Plan& plan, const Results& results, const Style& style) {
+std::string to_text(const BenchPlan& plan, const Results& results, const Style& style) {
     std::vector<TextColumn> columns{{""}};
     for (const char* title : {"answered", "a second", "mean, ms", "p50", "p90", "p99", "p99.9", "max",
                               "cached", "sold out", "refused", "failed"})
@@ -289,7 +289,7 @@ json::object to_json(const Stats& stats, const Results& results) {
             {"failed", stats.failed}};
 }
 
-json::object to_json(const Plan& plan, const Results& results) {
+json::object to_json(const BenchPlan& plan, const Results& results) {
     json::object out{{"mix", plan.mix.name},
                      {"clients", plan.clients},
                      {"loop", plan.rate ? "open" : "closed"},
@@ -354,7 +354,7 @@ awaitable<void> watch(Context& context, Load& load, const TaskGroup& clients) {
 }
 
 awaitable<int> bench(Context& context) {
-    const Plan plan = parse_plan(context.options, context.random.next());
+    const BenchPlan plan = parse_plan(context.options, context.random.next());
     const auto run = "bench-" + context.random.uuid().substr(0, 8);
     Load load{.context = context,
               .plan = plan,
@@ -385,7 +385,7 @@ awaitable<int> bench(Context& context) {
     co_return total.answered() > 0 && total.failed == 0 && load.results.unsent == 0 ? 0 : 1;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption bench_options[] = {
     {"mix", "NAME",
      "lookup, search, buy; or browse (5 % buy), shop (20 %),\norder (50 %), after TPC-W's; or buy:N for N % "
      "purchases\nand otherwise lookups. Default: browse."},
@@ -415,7 +415,7 @@ const Command bench_command{
         "for buyers. Ctrl-C ends it early.\n"
         "\nExit status: 0 no request failed (503 and out of stock are answers), 1 some failed, or were\n"
         "never sent.\n",
-    .options = options,
+    .options = bench_options,
     .arguments_min = 0,
     .arguments_max = 0,
     .run = &bench,

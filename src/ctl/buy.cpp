@@ -24,7 +24,7 @@ boost::asio::awaitable<int> buy(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption buy_options[] = {
     {"key", "K", "The purchase's own key: the same key again is the same purchase."},
 };
 
@@ -39,7 +39,7 @@ const Command buy_command{
                "is sent to several frontends. If the outcome cannot be established, the command prints the\n"
                "key: repeating the command with it is always safe. `order NUMBER --key=K` shows the order\n"
                "again. The key gives access to the order: choose one that nobody can guess.\n",
-    .options = options,
+    .options = buy_options,
     .arguments_min = 1,
     .arguments_max = base::limits::lines_per_order_max,
     .run = &buy,

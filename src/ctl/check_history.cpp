@@ -90,7 +90,7 @@ boost::asio::awaitable<int> check_history(Context& context) {
     co_return status;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption check_history_options[] = {
     {"orders", "FILE", "The order book after the history: JSON Lines, an order per\nline."},
     {"svg", "FILE", "Draws the first violation, or writes that there is none."},
 };
@@ -114,7 +114,7 @@ const Command check_history_command{
         "and the order book agree. Violations are shown with the operations that matter.\n"
         "\nExit status: 0 correct, 1 violation, 2 bad usage or an invalid file, 3 undecided: too many\n"
         "outcomes are unknown.\n",
-    .options = options,
+    .options = check_history_options,
     .arguments_min = 1,
     .arguments_max = 1,
     .run = &check_history,

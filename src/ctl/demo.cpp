@@ -27,14 +27,12 @@
 #include "net/asio.hpp"
 
 namespace bookstore::ctl {
-
 namespace demo {
+
 extern const std::span<const http::StaticFile> page_files; ///< src/web/dist/bookstorectl; see CMakeLists.txt
-}
 
 namespace {
 
-using namespace demo;
 using boost::asio::awaitable;
 namespace json = boost::json;
 
@@ -413,7 +411,7 @@ awaitable<int> run_demo(Context& context) {
     co_return co_await demo.run();
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption demo_options[] = {
     {"layout", "C+O+F", "Catalogs, orders and frontends, 1 to 7 each: 3+3+2."},
     {"customers", "N", "1 to 100: 8."},
     {"port", "PORT", "Of the page: 3280. The processes use the next ones."},
@@ -423,6 +421,7 @@ constexpr CommandOption options[] = {
 };
 
 } // namespace
+} // namespace demo
 
 const Command demo_command{
     .name = "demo",
@@ -440,10 +439,10 @@ const Command demo_command{
         "  slow NAME         delays each message from and to it by 200 ms\n"
         "  resume NAME       undoes pause, disconnect and slow\n"
         "NAME is a process, e.g. catalog-1, or the leader of a group: catalog-leader, order-leader.\n",
-    .options = options,
+    .options = demo::demo_options,
     .arguments_min = 0,
     .arguments_max = 2,
-    .run = &run_demo,
+    .run = &demo::run_demo,
 };
 
 } // namespace bookstore::ctl

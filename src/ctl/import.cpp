@@ -319,7 +319,7 @@ awaitable<int> import_books(Context& context) {
     }
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption import_options[] = {
     {"dry-run", "", "Only checks the file, and sends nothing."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},
     {"defaults", "FIELD=TEXT,...", "Values for empty fields, e.g.\ntopic=books,price=9.90,stock=1."},
@@ -346,7 +346,7 @@ const Command import_command{
         "saves the time of asking for those. Needs the admin credential when the shop has one.\n"
         "\n"
         "Exit status: 0 all books are in the shop; 1 some are not; 2 bad usage.\n",
-    .options = options,
+    .options = import_options,
     .arguments_min = 1,
     .arguments_max = 1,
     .run = &import_books,

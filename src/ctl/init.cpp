@@ -29,7 +29,7 @@ struct Part {
 };
 
 /// The layout of a new shop, and the content of its files.
-struct Plan {
+struct InitPlan {
     std::vector<std::string> hosts;
     std::array<Part, 3> parts;
     std::string config, secret, admin_secret;
@@ -70,10 +70,10 @@ std::string make_token() {
     return token;
 }
 
-Plan make_plan(std::vector<std::string> hosts, bool tls) {
+InitPlan make_plan(std::vector<std::string> hosts, bool tls) {
     using cluster::Role;
     const std::size_t replicas = replicas_on(hosts.size());
-    Plan plan{std::move(hosts), {}, {}, make_token() + "\n", "admin: " + make_token() + "\n", tls};
+    InitPlan plan{std::move(hosts), {}, {}, make_token() + "\n", "admin: " + make_token() + "\n", tls};
     plan.parts = {Part{Role::catalog, 3211, replicas}, Part{Role::order, 3212, replicas},
                   Part{Role::frontend, 3213, plan.hosts.size()}};
     plan.config = "# The same file on every host. bookstored.conf(5) explains all keys.\n";
@@ -98,7 +98,7 @@ void write_file(const fs::path& file, const std::string& content, fs::perms perm
 }
 
 /// The files of one host, as they must be in its /etc/bookstored.
-void write_host(const fs::path& folder, const Plan& plan) {
+void write_host(const fs::path& folder, const InitPlan& plan) {
     constexpr auto secret = fs::perms::owner_read | fs::perms::owner_write | fs::perms::group_read;
     fs::create_directory(folder);
     write_file(folder / "bookstored.conf", plan.config, secret | fs::perms::others_read);
@@ -106,7 +106,7 @@ void write_host(const fs::path& folder, const Plan& plan) {
     write_file(folder / "admin-secret", plan.admin_secret, secret);
 }
 
-void write_all(const fs::path& top, const Plan& plan) {
+void write_all(const fs::path& top, const InitPlan& plan) {
     if (!fs::create_directory(top))
         throw CommandFailed(top.string() +
                             " exists already, perhaps with the secrets of a shop; move it away, or "
@@ -124,7 +124,7 @@ void write_all(const fs::path& top, const Plan& plan) {
 }
 
 /// Copies the files to each host and starts its processes.
-std::vector<std::string> commands_for(const Plan& plan) {
+std::vector<std::string> commands_for(const InitPlan& plan) {
     std::vector<std::string> commands;
     for (std::size_t i = 0; i < plan.hosts.size(); ++i) {
         const std::string& host = plan.hosts[i];
@@ -158,7 +158,7 @@ int renew(Context& context, const std::vector<std::string>& hosts) {
 boost::asio::awaitable<int> init(Context& context) {
     const std::vector<std::string> hosts = parse_hosts(context.options.arguments);
     if (context.options.has("renew")) co_return renew(context, hosts);
-    const Plan plan = make_plan(hosts, context.options.has("tls"));
+    const InitPlan plan = make_plan(hosts, context.options.has("tls"));
     write_all(top_folder, plan);
     const std::vector<std::string> commands = commands_for(plan);
     if (context.json()) {
@@ -181,7 +181,7 @@ boost::asio::awaitable<int> init(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption init_options[] = {
     {"tls", "", "Also creates an authority and certificates, for TLS."},
     {"renew", "", "Only renews the certificates in the folder, or adds\nthose of new hosts."},
 };
@@ -197,7 +197,7 @@ const Command init_command{
         "secrets, and prints the commands that copy them to the hosts and start the shop there. HOST is a\n"
         "name or an IP address under which all hosts reach each other. Each host gets a catalog, an order\n"
         "and a frontend process; of more than five hosts, or of four, the last ones get only a frontend.\n",
-    .options = options,
+    .options = init_options,
     .arguments_min = 1,
     .arguments_max = hosts_max,
     .run = &init,

@@ -79,20 +79,17 @@ private:
     ShopClient client_;
 };
 
-std::string text(const json::object& from, std::string_view member) {
-    return printable(std::string_view(from.at(member).as_string()));
-}
-
 void add_rows(TextTable& table, const json::value& answer, const Style& style) {
-    const std::string group = text(answer.as_object(), "group");
+    const std::string group = string_member(answer.as_object(), "group");
     for (const json::value& value : answer.at("members").as_array()) {
         const json::object& member = value.as_object();
-        std::string standing = text(member, "standing");
+        std::string standing = string_member(member, "standing");
         if (member.at("leader").as_bool()) standing += ", leads";
         if (member.at("tie_breaker").as_bool()) standing += ", tie-breaker";
         const bool answers = member.at("answers").as_bool();
-        table.add({group, json::serialize(member.at("slot")), text(member, "node"), text(member, "address"),
-                   standing, answers ? "yes" : style.red("no"), json::serialize(member.at("durable"))});
+        table.add({group, json::serialize(member.at("slot")), string_member(member, "node"),
+                   string_member(member, "address"), standing, answers ? "yes" : style.red("no"),
+                   json::serialize(member.at("durable"))});
     }
 }
 
@@ -131,8 +128,8 @@ awaitable<void> change_members(Context& context, MemberCommand command, std::vec
         context.out << response.body << "\n";
         co_return;
     }
-    const std::string node =
-        with_json(response, [](const json::value& answer) { return text(answer.as_object(), "node"); });
+    const std::string node = with_json(
+        response, [](const json::value& answer) { return string_member(answer.as_object(), "node"); });
     context.out << (adds ? "added; becomes a voter when it has caught up: " : "removed: ") << node << "\n";
 }
 
@@ -147,7 +144,7 @@ awaitable<int> member(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption member_options[] = {
     {"secret-file", "FILE", "The cluster's credential, when it has one."},
 };
 
@@ -165,7 +162,7 @@ const Command member_command{
         "to join. A replica that lost its disk comes back as a new node, and replaces the old one by itself\n"
         "when that has been silent for some time. `member add` admits the guest in a slot at once; `member\n"
         "remove` removes a node for good. Changes that would leave too few healthy voters are refused.\n",
-    .options = options,
+    .options = member_options,
     .arguments_min = 1,
     .arguments_max = 3,
     .run = &member,

@@ -19,7 +19,7 @@ boost::asio::awaitable<int> order(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption order_options[] = {
     {"key", "K", "The purchase's key. An administrator needs none."},
 };
 
@@ -30,7 +30,7 @@ const Command order_command{
     .synopsis = "NUMBER [--key=K]",
     .summary = "Shows an order.",
     .details = "NUMBER and K are those that `buy` showed. With --admin-secret-file, shows every order.\n",
-    .options = options,
+    .options = order_options,
     .arguments_min = 1,
     .arguments_max = 1,
     .run = &order,

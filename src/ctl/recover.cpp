@@ -144,7 +144,7 @@ awaitable<int> recover(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption recover_options[] = {
     {"group", "NAME", "Needed when the directory has replicas of both groups."},
     {"others-are-gone", "", "The replicas that do not answer are gone for good."},
     {"yes", "", "Asks for no confirmation."},
@@ -166,7 +166,7 @@ const Command recover_command{
         "and, without --others-are-gone, when a replica does not answer: two separated halves could both\n"
         "sell. Former members are never admitted again.\n"
         "\nExit status: 0 done; 1 refused, nothing was changed; 2 bad usage.\n",
-    .options = options,
+    .options = recover_options,
     .arguments_min = 1,
     .arguments_max = 8,
     .run = &recover,

@@ -45,7 +45,7 @@ boost::asio::awaitable<int> restore(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption restore_options[] = {
     {"role", "ROLE", "catalog or order."},
     {"id", "N", "Which replica of it: 0."},
 };
@@ -63,7 +63,7 @@ const Command restore_command{
         "version of the backup. Restore one replica of each role, and start the others on empty directories\n"
         "with --first-start=0: they join it. If the command is interrupted, DIR has everything or nothing.\n"
         "\nExit status: 0 done; 1 refused, or the backup is damaged; 2 bad usage.\n",
-    .options = options,
+    .options = restore_options,
     .arguments_min = 2,
     .arguments_max = 2,
     .run = &restore,

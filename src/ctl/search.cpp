@@ -43,7 +43,7 @@ boost::asio::awaitable<int> search(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption search_options[] = {
     {"query", "WORDS", "Books whose titles contain these words."},
     {"limit", "N", "Shows at most N books: 100."},
 };
@@ -56,7 +56,7 @@ const Command search_command{
     .summary = "Lists books by topic, by words of the title, or all.",
     .details = "Lists the books of a topic (ds, gs), those whose titles contain all the words, or, without\n"
                "either, the whole catalogue. Prices are amounts; the interface counts them in hundredths.\n",
-    .options = options,
+    .options = search_options,
     .arguments_min = 0,
     .arguments_max = 1,
     .run = &search,

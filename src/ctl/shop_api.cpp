@@ -18,14 +18,10 @@ std::int64_t integer(const json::object& from, std::string_view member) {
     return from.at(member).to_number<std::int64_t>();
 }
 
-std::string text(const json::object& from, std::string_view member) {
-    return printable(std::string_view(from.at(member).as_string()));
-}
-
 Book read_book(const json::value& value) {
     const json::object& from = value.as_object();
-    return {integer(from, "id"), text(from, "title"), text(from, "topic"), integer(from, "cost"),
-            integer(from, "stock")};
+    return {integer(from, "id"), string_member(from, "title"), string_member(from, "topic"),
+            integer(from, "cost"), integer(from, "stock")};
 }
 
 Page read_page(const json::value& value) {
@@ -41,11 +37,15 @@ Page read_page(const json::value& value) {
 
 Order read_order(const json::value& value) {
     const json::object& from = value.as_object();
-    Order order{integer(from, "order"), text(from, "key"), text(from, "at"), {}, integer(from, "total")};
+    Order order{integer(from, "order"),
+                string_member(from, "key"),
+                string_member(from, "at"),
+                {},
+                integer(from, "total")};
     for (const json::value& line : from.at("lines").as_array()) {
         const json::object& fields = line.as_object();
-        order.lines.push_back({integer(fields, "item"), text(fields, "title"), integer(fields, "quantity"),
-                               integer(fields, "cost")});
+        order.lines.push_back({integer(fields, "item"), string_member(fields, "title"),
+                               integer(fields, "quantity"), integer(fields, "cost")});
     }
     return order;
 }
@@ -102,6 +102,10 @@ std::string show_order(const Order& order, const Style& style) {
 }
 
 } // namespace
+
+std::string string_member(const json::object& from, std::string_view member) {
+    return printable(std::string_view(from.at(member).as_string()));
+}
 
 boost::asio::awaitable<http::Response> fetch(ShopClient& shop, std::string target) {
     http::ClientRequest request;

@@ -39,6 +39,9 @@ auto with_json(const http::Response& response, Use use) {
     }
 }
 
+/// A string in an answer, made safe for a terminal. Throws when it is missing: call it within with_json().
+std::string string_member(const boost::json::object& from, std::string_view member);
+
 // Books
 
 struct Book {

@@ -119,7 +119,7 @@ private:
     bool may_restock_ = true;
 };
 
-struct Counters {
+struct EventCounters {
     std::int64_t successes = 0, notices = 0, failures = 0;
     base::Duration took{}, longest{};
 
@@ -158,13 +158,13 @@ std::string to_json(const Event& event, const std::string& at) {
 }
 
 /// Flushes each line, so that an interruption never leaves half a line.
-void print(Context& context, Counters& counters, const Event& event) {
+void print(Context& context, EventCounters& counters, const Event& event) {
     counters.add(event);
     const std::string at = base::to_iso8601(context.scheduler.wall_now());
     context.out << (context.json() ? to_json(event, at) : to_text(event, at, context.style)) << std::flush;
 }
 
-std::string summary(const Counters& counters) {
+std::string summary(const EventCounters& counters) {
     return std::to_string(counters.all()) + " requests: " + std::to_string(counters.successes) + " served, " +
            std::to_string(counters.notices) + " out of stock, " + std::to_string(counters.failures) +
            " failed; " + milliseconds(counters.took / std::max<std::int64_t>(1, counters.all()), 1) +
@@ -181,7 +181,7 @@ awaitable<int> simulate(Context& context) {
             base::Random(static_cast<std::uint64_t>(context.options.number("seed", 0, 0, INT64_MAX)));
 
     Simulation simulation(context);
-    Counters counters;
+    EventCounters counters;
     for (std::int64_t visits = 1;; ++visits) {
         const Event visit = co_await simulation.visit();
         print(context, counters, visit);
@@ -197,7 +197,7 @@ awaitable<int> simulate(Context& context) {
     co_return counters.failures < counters.all() ? 0 : 1;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption simulate_options[] = {
     {"interval", "SECONDS", "Between two requests: 5."},
     {"count", "N", "Ends after N requests."},
     {"restock-every", "N", "Restocks after every N requests: 3. 0: never."},
@@ -214,7 +214,7 @@ const Command simulate_command{
         "Does what the original's client does: every few seconds a random search, lookup or purchase, and\n"
         "now and then two more copies of a random book. Ends at Ctrl-C, with a summary. Failures are shown\n"
         "and do not end it; the exit status is 1 when every request failed.\n",
-    .options = options,
+    .options = simulate_options,
     .arguments_min = 0,
     .arguments_max = 0,
     .run = &simulate,

@@ -218,7 +218,7 @@ awaitable<int> status(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption status_options[] = {
     {"watch", "", "Repeats it until Ctrl-C, in place on a terminal."},
     {"interval", "SECONDS", "Between two repetitions: 1."},
     {"count", "N", "Ends after N repetitions."},
@@ -236,7 +236,7 @@ const Command status_command{
         "is damaged. Replicas of a role that are at the same version must have the same digest; one that\n"
         "differs is shown in red. Below: slots of a group without a voter, which version each process runs\n"
         "while they differ, and the frontend's cache.\n",
-    .options = options,
+    .options = status_options,
     .arguments_min = 0,
     .arguments_max = 0,
     .run = &status,

@@ -21,15 +21,15 @@
 #include "ctl/torture_faults.hpp"
 
 namespace bookstore::ctl {
+namespace torture {
 namespace {
 
-using namespace torture;
 using boost::asio::awaitable;
 namespace json = boost::json;
 
 // Options
 
-struct Plan {
+struct TorturePlan {
     std::size_t clients = 0;
     std::size_t items = 0;
     base::Duration duration{};
@@ -53,9 +53,9 @@ void require_both(const Options& options, std::string_view one, std::string_view
 }
 
 /// `seed`: unless --seed is given.
-Plan parse_plan(const Options& options, std::uint64_t seed) {
+TorturePlan parse_plan(const Options& options, std::uint64_t seed) {
     constexpr std::int64_t any = std::numeric_limits<std::int64_t>::max();
-    Plan plan;
+    TorturePlan plan;
     plan.clients = static_cast<std::size_t>(options.number("clients", 16, 1, 256));
     plan.items = static_cast<std::size_t>(options.number("items", 12, 1, 100));
     plan.duration = base::seconds(options.number("seconds", 60, 1, 3600));
@@ -376,7 +376,7 @@ private:
     }
 
     Context& context_;
-    Plan plan_;
+    TorturePlan plan_;
     std::ofstream history_out_, report_out_;
     std::string write_errors_;
     Recorder recorder_;
@@ -389,7 +389,7 @@ awaitable<int> torture_shop(Context& context) {
     co_return co_await torture.run();
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption torture_options[] = {
     {"clients", "N", "Number of clients: 16."},
     {"seconds", "N", "Duration: 60."},
     {"items", "N", "Number of books, which it adds itself: 12."},
@@ -408,6 +408,7 @@ constexpr CommandOption options[] = {
 };
 
 } // namespace
+} // namespace torture
 
 const Command torture_command{
     .name = "torture",
@@ -422,10 +423,10 @@ const Command torture_command{
         "order of all operations explains every answer. Ctrl-C ends it early, and undoes what is left.\n"
         "The books stay. Adding and changing them needs --admin-secret-file when the shop has that.\n"
         "\nExit status: 0 clean, 1 something is wrong, 2 bad usage, 3 undecided.\n",
-    .options = options,
+    .options = torture::torture_options,
     .arguments_min = 0,
     .arguments_max = 0,
-    .run = &torture_shop,
+    .run = &torture::torture_shop,
 };
 
 } // namespace bookstore::ctl

@@ -150,7 +150,7 @@ awaitable<int> verify(Context& context) {
     co_return verification.damaged() ? 1 : 0;
 }
 
-constexpr CommandOption options[] = {
+constexpr CommandOption verify_options[] = {
     {"secret-file", "FILE", "The cluster's credential, when it has one."},
 };
 
@@ -171,7 +171,7 @@ const Command verify_command{
         "FILE is a backup, which is read as a whole.\n"
         "Each damage is listed with its remedy.\n"
         "\nExit status: 0 clean; 1 damaged, or not readable; 2 bad usage.\n",
-    .options = options,
+    .options = verify_options,
     .arguments_min = 0,
     .arguments_max = 1,
     .run = &verify,
