@@ -24,10 +24,14 @@ constexpr std::string_view orders_name = "orders";
 constexpr std::string_view outcomes_name = "outcomes";
 constexpr std::string_view changes_name = "changes";
 constexpr std::string_view memory_name = "memory";
+constexpr std::string_view age_sales_name = "age_sales";
+constexpr std::string_view age_outcomes_name = "age_outcomes";
+constexpr std::string_view age_seconds_name = "age_seconds";
 
 constexpr std::uint64_t memory_default = 1u << 30;
 constexpr std::uint64_t refusals_part = 16; ///< of the limit
 constexpr std::uint64_t changes_part = 8;
+constexpr std::uint64_t age_seconds_max = 1ull << 32; ///< 136 years; fits into a base::Duration
 
 bool is_valid_with_id(const Book& book) {
     return number(book.id) >= 1 && number(book.id) <= item_number_max && !problem_with(book);
@@ -69,6 +73,7 @@ struct CatalogState::Impl {
     CatalogOutcome apply(const AddBook& add);
     CatalogOutcome apply(const ConfirmSales& confirm);
     CatalogOutcome apply(const ForgetKeys& forget);
+    CatalogOutcome apply(const KeyAge& age);
     CatalogOutcome apply(const LimitMemory& limit);
     CatalogOutcome apply(const RenumberChanges& renumber);
     CatalogOutcome apply(const ContinueOrders& orders);
@@ -89,6 +94,7 @@ struct CatalogState::Impl {
     Inventory inventory;
     Sales sales;
     RememberedOutcomes outcomes;
+    std::optional<KeyAge> key_age;
     std::uint64_t parts = 0; ///< loaded parts of the first catalogue
     bool open = false;
     bool waiting = false;         ///< open, but waits for ContinueOrders
@@ -258,6 +264,14 @@ CatalogOutcome CatalogState::Impl::apply(const ForgetKeys& forget) {
     return Done{};
 }
 
+CatalogOutcome CatalogState::Impl::apply(const KeyAge& age) {
+    if (age.sales > sales.last() || age.outcomes > outcomes.last() || age.seconds > age_seconds_max)
+        return InvalidCommand{};
+    key_age = age;
+    shop_changed = true;
+    return Done{};
+}
+
 CatalogOutcome CatalogState::Impl::apply(const LimitMemory& limit) {
     if (limit.bytes == 0 || limit.bytes > std::numeric_limits<std::int64_t>::max()) return InvalidCommand{};
     memory_max = limit.bytes;
@@ -291,6 +305,10 @@ void CatalogState::Impl::load_shop_row(const base::Row& row) {
         const auto least = static_cast<std::int64_t>(std::max<std::uint64_t>(1, min));
         return static_cast<std::uint64_t>(in.integer(least, static_cast<std::int64_t>(max)));
     };
+    const auto at_most = [&in](std::uint64_t max) {
+        return static_cast<std::uint64_t>(in.integer(0, static_cast<std::int64_t>(max)));
+    };
+    const auto age = [this]() -> KeyAge& { return key_age ? *key_age : key_age.emplace(); };
     if (name == parts_name)
         parts = in.number();
     else if (name == open_name)
@@ -303,6 +321,12 @@ void CatalogState::Impl::load_shop_row(const base::Row& row) {
         inventory.load_last_change(at_least(inventory.last_change(), change_number_max));
     else if (name == memory_name)
         memory_max = in.number();
+    else if (name == age_sales_name)
+        age().sales = OrderNumber{at_most(order_number_max)};
+    else if (name == age_outcomes_name)
+        age().outcomes = at_most(order_number_max);
+    else if (name == age_seconds_name)
+        age().seconds = at_most(age_seconds_max);
     else
         in.reject("is unknown to this version");
 }
@@ -314,6 +338,11 @@ void CatalogState::Impl::visit_shop_rows(auto visit) const {
     if (outcomes.last() > 0) visit(outcomes_name, static_cast<std::int64_t>(outcomes.last()));
     if (inventory.last_change() > 0) visit(changes_name, static_cast<std::int64_t>(inventory.last_change()));
     if (memory_max != 0) visit(memory_name, static_cast<std::int64_t>(memory_max));
+    if (key_age) {
+        visit(age_sales_name, static_cast<std::int64_t>(number(key_age->sales)));
+        visit(age_outcomes_name, static_cast<std::int64_t>(key_age->outcomes));
+        visit(age_seconds_name, static_cast<std::int64_t>(key_age->seconds));
+    }
 }
 
 std::uint64_t CatalogState::Impl::shop_digest() const {
@@ -467,6 +496,14 @@ std::uint64_t CatalogState::last_outcome() const {
 
 std::uint64_t CatalogState::memory_max() const {
     return impl_->limit();
+}
+
+std::uint64_t CatalogState::sales_bytes() const {
+    return impl_->sales.bytes();
+}
+
+std::optional<KeyAge> CatalogState::key_age() const {
+    return impl_->key_age;
 }
 
 bool CatalogState::crowded_by_refusals() const {

@@ -45,9 +45,11 @@ tests:
       - {series: 'bookstored_backup_timestamp_seconds{group="catalog", instance="a:3211"}', values: '-900000x400'}
       - {series: 'bookstored_backup_timestamp_seconds{group="catalog", instance="b:3211"}', values: '-700000x400'}
       - {series: 'bookstored_backup_timestamp_seconds{group="order", instance="a:3212"}', values: '-500000x400'}
+      - {series: 'bookstored_key_memory_ratio{instance="a:3211"}', values: '0.9x400'}
     promql_expr_test:
       - expr: count by (alertname, key, group) (ALERTS{alertstate="firing"})
         eval_time: 25h
         exp_samples:
           - {labels: '{alertname="BookstoredConfigurationDiffers", key="http.idle-ms"}', value: 1}
           - {labels: '{alertname="BookstoredBackupOld", group="catalog"}', value: 1}
+          - {labels: '{alertname="BookstoredKeyMemoryFull"}', value: 1}

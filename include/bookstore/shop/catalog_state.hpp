@@ -49,6 +49,7 @@ public:
 ///       outcomes  number of the last row of `outcomes`
 ///       changes   last change number
 ///       memory    limit for remembered outcomes in bytes
+///       age_sales, age_outcomes, age_seconds   the last KeyAge
 class CatalogState final : public base::StateMachine {
 public:
     using Command = CatalogCommand;
@@ -80,7 +81,7 @@ public:
     /// At most `limit` books with ids above `after`, by id; of all topics or of one.
     std::vector<const Book*> page(std::optional<std::string_view> topic, ItemId after,
                                   std::size_t limit) const;
-    /// At most `limit` topics of books, behind `after`, in the order of their bytes.
+    /// At most `limit` topics of books that sort after `after`, in the order of their bytes.
     std::vector<std::string_view> topics(std::string_view after, std::size_t limit) const;
 
     /// At most `limit` sales with numbers up to `until` whose orders are perhaps not recorded yet, by number.
@@ -98,6 +99,8 @@ public:
     /// is for refusals, which clients can cause at will, and an eighth for keyed changes. A request that
     /// needs more gets MemoryFull.
     std::uint64_t memory_max() const;
+    std::uint64_t sales_bytes() const;     ///< at memory_max(), new purchases are refused
+    std::optional<KeyAge> key_age() const; ///< the last one that was applied
     /// Refusals use more than half of their memory.
     bool crowded_by_refusals() const;
     /// A command that forgets at most `limit` outcomes of each kind, the oldest, numbered up to `until`. The

@@ -18,7 +18,7 @@ namespace bookstore::shop {
 /// The highest feature level of this program: a version of everything that processes send each other and
 /// write to logs and states. A group uses the highest level that all its members support, so hosts can be
 /// upgraded one by one. docs/architecture/replication.md says what a higher level needs.
-///   2: the catalog can be asked for its topics
+///   2: the catalog can be asked for its topics, and knows the command KeyAge
 inline constexpr std::uint64_t feature_level = 2;
 
 // ---- Commands of the catalog group ----
@@ -90,6 +90,19 @@ struct ForgetKeys {
     bool operator==(const ForgetKeys&) const = default;
 };
 
+/// States that the sales and other outcomes up to these numbers are at least `seconds` old. The catalog keeps
+/// the last such statement, so that keys expire although processes restart. A late or repeated one is still
+/// true, and only delays that.
+struct KeyAge {
+    static constexpr std::uint64_t feature_level = 2;
+
+    OrderNumber sales{};
+    std::uint64_t outcomes = 0;
+    std::uint64_t seconds = 0;
+
+    bool operator==(const KeyAge&) const = default;
+};
+
 /// Limits the memory for remembered outcomes. See CatalogState::memory_max().
 struct LimitMemory {
     std::uint64_t bytes = 0;
@@ -116,7 +129,7 @@ struct ContinueOrders {
 };
 
 using CatalogCommand = std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory,
-                                    RenumberChanges, ContinueOrders>;
+                                    RenumberChanges, ContinueOrders, KeyAge>;
 
 // ---- Commands of the order group ----
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <prometheus/gauge.h>
+
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
@@ -13,6 +15,7 @@ namespace {
 constexpr base::Duration interval = base::seconds(1);
 constexpr base::Duration interval_until_open = base::milliseconds(20);
 constexpr base::Duration proposal_time = base::seconds(5);
+constexpr base::Duration key_age_interval_min = base::seconds(10);
 constexpr std::size_t keys_per_command = 1'000; ///< more would delay other commands
 
 /// A refusal must outlive the earlier attempts of its purchase, or a late one could still be executed after
@@ -30,7 +33,11 @@ CatalogMaintenance::CatalogMaintenance(const NodeContext& context, CatalogReplic
       replica_(replica),
       sale_clock_(context.config.sale_retention),
       outcome_clock_(context.config.sale_retention),
-      refusal_clock_(std::min(refusal_age_min(context.config), context.config.sale_retention)) {}
+      refusal_clock_(std::min(refusal_age_min(context.config), context.config.sale_retention)),
+      key_age_seen_(context.scheduler.now()),
+      key_memory_(context.metrics.gauge("bookstored_key_memory_ratio",
+                                        "The used part of shop.remembered-mb; at 1, purchases are refused")) {
+}
 
 void CatalogMaintenance::stop() {
     stopped_ = true;
@@ -47,11 +54,17 @@ void CatalogMaintenance::schedule() {
 
 boost::asio::awaitable<void> CatalogMaintenance::run() {
     const auto now = context_.scheduler.now();
-    sale_clock_.record(shop::number(replica_.state().last_order()), now);
-    outcome_clock_.record(replica_.state().last_outcome(), now);
-    refusal_clock_.record(replica_.state().last_outcome(), now);
+    const shop::CatalogState& state = replica_.state();
+    sale_clock_.record(shop::number(state.last_order()), now);
+    outcome_clock_.record(state.last_outcome(), now);
+    refusal_clock_.record(state.last_outcome(), now);
+    if (key_age_ != state.key_age()) {
+        key_age_ = state.key_age();
+        key_age_seen_ = now;
+    }
+    key_memory_.Set(static_cast<double>(state.sales_bytes()) / static_cast<double>(state.memory_max()));
     try {
-        if (active() && replica_.state().open())
+        if (active() && state.open())
             co_await forget_old_keys();
         else if (active())
             co_await load_catalog();
@@ -113,15 +126,43 @@ boost::asio::awaitable<void> CatalogMaintenance::forget_old_keys() {
     }
     const auto now = context_.scheduler.now();
     while (active()) {
-        const NumberClock& refusals = state.crowded_by_refusals() ? refusal_clock_ : outcome_clock_;
-        shop::ForgetKeys until{shop::OrderNumber{sale_clock_.old_number(now)}, refusals.old_number(now),
-                               outcome_clock_.old_number(now)};
-        if (MUTANT("forgets-keys-early")) until.sales = state.last_order();
-        const shop::CatalogCommand old = state.forgettable(until, keys_per_command);
-        if (old == shop::CatalogCommand{shop::ForgetKeys{}}) co_return;
+        const shop::CatalogCommand old = state.forgettable(expired_keys(now), keys_per_command);
+        if (old == shop::CatalogCommand{shop::ForgetKeys{}}) break;
         const auto forgotten = co_await propose(old);
         if (!forgotten) co_return;
     }
+    if (const auto age = next_key_age(now); age && active()) {
+        const shop::CatalogCommand command = *age;
+        static_cast<void>(co_await propose(command)); // after a failure, the next run tries again
+    }
+}
+
+shop::ForgetKeys CatalogMaintenance::expired_keys(base::TimePoint now) const {
+    const shop::CatalogState& state = replica_.state();
+    const NumberClock& refusals = state.crowded_by_refusals() ? refusal_clock_ : outcome_clock_;
+    const shop::KeyAge stored = key_age_expired() ? *key_age_ : shop::KeyAge{};
+    shop::ForgetKeys until{std::max(stored.sales, shop::OrderNumber{sale_clock_.old_number(now)}),
+                           std::max(stored.outcomes, refusals.old_number(now)),
+                           std::max(stored.outcomes, outcome_clock_.old_number(now))};
+    if (MUTANT("forgets-keys-early")) until.sales = state.last_order();
+    return until;
+}
+
+bool CatalogMaintenance::key_age_expired() const {
+    return key_age_ && base::seconds(key_age_->seconds) >= context_.config.sale_retention;
+}
+
+std::optional<shop::KeyAge> CatalogMaintenance::next_key_age(base::TimePoint now) const {
+    const shop::CatalogState& state = replica_.state();
+    const base::Duration passed = now - key_age_seen_;
+    const bool due =
+        passed >= std::max(key_age_interval_min, context_.config.sale_retention / NumberClock::marks_max);
+    if (!due || state.outcome_count() == 0 || replica_.status().feature_level < shop::KeyAge::feature_level)
+        return std::nullopt;
+    if (!key_age_ || key_age_expired()) return shop::KeyAge{state.last_order(), state.last_outcome(), 0};
+    shop::KeyAge older = *key_age_;
+    older.seconds += static_cast<std::uint64_t>(passed / base::seconds(1));
+    return older;
 }
 
 } // namespace bookstore::roles::catalog

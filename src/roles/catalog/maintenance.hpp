@@ -3,9 +3,11 @@
 /// Background work of the catalog's leader: loads the first catalogue of a new shop, and forgets old keys.
 ///
 /// Keys are remembered for the retention time, by this process's monotonic clock. A new process counts from
-/// its start, so a crash only extends the time. Refusals, which any client can cause, are forgotten earlier
-/// when they use more than half of their memory.
+/// its start. So that keys expire in a shop that restarts every night, too, the leader also writes the age of
+/// one set of keys to the state (shop::KeyAge), and its successors continue from there. Refusals, which any
+/// client can cause, are forgotten earlier when they use more than half of their memory.
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <boost/asio/awaitable.hpp>
@@ -33,6 +35,11 @@ private:
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<void> load_catalog();
     boost::asio::awaitable<void> forget_old_keys();
+    /// The last keys of each kind that are old enough to be forgotten.
+    shop::ForgetKeys expired_keys(base::TimePoint now) const;
+    bool key_age_expired() const;
+    /// The statement to propose, if one is due. Call it when all expired keys are forgotten.
+    std::optional<shop::KeyAge> next_key_age(base::TimePoint now) const;
     /// Throws std::runtime_error when the file cannot be used.
     shop::LoadCatalog read_part(std::uint64_t number);
     void set_problem(const std::string& problem);
@@ -40,9 +47,12 @@ private:
 
     NodeContext context_;
     CatalogReplica& replica_;
-    NumberClock sale_clock_;    ///< sales older than the retention time
-    NumberClock outcome_clock_; ///< refusals and changes older than that
-    NumberClock refusal_clock_; ///< refusals older than any pending attempt of their purchase
+    NumberClock sale_clock_;              ///< sales older than the retention time
+    NumberClock outcome_clock_;           ///< refusals and changes older than that
+    NumberClock refusal_clock_;           ///< refusals older than any pending attempt of their purchase
+    std::optional<shop::KeyAge> key_age_; ///< of the state
+    base::TimePoint key_age_seen_;        ///< when this process first saw key_age_
+    prometheus::Gauge& key_memory_;
     std::unique_ptr<CatalogLoader> loader_;
     std::string problem_;
     std::unique_ptr<base::Timer> timer_;

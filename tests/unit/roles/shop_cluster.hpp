@@ -45,6 +45,18 @@ public:
     bool run_until_ready(base::Duration at_most = base::seconds(10)) {
         return scheduler.run_until([this] { return all_ready(); }, at_most);
     }
+    /// Stops a catalog or order server, and starts a new process on its disk.
+    void restart(cluster::Role role, unsigned id) {
+        bool stopped = false;
+        boost::asio::co_spawn(scheduler.executor(), node(role, id).stop(scheduler.now() + base::seconds(5)),
+                              [&](std::exception_ptr failure) { stopped = !failure; });
+        REQUIRE(scheduler.run_until([&] { return stopped; }, base::seconds(10)));
+        Process& restarted = process(role, id);
+        restarted.nodes.clear();
+        restarted.transport.reset();
+        start_nodes(restarted);
+        REQUIRE(run_until_ready());
+    }
     /// Nothing reaches the process any more, nor leaves it.
     void cut_off(cluster::Role role, unsigned id) {
         for (const Process& other : processes_)
@@ -95,13 +107,12 @@ private:
         test::StateDisk state;
     };
     struct Process {
-        Process(ShopCluster& cluster, cluster::Config c)
-            : config(std::move(c)), transport(cluster.network, config.self()) {}
+        explicit Process(cluster::Config c) : config(std::move(c)) {}
 
         cluster::Config config;
         base::Random random{7};
         base::Metrics metrics;
-        test::VirtualTransport transport;
+        std::optional<test::VirtualTransport> transport;
         std::map<std::string, Disks> disks;
         std::vector<std::unique_ptr<Node>> nodes;
     };
@@ -115,10 +126,14 @@ private:
         cluster::Config config = layout_;
         config.role = role;
         config.id = id;
-        Process& started = processes_.emplace_back(*this, config);
+        Process& started = processes_.emplace_back(config);
         started.random = base::Random(processes_.size());
+        start_nodes(started);
+    }
+    void start_nodes(Process& started) {
+        started.transport.emplace(network, started.config.self());
         const NodeContext context{started.config, scheduler.executor(), scheduler,
-                                  started.random, started.metrics,      started.transport};
+                                  started.random, started.metrics,      *started.transport};
         const OpenDisk open = [this, &started](const std::string& group,
                                                std::span<const base::Table> tables) {
             Disks& disks = started.disks[group];

@@ -108,6 +108,35 @@ TEST_CASE("a key is a new one after the retention time, and orders stay", "[role
     CHECK(find(shop, 0, 1)->key == "k");
 }
 
+TEST_CASE("keys expire although the catalog restarts more often than the retention time", "[roles][shop]") {
+    ShopCluster shop(1, 1, base::seconds(100));
+    REQUIRE(shop.run_until_ready());
+    const auto run_with_restarts = [&](int restarts) {
+        for (int i = 0; i < restarts; ++i) {
+            shop.scheduler.run_for(base::seconds(40));
+            shop.restart(Role::catalog, 0);
+        }
+    };
+    // Under a remembered key, a purchase of another book is refused.
+    const auto is_remembered = [&](const std::string& key) {
+        return !std::holds_alternative<shop::Sold>(sell_only(shop, key, {line(3)}).value());
+    };
+    REQUIRE(shop.buy(0, "first", {line(1)}));
+    REQUIRE(shop.buy(0, "refused", {line(2, 6)})->result == Result::out_of_stock);
+    run_with_restarts(2);
+    CHECK(is_remembered("first"));
+    CHECK(is_remembered("refused"));
+
+    REQUIRE(shop.buy(0, "second", {line(1)}));
+    run_with_restarts(2);
+    CHECK_FALSE(is_remembered("first"));
+    CHECK_FALSE(is_remembered("refused"));
+    CHECK(is_remembered("second"));
+
+    run_with_restarts(4);
+    CHECK_FALSE(is_remembered("second"));
+}
+
 TEST_CASE("a flood of refused purchases is deleted early and does not stop others", "[roles][shop]") {
     ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());

@@ -33,6 +33,7 @@ const std::vector<CatalogCommand> catalog_commands{
     ConfirmSales{},
     ConfirmSales{{{OrderNumber{1}, OrderNumber{7}}, {OrderNumber{9}, OrderNumber{id_max}}}},
     ForgetKeys{OrderNumber{17}, 0, id_max},
+    KeyAge{OrderNumber{7}, 3, 86'400},
     LimitMemory{id_max},
     RenumberChanges{17, id_max},
     ContinueOrders{OrderNumber{100'000}},
@@ -120,7 +121,7 @@ TEST_CASE("damaged bytes are refused or decode to a valid value", "[shop][codec]
 
 TEST_CASE("unknown kinds are refused", "[shop][codec]") {
     CHECK_FALSE(decode_catalog_command(std::string(1, '\0')).has_value());
-    CHECK_FALSE(decode_catalog_command("\x0a").has_value());
+    CHECK_FALSE(decode_catalog_command("\x0b").has_value());
     CHECK_FALSE(decode_catalog_outcome(std::string(1, '\0')).has_value());
     CHECK_FALSE(decode_catalog_outcome("\x0e").has_value());
     CHECK_FALSE(decode_order_command("\x02").has_value());
