@@ -210,7 +210,9 @@ awaitable<base::result<FindOrderAnswer>> OrderService::find_order(FindOrderReque
     if (!replica_.state().is_recorded(number)) co_return answer;
     auto orders = co_await list(shop::OrderNumber{request.number - 1}, 1, deadline);
     if (!orders) co_return orders.error();
-    if (!orders->empty() && orders->front().number == number) answer.order = std::move(orders->front());
+    // The disk has lost the row. Scrubbing will repair that; until then another replica must answer.
+    if (orders->empty() || orders->front().number != number) co_return Errc::storage_failed;
+    answer.order = std::move(orders->front());
     co_return answer;
 }
 

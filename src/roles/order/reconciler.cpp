@@ -48,19 +48,28 @@ boost::asio::awaitable<void> Reconciler::run() {
 boost::asio::awaitable<bool> Reconciler::reconcile() {
     const auto unconfirmed = co_await fetch_unconfirmed();
     if (!unconfirmed || !active()) co_return false;
-    const shop::OrderState& orders = replica_.state();
     if (unconfirmed->waits_for_order_number) {
-        const auto last = std::max(unconfirmed->last, orders.last_number());
+        // A recovered log may end with sales that were never committed, and whose numbers other orders have
+        // got. Confirm first: the key of a confirmed sale is compared with its order when it is repeated.
+        const bool confirmed = co_await confirm(unconfirmed->first);
+        if (!confirmed) co_return false;
+        const auto last = std::max(unconfirmed->last, replica_.state().last_number());
         std::string command = encode(shop::CatalogCommand{shop::ContinueOrders{shop::following(last)}});
-        co_await propose(std::move(command));
+        if (active()) co_await propose(std::move(command));
         co_return false;
     }
     const bool complete = co_await record_missing(unconfirmed->sales);
-    if (!active() || shop::number(unconfirmed->first) == 0) co_return false;
-    const shop::ConfirmSales confirm{orders.recorded(unconfirmed->first, ranges_per_command)};
-    std::string command = encode(shop::CatalogCommand{confirm});
-    const bool confirmed = !confirm.recorded.empty() && co_await propose(std::move(command));
-    co_return confirmed&& complete && !unconfirmed->sales.empty() && active();
+    if (!active()) co_return false;
+    const bool confirmed = co_await confirm(unconfirmed->first);
+    co_return !unconfirmed->sales.empty() && complete && confirmed && active();
+}
+
+boost::asio::awaitable<bool> Reconciler::confirm(shop::OrderNumber first) {
+    if (shop::number(first) == 0) co_return true;
+    const shop::ConfirmSales sales{replica_.state().recorded(first, ranges_per_command)};
+    if (sales.recorded.empty()) co_return true;
+    std::string command = encode(shop::CatalogCommand{sales});
+    co_return co_await propose(std::move(command));
 }
 
 boost::asio::awaitable<base::result<UnconfirmedAnswer>> Reconciler::fetch_unconfirmed() {

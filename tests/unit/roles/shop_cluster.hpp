@@ -40,6 +40,9 @@ public:
 
     const net::Endpoint& endpoint(cluster::Role role, unsigned id) const { return layout_.of(role).at(id); }
     Node& node(cluster::Role role, unsigned id) { return *process(role, id).nodes.front(); }
+    test::StateDisk& stored_orders(unsigned id) {
+        return process(cluster::Role::order, id).disks.at("order").state;
+    }
     std::size_t nodes_of_frontend() { return process(cluster::Role::frontend, 0).nodes.size(); }
 
     bool run_until_ready(base::Duration at_most = base::seconds(10)) {
@@ -86,14 +89,18 @@ public:
         return answer_repeated(purchase, *answer,
                                call<FindOrderAnswer>(order_server, method::find_order, encode(before)));
     }
-    /// As an order replica proposes to the catalog, which may have to look for its leader.
     base::result<replication::BatchResult> propose_to_catalog(replication::PackedStrings commands) {
+        return propose(cluster::Role::catalog, catalog_group_methods, std::move(commands));
+    }
+    /// At the first server of the group, as soon as it leads.
+    base::result<replication::BatchResult> propose(cluster::Role role, std::uint16_t methods,
+                                                   replication::PackedStrings commands) {
         cluster::Group group;
-        group.slots.push_back({endpoint(cluster::Role::catalog, 0), false});
-        cluster::LeaderClient catalog(client, scheduler, group);
-        const auto applied = test::begin(
-            scheduler, propose_all_to(catalog, catalog_group_methods, std::move(commands),
-                                      scheduler.now() + base::seconds(3), cluster::Repeat::always));
+        group.slots.push_back({endpoint(role, 0), false});
+        cluster::LeaderClient leader(client, scheduler, group);
+        const auto applied = test::begin(scheduler, propose_all_to(leader, methods, std::move(commands),
+                                                                   scheduler.now() + base::seconds(3),
+                                                                   cluster::Repeat::always));
         REQUIRE(scheduler.run_until([&] { return applied->has_value(); }, base::seconds(10)));
         return std::move(**applied);
     }

@@ -137,6 +137,17 @@ TEST_CASE("keys expire although the catalog restarts more often than the retenti
     CHECK_FALSE(is_remembered("second"));
 }
 
+TEST_CASE("an order that a disk has lost is an error, not an unknown order", "[roles][shop]") {
+    ShopCluster shop(1, 1);
+    REQUIRE(shop.run_until_ready());
+    REQUIRE(shop.buy(0, "k", {line(1)}));
+    shop.scheduler.run_for(base::seconds(10));
+    REQUIRE(shop.stored_orders(0).written.rows.erase({shop::OrderState::orders_table, std::int64_t{1}}) == 1);
+    const auto answer = shop.call<FindOrderAnswer>(shop.endpoint(Role::order, 0), method::find_order,
+                                                   encode(FindOrderRequest{1}));
+    CHECK(answer.error() == Errc::storage_failed);
+}
+
 TEST_CASE("a flood of refused purchases is deleted early and does not stop others", "[roles][shop]") {
     ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());

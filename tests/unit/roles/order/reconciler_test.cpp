@@ -92,6 +92,23 @@ TEST_CASE("a new leader completes what a lost one was recording, once", "[roles]
     check_orders(shop, (leader + 1) % 3, sales);
 }
 
+TEST_CASE("a recovered catalog never answers a purchase with the number of another order",
+          "[roles][reconciler]") {
+    ShopCluster shop(1, 1);
+    REQUIRE(shop.run_until_ready());
+    // The lost majority gave number 1 to one purchase, the recovered log gives it to another.
+    const shop::Order recorded{shop::OrderNumber{1}, "committed", {}, {{shop::ItemId{2}, "Title", 1, 5}}, 5};
+    REQUIRE(shop.propose(Role::order, order_group_methods,
+                         {encode(shop::OrderCommand{shop::RecordOrder{recorded}})}));
+    const std::vector<shop::Line> lines{{shop::ItemId{1}, 1}};
+    REQUIRE(shop.propose_to_catalog({encode(shop::CatalogCommand{shop::Sell{"uncommitted", lines, {}}}),
+                                     encode(shop::CatalogCommand{shop::RenumberChanges{0, 1'000}})}));
+    REQUIRE(shop.run_until_ready());
+
+    CHECK(shop.buy(0, "uncommitted", lines).value().result == PurchaseAnswer::Result::key_reused);
+    CHECK(order(shop, 0, 1) == recorded);
+}
+
 TEST_CASE("one answer has no more unconfirmed sales than one proposal can record", "[roles][reconciler]") {
     ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
