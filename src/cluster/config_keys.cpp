@@ -244,8 +244,8 @@ const std::array keys{
         "failover takes about 1.7 times as long.",
         [](Config& c, uint64_t v) { c.timings.election = ms(v); }},
     Key{"consensus", "feature-level-max", "N", "1000", "", {1, 1'000}, "",
-        "The highest feature level (version of stored data and messages) that this process supports. To be able to undo an "
-        "upgrade, set it to the present level before.",
+        "The highest feature level (version of stored data and messages) that this process supports. Before an upgrade "
+        "that you may want to undo, set it to the level in use.",
         [](Config& c, uint64_t v) { c.feature_level_max = v; }},
     Key{"consensus", "heartbeat-ms", "MS", "50", "ms", {1, minute_ms}, "",
         "Interval between heartbeats of a leader. Less than half of election-ms.",

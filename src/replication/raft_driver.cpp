@@ -83,6 +83,8 @@ void RaftDriver::halt() {
 
 void RaftDriver::carry_out(consensus::Effects effects) {
     if (effects.lost_entries) return node_.log_lost_entries();
+    // One message may bring a higher level together with commands of that level.
+    if (!node_.require_feature_level(raft_->configuration())) return;
     node_.check_leadership(); // first, because entries committed below may replace those of a deposed leader
     for (const auto& message : effects.messages)
         send(message); // before the disk, because the network takes longer

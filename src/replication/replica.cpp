@@ -292,7 +292,6 @@ void Node::notify_leader(GroupMethod method, base::Duration interval) {
 }
 
 void Node::on_idle() {
-    if (!require_feature_level(raft()->configuration())) return;
     if (leading() && !batcher.leads()) start_leading();
     if (leader_slot()) last_leader_at = env.scheduler.now();
     membership.check();

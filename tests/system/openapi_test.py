@@ -186,6 +186,7 @@ class OpenApi(unittest.TestCase):
         self.seen = set()
         with Shop(catalogs=2, orders=2, frontends=1, settings=STEADY, books=BOOKS, credentials=True) as self.shop:
             self.shop.start()
+            wait_until(lambda: self.shop.get('/v1/topics').status == 200, what='the newest feature level')
             self.shop.bought((1, 1), key='the-first')
             self.assertEqual(DOCUMENT, self.shop.get('/openapi.json').json())
             self.try_backup()

@@ -71,7 +71,9 @@ awaitable<http::Response> ReadHandler::answer(ReadRequest parsed, http::Request 
         }
         if (query.feature_level() > 1 &&
             query.feature_level() > selector_.feature_level(cluster::Role::catalog))
-            co_return http::problem_from(Errc::not_ready, "The catalog servers are being upgraded.");
+            co_return http::problem_from(Errc::not_ready, "The catalog group does not use feature level " +
+                                                              std::to_string(query.feature_level()) +
+                                                              " yet.");
         if (const auto* cached = cache_.find(key)) {
             auto response = to_response(*cached, cache_source);
             if (response.body.size() < http::large_body_bytes) cache_.name_target(key, request.target);

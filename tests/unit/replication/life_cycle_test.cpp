@@ -81,6 +81,7 @@ TEST_CASE("replicas are upgraded one by one; then an older program cannot take p
     group.start(2, false);
     REQUIRE(group.run([&] { return group[2].fatal.has_value(); }));
     CHECK_THAT(*group[2].fatal, Contains("feature level 2"));
+    CHECK(group.replica(2).applied() == 0);
 }
 
 TEST_CASE("a leader whose log write fails stops for good") {
