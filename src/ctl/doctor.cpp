@@ -169,8 +169,7 @@ const Command doctor_command{
         "disks, open files, certificates, votes, the last backup, and the idle time-out of a proxy.\n"
         "With --config, all processes in the file are asked; with --endpoints alone, those that a frontend\n"
         "names. To check a proxy, give its address as --endpoints beside --config.\n"
-        "--output=json adds the metrics, settings and status of all processes, for whoever helps you. It "
-        "has\n"
+        "--output=json adds the metrics, settings and status of all processes, as a support file. It has\n"
         "addresses and settings, but no secrets, books or orders.\n"
         "\nExit status: 0 nothing to do; 1 something was found; 3 a process answers others, but not this "
         "host.\n",

@@ -11,6 +11,7 @@
 #include <boost/json/object.hpp>
 
 #include <bookstore/base/time.hpp>
+#include <bookstore/shop/commands.hpp>
 
 namespace bookstore::ctl::doctor {
 namespace {
@@ -157,10 +158,10 @@ void check_processes(const Facts& facts, Check& check) {
             check.findings.push_back({error, where, "cannot serve: " + process.unready,
                                       "on its host, journalctl -u " + unit_of(process) + " says more"});
     }
-    check.summary = std::to_string(facts.processes.size()) + " answer and can serve";
+    check.summary = "all " + std::to_string(facts.processes.size()) + " are ready";
 }
 
-/// What most processes have; in a tie, what comes first.
+/// The value that most processes have; in a tie, the first one.
 std::string most_common(const std::map<std::string, std::string>& value_by_process) {
     std::map<std::string, int> counts;
     for (const auto& [process, value] : value_by_process)
@@ -176,9 +177,13 @@ void check_configuration(const Facts& facts, Check& check) {
             const std::string key = label(sample, "key"), value = label(sample, "value");
             if (label(sample, "source") == "file") values[key][process.name] = value;
             if (key.starts_with("unsafe.") && !value.empty())
-                check.findings.push_back({Severity::error, place_of(process),
-                                          "works without guarantees, for measurements: " + key,
+                check.findings.push_back({Severity::error, place_of(process), "has an unsafe setting: " + key,
                                           "remove this key, and restart all processes"});
+            if (key == "consensus.feature-level-max" &&
+                std::strtoull(value.c_str(), nullptr, 10) < shop::feature_level)
+                check.findings.push_back(
+                    {Severity::warning, place_of(process), key + " = " + value + " keeps new features off",
+                     "if you will not undo the upgrade, remove this key and restart the process"});
         });
     std::map<std::string, std::string> differences;
     for (const auto& [key, by_process] : values) {
@@ -197,7 +202,7 @@ void check_configuration(const Facts& facts, Check& check) {
     check.summary = "the same in all processes";
 }
 
-/// As the first frontend that answers has them.
+/// Uses the status of the first frontend that answers.
 void check_versions(const Facts& facts, Check& check) {
     std::map<std::string, std::string> processes; // by version
     for (const Process& frontend : facts.processes) {
@@ -211,7 +216,8 @@ void check_versions(const Facts& facts, Check& check) {
             processes[version] += (processes[version].empty() ? "" : ", ") + process->name;
         }
     }
-    check.summary = processes.empty() ? "no frontend knows them" : "all run " + processes.begin()->first;
+    check.summary =
+        processes.empty() ? "unknown, no frontend reports them" : "all run " + processes.begin()->first;
     if (processes.size() < 2) return;
     std::string all;
     for (const auto& [version, names] : processes)
@@ -280,7 +286,7 @@ void check_files(const Facts& facts, Check& check) {
                                       whole(total(process, "process_max_fds")) + " files",
                                   "raise LimitNOFILE= of its unit to " + whole(2 * wanted + 1'024)});
     }
-    check.summary = "enough for all connections; " + whole(most) + " are open at most";
+    check.summary = "enough for all connections; the busiest process has " + whole(most);
 }
 
 void check_certificates(const Facts& facts, Check& check) {
@@ -301,7 +307,7 @@ void check_certificates(const Facts& facts, Check& check) {
     check.summary = first == INFINITY ? "TLS is off" : "valid until " + date(first);
 }
 
-/// Addresses, as the first frontend that knows them has it.
+/// Their addresses, from the first frontend that reports any.
 std::string slots_without_voter(const Facts& facts, std::string_view group) {
     for (const Process& frontend : facts.processes)
         for (const json::value& shown : list(frontend.status, "groups")) {
@@ -340,7 +346,9 @@ void check_votes(const Facts& facts, Check& check) {
                  "tolerates fewer failures: votes are missing at " + slots_without_voter(facts, group),
                  "start them; bookstorectl member list " + std::string(group) + " shows when they vote"});
     }
-    check.summary = "both groups have a leader and all their voters";
+    const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);
+    check.summary = all_answer ? "both groups have a leader and all their voters"
+                               : "both groups have a leader; processes that are down do not vote";
 }
 
 void check_backup(const Facts& facts, Check& check) {
@@ -353,7 +361,7 @@ void check_backup(const Facts& facts, Check& check) {
             });
         last = std::min(last, newest);
     }
-    check.summary = "the last one is of " + date(last);
+    check.summary = "the last backup was made on " + date(last);
     if (facts.now - last < backup_age_max) return;
     check.findings.push_back({Severity::warning, "shop",
                               last == 0 ? "no replica knows of a backup" : check.summary,
@@ -373,8 +381,9 @@ void check_proxies(const Facts& facts, Check& check) {
         const double closed = total(process, "bookstored_http_closed_idle_total");
         if (closed == 0 || !process.name.starts_with("frontend")) continue;
         check.findings.push_back({Severity::warning, place_of(process),
-                                  "has closed " + whole(closed) + " idle connections before " +
-                                      *proxies.begin() + " did: requests may fail with 502",
+                                  "has closed " + whole(closed) +
+                                      " idle connections since its start; if they came from " +
+                                      *proxies.begin() + ", requests may fail with 502",
                                   "reduce the proxy's idle time-out for servers below http.idle-ms = " +
                                       key_in_force(process, "http.idle-ms")});
     }

@@ -62,13 +62,13 @@ TEST_CASE("a healthy shop has no findings, and a summary of each check", "[ctl][
         CHECK(check.findings.empty());
         summaries.push_back(check.name + ": " + check.summary);
     }
-    CHECK(summaries == Texts{"processes: 5 answer and can serve", "configuration: the same in all processes",
-                             "versions: no frontend knows them", "clocks: differ by less than 1 s",
+    CHECK(summaries == Texts{"processes: all 5 are ready", "configuration: the same in all processes",
+                             "versions: unknown, no frontend reports them", "clocks: differ by less than 1 s",
                              "disks: at least 1024 MiB free, no damage found",
-                             "open files: enough for all connections; 7 are open at most",
+                             "open files: enough for all connections; the busiest process has 7",
                              "certificates: TLS is off",
                              "votes: both groups have a leader and all their voters",
-                             "backup: the last one is of 2027-01-14", "proxies: none seen"});
+                             "backup: the last backup was made on 2027-01-14", "proxies: none seen"});
 }
 
 TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "[ctl][doctor]") {
@@ -78,6 +78,7 @@ TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "
     CHECK(findings(facts) ==
           Texts{"error processes: catalog-1 (shop-1:21): does not answer: connection refused "
                 "-> on its host, systemctl start bookstored@catalog-1"});
+    CHECK(examine(facts)[7].summary == "both groups have a leader; processes that are down do not vote");
     facts.processes[4].status =
         boost::json::parse(R"({"replicas":[{"address":"shop-1:21","state":"up"}],"groups":[]})");
     CHECK(findings(facts) ==
@@ -114,9 +115,8 @@ TEST_CASE("the process whose configuration differs is named, with the key", "[ct
             "same configuration file on all hosts, then systemctl restart bookstored@catalog-1"});
     CHECK(findings(shop(other + "\"command line\"} 1\n")).empty());
     CHECK(findings(shop(R"(bookstored_config_info{key="unsafe.no-cache",value="x",source="environment"} 1)"
-                        "\n")) ==
-          Texts{"error configuration: catalog-1 (shop-1:21): works without guarantees, for measurements: "
-                "unsafe.no-cache -> remove this key, and restart all processes"});
+                        "\n")) == Texts{"error configuration: catalog-1 (shop-1:21): has an unsafe setting: "
+                                        "unsafe.no-cache -> remove this key, and restart all processes"});
 }
 
 TEST_CASE("an upgrade that is not finished", "[ctl][doctor]") {
@@ -135,6 +135,15 @@ TEST_CASE("an upgrade that is not finished", "[ctl][doctor]") {
         findings(facts).back() ==
         "warning versions: shop: processes run different versions: 1.0.0 at catalog-0; 1.1.0 at catalog-1 -> "
         "finish the upgrade: install the newest package on every host");
+}
+
+TEST_CASE("a limit of the feature level that remains after an upgrade", "[ctl][doctor]") {
+    const std::string limit =
+        R"(bookstored_config_info{key="consensus.feature-level-max",source="file",value=)";
+    CHECK(findings(shop(limit + "\"1000\"} 1\n")).empty());
+    CHECK(findings(shop(limit + "\"1\"} 1\n")) ==
+          Texts{"warning configuration: catalog-1 (shop-1:21): consensus.feature-level-max = 1 keeps new "
+                "features off -> if you will not undo the upgrade, remove this key and restart the process"});
 }
 
 TEST_CASE("a clock that differs from most others, by more than the call can explain", "[ctl][doctor]") {
@@ -206,7 +215,7 @@ TEST_CASE("a backup that is old, or of one group only", "[ctl][doctor]") {
     Facts facts = shop();
     facts.now += 9 * 86'400;
     const std::string remedy = " -> bookstorectl backup FILE, every day";
-    CHECK(findings(facts) == Texts{"warning backup: shop: the last one is of 2027-01-14" + remedy});
+    CHECK(findings(facts) == Texts{"warning backup: shop: the last backup was made on 2027-01-14" + remedy});
     facts = shop();
     std::erase_if(facts.processes[3].samples,
                   [](const Sample& sample) { return sample.name == "bookstored_backup_timestamp_seconds"; });
@@ -218,12 +227,10 @@ TEST_CASE("a proxy that keeps idle connections for longer than the frontends", "
     facts.processes[4] = process("frontend-0", 13, "bookstored_http_closed_idle_total 3\n");
     CHECK(findings(facts).empty()); // clients that went away cause this, too
     facts.client_endpoints = {{{"proxy", 80}, "nginx/1.22.1"}};
-    CHECK(
-        findings(facts) ==
-        Texts{
-            "warning proxies: frontend-0 (shop-1:13): has closed 3 idle connections before nginx/1.22.1 at "
-            "proxy:80 did: requests may fail with 502 -> reduce the proxy's idle time-out for servers below "
-            "http.idle-ms = 620000"});
+    CHECK(findings(facts) ==
+          Texts{"warning proxies: frontend-0 (shop-1:13): has closed 3 idle connections since its start; if "
+                "they came from nginx/1.22.1 at proxy:80, requests may fail with 502 -> reduce the proxy's "
+                "idle time-out for servers below http.idle-ms = 620000"});
     facts.processes[4] = process("frontend-0", 13);
     CHECK(examine(facts)[9].summary == "nginx/1.22.1 at proxy:80: closes idle connections in time");
 }
