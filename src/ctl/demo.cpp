@@ -2,6 +2,7 @@
 #include <array>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <optional>
 #include <span>
 
@@ -13,6 +14,8 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <fcntl.h>
+#include <spawn.h>
+#include <unistd.h>
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/server.hpp>
@@ -132,6 +135,23 @@ private:
 
 // The demo
 
+/// Only for a person at a terminal on a desktop. A failure is ignored: the address is printed, too.
+void open_in_browser(std::string url) {
+    const bool has_desktop = std::getenv("DISPLAY") != nullptr || std::getenv("WAYLAND_DISPLAY") != nullptr;
+    if (!has_desktop || ::isatty(STDOUT_FILENO) == 0) return;
+    // The browser outlives the demo, so it gets a session of its own and none of our sockets.
+    posix_spawn_file_actions_t files;
+    posix_spawn_file_actions_init(&files);
+    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
+    for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+        posix_spawn_file_actions_addopen(&files, descriptor, "/dev/null", O_RDWR, 0);
+    std::string launcher = "setsid", opener = "xdg-open";
+    char* const arguments[] = {launcher.data(), opener.data(), url.data(), nullptr};
+    pid_t pid = 0;
+    posix_spawnp(&pid, arguments[0], &files, nullptr, arguments, environ);
+    posix_spawn_file_actions_destroy(&files);
+}
+
 class Demo {
 public:
     Demo(Context& context, asio::any_io_executor executor)
@@ -156,6 +176,7 @@ public:
         const std::int64_t customers = context_.options.number("customers", 8, 1, 100);
         const base::Duration time = context_.options.duration("seconds", base::seconds(86'400));
         print("The lab:  " + page_.url() + "\nThe shop: " + shop_url());
+        open_in_browser(page_.url());
         cluster_.start(tasks_);
         const auto ticks = [this] { return record_moments(); };
         tasks_.start(ticks);
@@ -378,6 +399,7 @@ awaitable<int> replay(Context& context, asio::io_context& loop, std::string file
     const Timeline timeline{std::filesystem::path(file)};
     const PageServer page(loop, context.scheduler, timeline, port_of(context.options), nullptr);
     context.out << "The recording: " << page.url() << std::endl;
+    open_in_browser(page.url());
     while (!context.interruption.happened())
         static_cast<void>(co_await context.interruption.sleep(base::seconds(3'600)));
     co_return 0;

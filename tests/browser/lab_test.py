@@ -3,9 +3,8 @@ import unittest
 
 from browser import Browser, require_browser
 from demo_test import Demo
-from support.shop import TOP, wait_until
-
-AXE = TOP / 'src' / 'web' / 'node_modules' / 'axe-core' / 'axe.min.js'
+from packages import axe_script
+from support.shop import wait_until
 
 # Twenty messages back; each time the page says what the message is.
 STEP_BACK = """
@@ -72,15 +71,14 @@ class Lab(unittest.TestCase):
             self.assertEqual([], browser.errors())
 
     def test_accessibility(self):
-        if not AXE.exists():
-            self.skipTest('there is no axe-core here: run npm ci in src/web')
+        axe = axe_script(self)
         with Demo(layout='3+1+1') as demo:
             demo.wait_sales(5)
             for dark in (False, True):
                 with self.subTest(dark=dark), Browser(f'http://{demo.address}', height=720, dark=dark) as browser:
                     browser.open()
                     browser.click('.process', 'catalog-1')
-                    browser.run(AXE.read_text())
+                    browser.run(axe)
                     found = browser.driver.execute_async_script('axe.run().then(arguments[0])')
                     self.assertEqual([], [(v['id'], [n['html'] for n in v['nodes']]) for v in found['violations']])
 

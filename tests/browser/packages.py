@@ -17,3 +17,8 @@ def web_packages(test):
     if install.returncode != 0:
         test.skipTest(f'npm cannot install the packages of src/web: {install.stderr.strip()[-300:]}')
     return folder
+
+
+def axe_script(test):
+    """The source of the accessibility checker."""
+    return (web_packages(test) / 'node_modules' / 'axe-core' / 'axe.min.js').read_text()

@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from browser import Browser, require_browser
-from packages import web_packages
+from packages import axe_script
 from support.shop import Shop
 
 BOOKS = Path(__file__).with_name('books.csv')
@@ -66,7 +66,7 @@ class Pages(unittest.TestCase):
 
     def test_accessibility(self):
         require_browser()
-        axe = (web_packages(self) / 'node_modules' / 'axe-core' / 'axe.min.js').read_text()
+        axe = axe_script(self)
         for dark in (False, True):
             with Browser(self.page, dark=dark) as browser:
                 for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),

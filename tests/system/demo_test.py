@@ -1,5 +1,6 @@
 """`bookstorectl demo`: a real cluster that people break, while its customers lose nothing."""
 import json
+import os
 import re
 import signal
 import subprocess
@@ -22,11 +23,11 @@ def consecutive_ports(count):
 class Demo:
     """A demo that runs until the block is left."""
 
-    def __init__(self, *options, layout='3+3+2'):
+    def __init__(self, *options, layout='3+3+2', stdout=subprocess.PIPE, env=None):
         self.port = consecutive_ports(1 + sum(map(int, layout.split('+'))))
         self.address = f'127.0.0.1:{self.port}'
         self.process = subprocess.Popen([BIN / 'bookstorectl', 'demo', f'--port={self.port}', f'--layout={layout}', *options],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                                        stdin=subprocess.PIPE, stdout=stdout, stderr=subprocess.STDOUT, text=True, env=env)
         self.names, self.last = [], None
 
     def __enter__(self):
@@ -91,6 +92,19 @@ def command(port, *words):
 
 
 class DemoTest(unittest.TestCase):
+    def test_the_page_opens_on_a_desktop(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        opener, opened = folder / 'xdg-open', folder / 'opened'
+        opener.write_text(f'#!/bin/sh\ncd {folder}; (echo "$1"; ls -l /proc/self/fd) >new; mv new opened\n')
+        opener.chmod(0o700)
+        _, terminal = (self.enterContext(open(end, 'rb')) for end in os.openpty())
+        desktop = {**os.environ, 'DISPLAY': ':0', 'PATH': f'{folder}:{os.environ["PATH"]}'}
+        with Demo(layout='1+1+1', stdout=terminal, env=desktop) as demo:
+            wait_until(opened.exists, what='the browser')
+            url, _, files = opened.read_text().partition('\n')
+            self.assertEqual(f'http://{demo.address}/', url)
+            self.assertNotIn('socket', files)
+
     def test_a_killed_leader_is_replaced_and_returns(self):
         with Demo() as demo:
             demo.wait_sales()
