@@ -45,7 +45,7 @@ services:
     depends_on: [frontend-0]
     entrypoint: [bookstorectl, --admin-secret-file=/etc/bookstored/secrets/administrators, simulate]
     healthcheck: {disable: true}
-    networks: [shop]
+    networks: {shop: {ipv4_address: 172.18.0.25}}
     volumes: [*configuration, *secrets]
 
   # Creates the secrets of a new shop, and ends.

@@ -23,7 +23,7 @@ namespace bookstore::shop {
 class Sales {
 public:
     /// Finds keys by a 64-bit hash: one in 10^12 unknown keys is taken for a known one when ten million are
-    /// remembered. So whoever returns the contents of a sale must compare its key.
+    /// remembered. So callers must compare the key before they return the contents of a sale.
     std::optional<OrderNumber> find(std::string_view key) const;
     /// Nothing when the order is confirmed.
     std::optional<Order> unconfirmed(OrderNumber number) const;

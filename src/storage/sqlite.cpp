@@ -167,12 +167,6 @@ Statement& Statement::bind_text(int at, std::string_view value) {
     return *this;
 }
 
-Statement& Statement::bind_blob(int at, std::string_view value) {
-    const char* data = value.empty() ? "" : value.data();
-    check_bound(sqlite3_bind_blob64(handle_.get(), at + 1, data, value.size(), SQLITE_STATIC));
-    return *this;
-}
-
 bool Statement::next() {
     const int code = sqlite3_step(handle_.get());
     if (code == SQLITE_ROW) return true;
@@ -204,12 +198,6 @@ std::int64_t Statement::integer(int column) const {
 std::string_view Statement::text(int column) const {
     // The text first: it may convert the value, and the size is that of the result.
     const auto* data = reinterpret_cast<const char*>(sqlite3_column_text(handle_.get(), column));
-    const auto bytes = static_cast<std::size_t>(sqlite3_column_bytes(handle_.get(), column));
-    return data == nullptr ? std::string_view{} : std::string_view{data, bytes};
-}
-
-std::string_view Statement::blob(int column) const {
-    const auto* data = static_cast<const char*>(sqlite3_column_blob(handle_.get(), column));
     const auto bytes = static_cast<std::size_t>(sqlite3_column_bytes(handle_.get(), column));
     return data == nullptr ? std::string_view{} : std::string_view{data, bytes};
 }

@@ -87,7 +87,6 @@ public:
 
     Statement& bind(int at, std::int64_t value);
     Statement& bind_text(int at, std::string_view value);
-    Statement& bind_blob(int at, std::string_view value);
 
     /// Runs to the end and ignores rows.
     void run();
@@ -101,7 +100,6 @@ public:
     /// The columns of the row being visited. Views are valid until the next one.
     std::int64_t integer(int column) const;
     std::string_view text(int column) const;
-    std::string_view blob(int column) const;
 
 private:
     struct Finalize {

@@ -20,7 +20,7 @@ class BenchWrites(unittest.TestCase):
         self.assertEqual(['1', '8'], [clients for clients, _ in rows])
         self.assertTrue(all(int(rate.replace(',', '')) > 0 for _, rate in rows), rows)
 
-    def test_what_it_counts_is_what_was_sold(self):
+    def test_its_count_equals_the_copies_sold(self):
         with Tools() as tools, Shop(2, 2, 1, books=catalogue(5), settings=UNHURRIED) as shop:
             shop.start()
             peer = Bookstored(5, free_ports, tools)
@@ -33,7 +33,7 @@ class BenchWrites(unittest.TestCase):
             # Each of the four was sent one more, whose answer nobody waited for.
             self.assertTrue(figures['all'] <= sold <= figures['all'] + 4, (figures, sold))
 
-    def test_who_is_not_installed_is_left_out(self):
+    def test_a_missing_program_is_left_out(self):
         with self.assertRaisesRegex(LeftOut, 'no-such-program is not installed'):
             need('sh', 'no-such-program')
 

@@ -135,7 +135,7 @@ class Credentials(unittest.TestCase):
                     documented[role].add(f'{method.upper()} {path}')
         self.assertEqual(documented, {role: set(operations) for role, operations in ACCESS.items()})
 
-    def test_an_order_is_for_who_knows_its_key(self):
+    def test_reading_an_order_needs_its_key(self):
         order = self.shop.bought((1, 1), key='my-own-key')
         target = f"/v1/orders/{order['order']}"
         self.assertEqual(order, self.shop.post('/v1/orders', LINES, headers={'Idempotency-Key': 'my-own-key'}).json())
@@ -150,7 +150,7 @@ class Credentials(unittest.TestCase):
             refused = get(target, headers)
             self.assertEqual((404, unknown.body, unknown.headers.keys()), (refused.status, refused.body, refused.headers.keys()))
 
-    def test_who_bought_without_a_key_is_told_one(self):
+    def test_a_purchase_without_a_key_gets_one(self):
         for method, target, body in (('GET', '/buy?item=1', None), ('POST', '/buy?item=1', None), ('POST', '/v1/orders', LINES)):
             with self.subTest(f'{method} {target}'):
                 bought = http.request(self.shop.frontend().address, method, target, body)

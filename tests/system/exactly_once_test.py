@@ -24,7 +24,7 @@ def once(item, quantity=1):
 
 class Volley:
     """The same key from many clients at the same moment; each client asks for one of `wanted` through one of the
-    frontends, and whoever gets no answer or a 503 asks again until it has one."""
+    frontends, and a client that gets no answer or a 503 asks again until it has one."""
 
     def __init__(self, shop, key, wanted, clients=AT_ONCE):
         self.addresses = [f.address for f in shop.of('frontend')]

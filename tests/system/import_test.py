@@ -68,7 +68,7 @@ class Import(unittest.TestCase):
         self.assertEqual('D', self.book(23)[0])
         self.assertIn('0 books added, 2 were there already, 3 rows refused', self.ctl('import', file, status=1))
 
-    def test_what_is_no_file_of_books(self):
+    def test_input_that_is_no_file_of_books(self):
         self.assertIn('is a folder', self.ctl('import', self.folder, status=1))
         self.assertIn('Input/output error', self.ctl('import', '/proc/self/mem', status=1))
         self.assertIn('no book in it', self.ctl('import', '-', input=b'', status=1))

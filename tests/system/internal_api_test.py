@@ -59,7 +59,7 @@ class InternalApi(unittest.TestCase):
         self.assertProblem(http.request(self.shop['catalog', 0].address, 'POST', '/update', {'delta': 1}), 400)
         self.assertEqual(before, self.shop.get('/lookup?item=5').json())
 
-    def test_what_was_passed_on_is_never_passed_on_again(self):
+    def test_a_forwarded_request_is_not_forwarded_again(self):
         leader = self.shop.wait_leader('catalog')
         other = next(p for p in self.shop.of('catalog') if p is not leader)
         stock = self.shop.get('/lookup?item=2').json()['books'][0]['stock']

@@ -79,7 +79,7 @@ class Overload(unittest.TestCase):
                 return found
             self.assertGreater(stalls.longest, HELD_UP, done)
             print(f'held up for {stalls.longest:.1f} s by this machine: {done}', flush=True)
-        self.skipTest('this machine holds up whoever runs on it')
+        self.skipTest('this machine is too busy to measure delays')
 
     def survives(self, crowds, established, full=False):
         """Attacks each role's port in turn. `established`: what the attack has to count before it is one, and how often.

@@ -246,7 +246,7 @@ class FirstCatalogues(unittest.TestCase):
                         self.assertIn(word, done.stderr)
                     self.assertEqual({'lock'}, {f.name for f in catalog.data.rglob('*')})
 
-    def test_who_opens_a_new_shop_says_that_the_file_is_missing_and_waits_for_it(self):
+    def test_the_first_leader_says_that_the_file_is_missing_and_waits_for_it(self):
         with Shop(catalogs=2, orders=2, frontends=1, books=[self.BOOK]) as shop:
             file = shop.folder / 'books.jsonl'
             file.rename(shop.folder / 'elsewhere')

@@ -65,7 +65,7 @@ class Reload(unittest.TestCase):
         self.assertIn(APPLIED, reload(frontend))
         self.assertNotEqual(413, self.shop.post('/v1/orders', body).status)
 
-    def test_what_is_refused_changes_nothing(self):
+    def test_a_refused_reload_changes_nothing(self):
         self.refused(self.original + '[http]\nbody-bytes = 1000\nidle-ms = x\n', 'idle-ms')
         self.refused(self.original + '[http]\nbody-bytes = 1000\n[cache]\nentries = 5\n', 'cache.entries', 'restart')
         self.refused(self.original + '[http]\nbody-bytes = 1000\n[catalog]\nreplica = 127.0.0.1:1\n', 'catalog.replica', 'restart')

@@ -52,7 +52,7 @@ class ServerTiming(unittest.TestCase):
         _, waited, tiers = self.timed('GET', '/query?item=2', self.shop['catalog', 1].address)
         self.assert_adds_up(waited, tiers, 'catalog')
 
-    def test_who_does_not_ask_is_told_nothing(self):
+    def test_times_are_sent_only_on_request(self):
         for answer in (self.shop.get('/lookup?item=3'), self.shop.get('/lookup?item=3'), self.shop.post('/buy?item=3')):
             self.assertNotIn('Server-Timing', answer.headers)
 

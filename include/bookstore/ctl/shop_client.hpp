@@ -48,7 +48,7 @@ public:
     /// happened where.
     boost::asio::awaitable<http::Response> send(http::ClientRequest request, Repeat repeat);
 
-    /// Who gave the last answer.
+    /// The endpoint that gave the last answer.
     const net::Endpoint& endpoint() const { return endpoints_[preferred_]; }
 
 private:

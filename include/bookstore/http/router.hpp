@@ -35,7 +35,7 @@ std::optional<std::string> administrator(const Credentials& credentials, const H
 Response credential_missing(); ///< 401
 Response credential_wrong();   ///< 403
 
-/// Who may use a route.
+/// The credential that a route requires.
 enum class Access {
     open,          ///< everybody, also on a listener for the public
     internal,      ///< everybody who reaches the cluster's own listener; needs no credential

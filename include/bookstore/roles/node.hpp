@@ -57,7 +57,7 @@ public:
     /// Throws std::runtime_error when it cannot start.
     virtual void start() = 0;
     virtual Readiness readiness() const = 0;
-    /// Finishes pending work and hands leadership over, until `deadline` at the longest.
+    /// Finishes pending work and transfers leadership, until `deadline` at the longest.
     virtual boost::asio::awaitable<void> stop(base::TimePoint deadline) = 0;
 };
 

@@ -136,7 +136,7 @@ wait_for_words() {
     done
 }
 
-# let_lead NAME: whoever leads its group is restarted until it is that one. Of several that could take over, the first does:
+# let_lead NAME: restarts the leader of its group until NAME leads. Of several that could take over, the first does:
 # so as many of the others as the group can spare are stopped before.
 let_lead() {
     for _try in 1 2 3 4 5 6; do

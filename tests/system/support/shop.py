@@ -27,12 +27,11 @@ from . import http
 TOP = Path(__file__).resolve().parents[3]
 BIN = Path(os.environ.get('SHOP_BIN', TOP / 'build' / 'dev'))
 ROLES = ('catalog', 'order', 'frontend')
-# When a test gives up waiting for what must come, in seconds. It measures nothing: far more than any machine takes, however slow
-# it is and whoever else works on it.
+# Tests wait this long for a condition. It is far more than a slow, busy machine needs.
 TIMEOUT_S = 120
-# For tests whose subject is not time: what a busy machine holds up for seconds is neither refused nor taken for a death.
+# Long time-outs, so that a busy machine causes no refusals and no false alarms.
 UNHURRIED = '[health]\nfall = 30\n[http]\nrequest-ms = 10000\n'
-# For those that ask a replica because it leads: nor does another come to lead meanwhile.
+# The same, and the leader does not change.
 STEADY = '[consensus]\nelection-ms = 1500\n' + UNHURRIED
 SANITIZERS_SAY = ('ERROR: AddressSanitizer', 'ERROR: LeakSanitizer', 'WARNING: ThreadSanitizer', ': runtime error: ')
 

@@ -68,7 +68,7 @@ TEST_CASE("a file that is imported again adds what is missing", "[ctl][import]")
               R"({"added":1,"there_already":0,"done":3,"refused":0,"problems":[],"ignored_columns":[]})"));
 }
 
-TEST_CASE("what cannot be added is named, and everything else is added", "[ctl][import]") {
+TEST_CASE("bad rows are named, and all others are added", "[ctl][import]") {
     ctl::FakeShop shop([](const http::Request& request) {
         if (request.verb == http::Verb::get)
             return http::json_response(R"({"id":3,"title":"other","topic":"t","cost":9,"stock":0})");

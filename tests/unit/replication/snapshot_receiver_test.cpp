@@ -386,7 +386,7 @@ TEST_CASE("chunks may lie beyond four gigabytes") {
 TEST_CASE("a label identifies a snapshot in any term") {
     const auto label = label_of(header());
     auto other = header();
-    SECTION("whoever it is sent to, in whatever term") {
+    SECTION("for any receiver and term") {
         other.to = consensus::NodeId{9};
         other.term = consensus::Term{4};
         CHECK(label_of(other) == label);

@@ -50,7 +50,7 @@ inline void write_file(const std::filesystem::path& path, const std::string& con
 inline void kill_copy(const std::filesystem::path& directory, const std::filesystem::path& copy) {
     std::filesystem::create_directories(copy);
     for (const auto& file : std::filesystem::directory_iterator(directory)) {
-        // The shared-memory index is made anew by whoever opens first.
+        // The shared-memory index is made anew by the first connection.
         if (file.is_regular_file() && file.path().extension() != ".db-shm")
             std::filesystem::copy_file(file.path(), copy / file.path().filename());
     }
