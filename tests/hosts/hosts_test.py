@@ -37,11 +37,19 @@ class Packages(unittest.TestCase):
         self.assertEqual('bookstored', on(2, 'ps -o user= -p $(systemctl show -p MainPID --value bookstored@order-1)'))
         self.assertEqual('root:bookstored 640', on(2, 'stat -c "%U:%G %a" /etc/bookstored/secret'))
         exposure = re.search(r'exposure level for .*: ([\d.]+)', on(2, 'systemd-analyze security bookstored@order-1'))
+        print(exposure[0], flush=True)
         self.assertLessEqual(float(exposure[1]), 1.5)
 
     def test_2_tools_need_no_options_on_a_host(self):
         on(3, 'bookstorectl audit --wait=60 && bookstorectl member list && bookstorectl backup /root/shop && bookstorectl verify /root/shop')
         self.assertIn('shop-1:3211', on(3, 'runuser -u nobody -- bookstorectl status'))
+
+    def test_2_units_reload_credentials(self):
+        on(1, 'umask 077; echo "bob: $(cat /proc/sys/kernel/random/uuid)" | tee bob >>/etc/bookstored/admin-secret')
+        restock = 'bookstorectl --endpoints=shop-1:3213 --admin-secret-file=bob restock 1 1'
+        on(1, restock, status=1)
+        on(1, 'systemctl reload "bookstored@*"')
+        wait_until(lambda: run(HOSTS, 'run', 1, restock).returncode == 0, 'the new token is accepted')
 
     def test_3_stopping_the_target_waits_for_the_processes(self):
         on(3, 'systemctl stop bookstored.target && ! pgrep -x bookstored')
@@ -55,7 +63,7 @@ class Packages(unittest.TestCase):
         on(3, 'sed -i /colour/d /etc/bookstored/bookstored.conf; systemctl restart bookstored@frontend-2')
 
     def test_5_a_host_boots_alone_and_the_shop_survives_a_power_cut(self):
-        on(1, 'bookstorectl --output=json buy 2 --key=before-the-cut')
+        order = on(1, 'bookstorectl --output=json buy 2 --key=before-the-cut')
         for host in ALL:
             on(host, 'sync -f /etc')    # scp wrote the configuration a moment ago
         for host in ALL:
@@ -66,7 +74,7 @@ class Packages(unittest.TestCase):
         for host in ALL[1:]:
             run(HOSTS, 'boot', host)
         wait_until(is_whole, 'all replicas are up after the power cut')
-        self.assertIn('before-the-cut', on(2, 'bookstorectl --output=json buy 2 --key=before-the-cut'))
+        self.assertEqual(order, on(2, 'bookstorectl --output=json buy 2 --key=before-the-cut'))
         on(1, 'bookstorectl audit --wait=60')
         self.assertIn('peer connected', on(1, 'journalctl -b -q -o cat -u bookstored@catalog-0'))
 
@@ -93,7 +101,8 @@ class Packages(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which('lintian'), 'lintian is not installed')
     def test_8_lintian_finds_nothing(self):
-        self.assertEqual('', run('lintian', *self.packages).stdout)
+        done = run('lintian', *self.packages)
+        self.assertEqual((0, ''), (done.returncode, done.stdout), done.stderr)
 
 
 class Drills(unittest.TestCase):

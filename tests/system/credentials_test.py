@@ -135,6 +135,16 @@ class Credentials(unittest.TestCase):
                     documented[role].add(f'{method.upper()} {path}')
         self.assertEqual(documented, {role: set(operations) for role, operations in ACCESS.items()})
 
+    def test_a_request_cannot_add_headers_to_its_answer(self):
+        attack = '%0d%0aSet-Cookie:%20stolen=1'
+        for target, status in ((f'/search?topic={attack}', 200), (f'/v1/books?limit={attack}', 400), (f'/web/{attack}', 404)):
+            with self.subTest(target):
+                answer = self.shop.get(target)
+                self.assertEqual((status, None), (answer.status, answer.headers['Set-Cookie']))
+        # The answer to a purchase repeats its key.
+        answer = self.shop.post('/v1/orders', LINES, headers={'Idempotency-Key': 'a\r Set-Cookie: stolen=1'})
+        self.assertEqual((400, None), (answer.status, answer.headers['Set-Cookie']))
+
     def test_reading_an_order_needs_its_key(self):
         order = self.shop.bought((1, 1), key='my-own-key')
         target = f"/v1/orders/{order['order']}"

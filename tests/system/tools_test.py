@@ -100,6 +100,14 @@ class Bookstorectl(unittest.TestCase):
         done = subprocess.run(['promtool', 'test', 'rules', str(TOP / 'tests' / 'system' / 'alerts_test.yml')], capture_output=True, text=True)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
+    def test_bash_completes_commands_and_options(self):
+        def completed(*words):
+            script = '. "$0"; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _bookstored "$1" "${!#}"; echo "${COMPREPLY[@]}"'
+            return subprocess.run(['bash', '-c', script, TOP / 'packaging' / 'completion' / 'bash', BIN / 'bookstorectl', *words],
+                                  capture_output=True, text=True, timeout=TIMEOUT_S).stdout.split()
+        self.assertCountEqual(['restock', 'restore'], completed('rest'))
+        self.assertEqual(['--dry-run'], completed('import', '--dry'))
+
     def test_bad_usage(self):
         for wrong in (('fly',), ('lookup',), ('lookup', 'x'), ('buy', '1', '--colour'), ()):
             with self.subTest(wrong):
