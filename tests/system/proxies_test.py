@@ -114,7 +114,7 @@ class Proxies(unittest.TestCase):
             done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', f'--endpoints={address}', 'doctor'],
                                   capture_output=True, text=True, timeout=TIMEOUT_S)
             self.assertEqual(1, done.returncode, done.stderr)
-            self.assertRegex(done.stdout, f'idle connections before nginx.* at {address} did')
+            self.assertRegex(done.stdout, f'idle connections since its start; if they came from nginx.* at {address}')
 
     def sell(self, address):
         self.address = address
