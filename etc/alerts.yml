@@ -40,7 +40,7 @@ groups:
       - alert: BookstoredKeyMemoryFull
         expr: max(bookstored_key_memory_ratio) > 0.8
         annotations:
-          summary: "The memory for idempotency keys is nearly full; then purchases get 503. Raise shop.remembered-mb, or lower shop.sale-retention-hours."
+          summary: "The memory for idempotency keys is nearly full. When it is full, purchases get 503. Raise shop.remembered-mb, or lower shop.sale-retention-hours."
       - alert: BookstoredDataDamaged
         expr: bookstored_scrub_damaged == 1 or bookstored_raft_contents_undecided == 1
         annotations:

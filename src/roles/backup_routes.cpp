@@ -23,9 +23,10 @@ http::Response refusal(boost::system::error_code failure) {
     if (failure == base::Errc::overloaded) {
         const auto seconds = std::to_string(
             std::chrono::duration_cast<std::chrono::seconds>(BackupSource::in_use_for).count());
-        const auto detail = "Another backup is being taken from this replica. It expires when nobody has "
-                            "asked for it for " +
-                            seconds + " s.";
+        const auto detail =
+            "Another backup is being taken from this replica. It can be replaced when nobody has "
+            "asked for it for " +
+            seconds + " s.";
         return http::problem(409, detail, "backup-in-use").with("Retry-After", seconds);
     }
     if (failure == base::Errc::storage_failed)

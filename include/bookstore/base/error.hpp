@@ -23,7 +23,7 @@ enum class Errc {
     timed_out,            ///< unknown: no response before the deadline
     connection_lost,      ///< unknown: the connection broke after the request was sent
     outcome_unknown,      ///< unknown: leadership was lost before the command was committed
-    storage_failed,       ///< unknown: a write or sync failed; this replica stops serving
+    storage_failed,       ///< unknown: this replica's disk could not be read or written
     corrupt,              ///< the data read is damaged or inconsistent
     protocol_error,       ///< the peer does not speak our protocol
     stopping,             ///< refused: this process is shutting down

@@ -18,8 +18,9 @@ namespace bookstore::shop {
 /// The highest feature level of this program: a version of everything that processes send each other and
 /// write to logs and states. A group uses the highest level that all its members support, so hosts can be
 /// upgraded one by one. docs/architecture/replication.md says what a higher level needs.
-///   2: the catalog can be asked for its topics, and knows the command KeyAge
-inline constexpr std::uint64_t feature_level = 2;
+///   2: the catalog can be asked for its topics
+///   3: the command KeyAge
+inline constexpr std::uint64_t feature_level = 3;
 
 // ---- Commands of the catalog group ----
 
@@ -91,10 +92,10 @@ struct ForgetKeys {
 };
 
 /// States that the sales and other outcomes up to these numbers are at least `seconds` old. The catalog keeps
-/// the last such statement, so that keys expire although processes restart. A late or repeated one is still
-/// true, and only delays that.
+/// the last such statement, so that keys expire although processes restart. A late or repeated one can only
+/// delay expiry.
 struct KeyAge {
-    static constexpr std::uint64_t feature_level = 2;
+    static constexpr std::uint64_t feature_level = 3;
 
     OrderNumber sales{};
     std::uint64_t outcomes = 0;

@@ -2,7 +2,7 @@
 // if the stock is as it was read and the order's key is new; again with what it found when not.
 //
 //	etcd_buy ENDPOINTS CLIENTS SECONDS WARM-UP ITEMS     prints JSON as load.cpp does, and conflicts
-//	etcd_buy ENDPOINTS stock ITEMS                       fills the books
+//	etcd_buy ENDPOINTS stock ITEMS                       sets the stock of each book
 //	etcd_buy ENDPOINTS accounts ITEMS                    orders on record, and copies taken
 package main
 

@@ -4,7 +4,7 @@
 ///
 /// Keys are remembered for the retention time, by this process's monotonic clock. A new process counts from
 /// its start. So that keys expire in a shop that restarts every night, too, the leader also writes the age of
-/// one set of keys to the state (shop::KeyAge), and its successors continue from there. Refusals, which any
+/// one key to the state (shop::KeyAge), and its successors continue from there. Refusals, which any
 /// client can cause, are forgotten earlier when they use more than half of their memory.
 #include <memory>
 #include <optional>
@@ -50,7 +50,7 @@ private:
     NumberClock sale_clock_;              ///< sales older than the retention time
     NumberClock outcome_clock_;           ///< refusals and changes older than that
     NumberClock refusal_clock_;           ///< refusals older than any pending attempt of their purchase
-    std::optional<shop::KeyAge> key_age_; ///< of the state
+    std::optional<shop::KeyAge> key_age_; ///< copy of CatalogState::key_age() at the last run
     base::TimePoint key_age_seen_;        ///< when this process first saw key_age_
     prometheus::Gauge& key_memory_;
     std::unique_ptr<CatalogLoader> loader_;

@@ -49,6 +49,8 @@ boost::asio::awaitable<bool> Reconciler::reconcile() {
     const auto unconfirmed = co_await fetch_unconfirmed();
     if (!unconfirmed || !active()) co_return false;
     if (unconfirmed->waits_for_order_number) {
+        const auto current = co_await replica_.read_barrier(deadline()); // a new leader may still be applying
+        if (!current) co_return false;
         // A recovered log may end with sales that were never committed, and whose numbers other orders have
         // got. Confirm first: the key of a confirmed sale is compared with its order when it is repeated.
         const bool confirmed = co_await confirm(unconfirmed->first);

@@ -30,7 +30,8 @@ private:
     boost::asio::awaitable<void> run();
     /// True when the next page of sales without an order may follow at once.
     boost::asio::awaitable<bool> reconcile();
-    /// Tells the catalog which numbers from `first` on are recorded (0: it needs none). False: that failed.
+    /// Tells the catalog which numbers from `first` on are recorded; does nothing if `first` is 0. Returns
+    /// false if the proposal fails.
     boost::asio::awaitable<bool> confirm(shop::OrderNumber first);
     boost::asio::awaitable<base::result<UnconfirmedAnswer>> fetch_unconfirmed();
     /// Records the orders of `sales` that have none. False unless all have one now.

@@ -9,10 +9,10 @@ from .shop import TIMEOUT_S
 
 class Customers(ThreadGroup):
     """`kept`: half of the clients keep their connections, as HTTP clients do; the other half opens one for each request.
-    A refusal is 503 with Retry-After; it is taken at its word, but for no longer than `timeout` seconds."""
+    A refusal is 503 with Retry-After; it is taken at its word, but for no longer than `retry_pause` seconds."""
 
-    def __init__(self, shop, clients=4, timeout=0.1):
-        self.shop, self.timeout = shop, timeout
+    def __init__(self, shop, clients=4, retry_pause=0.1):
+        self.shop, self.retry_pause = shop, retry_pause
         self.times = {'buy': [], 'read': [], 'health': []}   # seconds of each good answer
         self.refused = {'buy': [], 'read': [], 'health': []}   # seconds of each 503
         self.broken, self.wrong = [], []
@@ -66,7 +66,7 @@ class Customers(ThreadGroup):
                 self.refused[kind].append(took)
             else:
                 self.wrong.append(f'{kind}: {answer.status} {answer.text}')
-        self.stopping.wait(self.timeout)
+        self.stopping.wait(self.retry_pause)
         return False
 
     def _buy(self, number, connections):

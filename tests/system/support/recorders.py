@@ -11,7 +11,7 @@ from .history import now
 from .http import Connection
 
 # How long clients wait for an answer, in seconds. The impatient ones repeat a purchase while it is still under way.
-TIMEOUT_S = (0.3, 1.0, 5.0, 5.0)
+TIMEOUT_CHOICES_S = (0.3, 1.0, 5.0, 5.0)
 TRIES = 12
 
 
@@ -72,7 +72,7 @@ class _Client:
     def _ask(self, method, target, body=None, headers=None, frontend=None):
         """(answer, when it was sent); the answer is None when the outcome is unknown, False when nothing was sent."""
         address = self.addresses[frontend if frontend is not None else self.rng.randrange(len(self.addresses))]
-        timeout = self.rng.choice(TIMEOUT_S)
+        timeout = self.rng.choice(TIMEOUT_CHOICES_S)
         connection = self.connections.setdefault((address, timeout), Connection(address, timeout))
         call = now()
         try:

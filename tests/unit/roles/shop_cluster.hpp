@@ -26,11 +26,13 @@ namespace bookstore::roles {
 /// Nobody plays the frontends: their part here is a place in the configuration, and the tie-breakers' host.
 class ShopCluster {
 public:
-    ShopCluster(unsigned catalogs, unsigned orders, base::Duration retention = std::chrono::hours(24)) {
+    ShopCluster(unsigned catalogs, unsigned orders, base::Duration retention = std::chrono::hours(24),
+                std::uint64_t feature_level = shop::feature_level) {
         add(cluster::Role::catalog, catalogs);
         add(cluster::Role::order, orders);
         add(cluster::Role::frontend, 1);
         layout_.sale_retention = retention;
+        layout_.feature_level_max = feature_level;
         for (unsigned id = 0; id < catalogs; ++id)
             start(cluster::Role::catalog, id);
         for (unsigned id = 0; id < orders; ++id)

@@ -109,7 +109,9 @@ TEST_CASE("a key is a new one after the retention time, and orders stay", "[role
 }
 
 TEST_CASE("keys expire although the catalog restarts more often than the retention time", "[roles][shop]") {
-    ShopCluster shop(1, 1, base::seconds(100));
+    // A group with older programs must not use the command that this needs.
+    const bool upgraded = GENERATE(true, false);
+    ShopCluster shop(1, 1, base::seconds(100), shop::KeyAge::feature_level - (upgraded ? 0 : 1));
     REQUIRE(shop.run_until_ready());
     const auto run_with_restarts = [&](int restarts) {
         for (int i = 0; i < restarts; ++i) {
@@ -129,12 +131,12 @@ TEST_CASE("keys expire although the catalog restarts more often than the retenti
 
     REQUIRE(shop.buy(0, "second", {line(1)}));
     run_with_restarts(2);
-    CHECK_FALSE(is_remembered("first"));
-    CHECK_FALSE(is_remembered("refused"));
+    CHECK(is_remembered("first") != upgraded);
+    CHECK(is_remembered("refused") != upgraded);
     CHECK(is_remembered("second"));
 
     run_with_restarts(4);
-    CHECK_FALSE(is_remembered("second"));
+    CHECK(is_remembered("second") != upgraded);
 }
 
 TEST_CASE("an order that a disk has lost is an error, not an unknown order", "[roles][shop]") {

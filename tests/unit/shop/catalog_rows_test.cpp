@@ -288,7 +288,11 @@ private:
         const std::uint64_t first = random_.below(500);
         return {OrderNumber{first}, OrderNumber{first + random_.below(100)}};
     }
-    ForgetKeys forget() { return {OrderNumber{random_.below(500)}, random_.below(500), random_.below(500)}; }
+    CatalogCommand forget() {
+        if (random_.below(2) == 0)
+            return ForgetKeys{OrderNumber{random_.below(500)}, random_.below(500), random_.below(500)};
+        return KeyAge{OrderNumber{random_.below(50)}, random_.below(50), random_.below(3)};
+    }
     Book book(ItemId id) {
         const std::string topic = random_.below(2) == 0 ? "ds" : "gs";
         return {id, "Title " + std::to_string(random_.below(100)), topic, amount(), 3 + amount()};

@@ -90,6 +90,7 @@ TEST_CASE("the encoding in existing logs does not change", "[shop][codec]") {
           std::string("\x02\x01k\x01\x03\x02\x02"));
     CHECK(encode(CatalogCommand{Update{ItemId{3}, -1, 7}}) == std::string("\x03\x03\x03\x01\x0e\0", 6));
     CHECK(encode(CatalogCommand{ForgetKeys{OrderNumber{7}, 5, 6}}) == std::string("\x06\x07\x05\x06"));
+    CHECK(encode(CatalogCommand{KeyAge{OrderNumber{7}, 5, 6}}) == std::string("\x0a\x07\x05\x06"));
     CHECK(encode(CatalogOutcome{NotReady{}}) == std::string("\x0b"));
     CHECK(encode(OrderCommand{
               RecordOrder{{OrderNumber{9}, "k", base::WallTime{1}, {{ItemId{3}, "T", 1, 5}}, 5}}}) ==
