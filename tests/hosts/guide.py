@@ -46,12 +46,13 @@ def is_whole():
 def dependencies_of(packages):
     """The hosts cannot download packages, so debootstrap installs these. It knows no virtual packages."""
     providers = {}
-    for line in run('dpkg-query', '-W', '-f', '${Package}|${Provides}\\n').stdout.splitlines():
+    built_in = f'{TOP}/build/release-{RELEASE}' if RELEASE else ''
+    for line in run('dpkg-query', f'--admindir={built_in}/var/lib/dpkg', '-W', '-f', '${Package}|${Provides}\\n').stdout.splitlines():
         name, provided = line.split('|')
         providers.update({virtual.split(' ')[0]: name for virtual in provided.split(', ')} | {name: name})
     fields = ', '.join(run('dpkg-deb', '-f', package, 'Depends').stdout.strip() for package in packages)
     names = {one.split(' ')[0] for one in fields.split(', ')}
-    return sorted(names if RELEASE else {providers[name] for name in names})
+    return sorted({providers[name] for name in names})
 
 
 def make_packages(command, folder):
