@@ -71,12 +71,6 @@ struct BackupSource::Current {
     bool failed = false;
     base::TimePoint asked{};           ///< the last time that somebody did
     std::atomic<bool> given_up{false}; ///< told to the worker
-
-    /// With the last who uses it, on the loop or on the worker.
-    ~Current() {
-        std::error_code ignored;
-        std::filesystem::remove(file, ignored);
-    }
 };
 
 BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& replica,
@@ -100,7 +94,7 @@ BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& re
           return base::make_thread_worker(scheduler, "backup");
       }) {}
 
-/// The worker ends with the job that it has begun.
+/// The worker completes its jobs, so the file is removed.
 BackupSource::~BackupSource() {
     if (current_) give_up();
 }
@@ -118,11 +112,11 @@ awaitable<base::result<std::string>> BackupSource::begin(base::TimePoint deadlin
         co_return reached.error();
     }
     if (current_ != current) co_return Errc::overloaded; // it has been waiting for too long
+    start_worker();
     current->asked = context_.scheduler.now();
     current->file = folder_ / (std::string(file_beginning) + current->name);
     current->least = *reached;
     current->generation = replica_.status().generation;
-    start_worker();
     keep(current);
     make(current);
     co_return current->name;
@@ -184,6 +178,9 @@ void BackupSource::give_up() {
     current_->given_up = true;
     timer_.reset();
     again_.reset();
+    // Removing gigabytes takes seconds. The worker does it after the jobs that still use the file.
+    if (!current_->file.empty())
+        worker_->submit([file = current_->file] { std::filesystem::remove(file); }, {});
     current_.reset();
 }
 

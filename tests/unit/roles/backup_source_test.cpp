@@ -155,6 +155,8 @@ TEST_CASE("a backup in use blocks the next one; an abandoned one is replaced") {
     REQUIRE(replica.run_until_complete(*second));
     CHECK(replica.files() == 1);
     replica.source->drop(*second);
+    CHECK(replica.files() == 1); // the loop must not wait for its removal
+    replica.pass(base::seconds(1));
     CHECK(replica.files() == 0);
     CHECK(replica.begin());
 }
