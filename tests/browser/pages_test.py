@@ -64,6 +64,19 @@ class Pages(unittest.TestCase):
                 self.assertIsNone(browser.run('return window.foreign'))
                 self.assertIn('Content Security Policy', browser.errors()[0])
 
+    def test_only_a_page_of_an_allowed_origin_buys(self):
+        buy = """return fetch(arguments[0], {method: 'POST', body: '{"lines": [{"item": 1}]}',
+                                             headers: {'Content-Type': 'application/json', 'Idempotency-Key': crypto.randomUUID()}})
+                     .then(answer => answer.json()).then(order => order.order, error => error.name)"""
+        require_browser()
+        with Shop(1, 1, 1, settings=f'[frontend]\nallowed-origins = {self.page}\n') as other:
+            other.start()
+            for origin, expected in ((self.page.replace('127.0.0.1', 'localhost'), 'TypeError'), (self.page, 1)):
+                with self.subTest(origin=origin), Browser(origin) as browser:
+                    browser.open('/healthz')    # a document without a content security policy
+                    self.assertEqual(origin, browser.run('return location.origin'))
+                    self.assertEqual(expected, browser.run(buy, f'http://{other.frontend().address}/v1/orders'))
+
     def test_accessibility(self):
         require_browser()
         axe = axe_script(self)
