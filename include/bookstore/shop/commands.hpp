@@ -15,9 +15,9 @@
 
 namespace bookstore::shop {
 
-/// The highest feature level of this program: a version of everything that processes send each other and
-/// write to logs and states. A group uses the highest level that all its members support, so hosts can be
-/// upgraded one by one. docs/architecture/replication.md says what a higher level needs.
+/// The highest feature level of this program: a version of the messages between processes and of the commands
+/// in the log. A group uses the highest level that all its members support, so hosts can be upgraded one by
+/// one. docs/architecture/replication.md says what a higher level needs.
 ///   2: the catalog can be asked for its topics
 ///   3: the command KeyAge
 inline constexpr std::uint64_t feature_level = 3;
