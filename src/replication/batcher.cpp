@@ -19,7 +19,7 @@ base::result<net::Promise<base::result<BatchResult>>> Batcher::add(PackedStrings
     if (queue_bytes_ + bytes > waiting_bytes_max) return base::Errc::overloaded;
     waiting_ += size;
     queue_bytes_ += bytes;
-    queue_.push_back(std::make_unique<Proposal>(std::move(commands), timers_, deadline));
+    queue_.push_back(std::make_unique<PendingProposal>(std::move(commands), timers_, deadline));
     auto promise = queue_.back()->promise();
     schedule();
     return promise;

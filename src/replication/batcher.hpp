@@ -85,8 +85,8 @@ public:
 
 private:
     /// Commands that one caller proposed together.
-    struct Proposal : Waiter<BatchResult> {
-        Proposal(PackedStrings c, TimerQueue& timers, base::TimePoint deadline)
+    struct PendingProposal : Waiter<BatchResult> {
+        PendingProposal(PackedStrings c, TimerQueue& timers, base::TimePoint deadline)
             : Waiter(timers, deadline),
               commands(std::move(c)),
               size(commands.size()),
@@ -97,7 +97,7 @@ private:
     };
     struct Batch {
         consensus::LogIndex index{};
-        std::vector<std::unique_ptr<Proposal>> proposals;
+        std::vector<std::unique_ptr<PendingProposal>> proposals;
         std::size_t size = 0; ///< in commands
     };
 
@@ -115,7 +115,7 @@ private:
     PreProposeHook* hook_;
     Log& log_;
 
-    std::deque<std::unique_ptr<Proposal>> queue_;
+    std::deque<std::unique_ptr<PendingProposal>> queue_;
     std::size_t waiting_ = 0;     ///< commands in the queue
     std::size_t queue_bytes_ = 0; ///< of the commands in the queue
     std::optional<Batch> pending_;

@@ -507,7 +507,7 @@ void Node::log_lost_entries() {
             const auto self = weak.lock();
             if (!self) return;
             if (problem) // the next start finds the same log, and its leader the same defect
-                base::log::error("could not set the log aside",
+                base::log::error("could not rename the outdated log",
                                  {{"group", self->options.group}, {"cause", describe(problem)}});
             if (self->fatal_handler) self->fatal_handler(self->failure);
         });

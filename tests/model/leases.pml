@@ -44,7 +44,7 @@ byte writes, books;
 bool elected;            /* the new leader is */
 byte authority = A;      /* the old leader's: nobody else is elected before it has run out */
 byte last_ = 1;          /* the old leader's last index, for when it is deposed */
-byte announced[2];       /* the index that the batch in the stage will get, or 0 */
+byte announced[2];       /* the index that the pending batch will get, or 0 */
 byte predecessor_until;  /* the new leader's */
 bool arrived;            /* the frontend has registered with the new leader */
 byte until[2 * S];       /* 0: not in the table */
@@ -97,7 +97,7 @@ inline append(is_write) {
   kver[commit] = (is_write -> commit : kver[commit - 1])
 }
 
-/* May the batch in the stage be proposed? */
+/* May the pending batch be proposed? */
 #define acked(l, s) (until[AT(l, s)] == 0 || acknowledged[AT(l, s)])
 #ifdef BUG_NEWLEADER
 #define predecessors_gone(l) true

@@ -47,7 +47,7 @@ struct StateDisk {
     std::uint64_t transactions = 0;
     std::uint64_t installs = 0;
     bool broken = false;  ///< every write fails
-    bool damaged = false; ///< cannot be read, until it is set aside
+    bool damaged = false; ///< cannot be read, until it is replaced
     bool misread = false; ///< the next archived row is read with a wrong bit
 
     // See memory_snapshots.hpp.

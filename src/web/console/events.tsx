@@ -22,9 +22,9 @@ function takeover(event: Event, all: Event[]) {
     return `${who}${after}; ${failed === 0 ? 'no purchase' : failed === 1 ? '1 purchase' : `${failed} purchases`} failed.`;
 }
 
-type Told = {text: string; kind?: 'good' | 'warn' | 'bad'} | null;
+type Description = {text: string; kind?: 'good' | 'warn' | 'bad'} | null;
 
-function tell(event: Event, all: Event[]): Told {
+function describe(event: Event, all: Event[]): Description {
     const {replica, group, after_ms} = event;
     switch (event.type) {
         case 'replica-down': return {text: `${replica} went down.`, kind: 'bad'};
@@ -40,16 +40,16 @@ function tell(event: Event, all: Event[]): Told {
 
 export function Events() {
     const all = events.use();
-    const told = all.flatMap(event => {
-        const words = tell(event, all);
+    const described = all.flatMap(event => {
+        const words = describe(event, all);
         return words ? [{...event, ...words}] : [];
     }).reverse();
     return (
         <section class="card events" aria-labelledby="events">
             <h2 id="events">Events</h2>
-            {told.length === 0 && <p class="soft">Nothing has happened yet.</p>}
+            {described.length === 0 && <p class="soft">Nothing has happened yet.</p>}
             <ol tabIndex={0} aria-labelledby="events">
-                {told.map(({id, at, text, kind}) => (
+                {described.map(({id, at, text, kind}) => (
                     <li key={id} class={kind}>
                         <time dateTime={at} class="number">{time.format(new Date(at))}</time>
                         <span>{text}</span>

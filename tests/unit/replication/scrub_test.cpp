@@ -60,7 +60,7 @@ struct Resting : ServingGroup {
     bool stored_right(unsigned slot) {
         return (*this)[slot].disks.state.written.rows.at({0, "a"}).at(1) == base::Value(std::int64_t{10});
     }
-    bool steps_aside(unsigned slot, base::Duration within = base::seconds(40)) {
+    bool goes_offline(unsigned slot, base::Duration within = base::seconds(40)) {
         return run([this, slot] { return (*this)[slot].fatal.has_value(); }, within);
     }
 
@@ -178,7 +178,7 @@ TEST_CASE("a replica with a damaged log stops, and rejoins after its restart") {
     Resting group;
     const auto slot = GENERATE(0u, 1u, 2u);
     group.damage_log(slot);
-    REQUIRE(group.steps_aside(slot));
+    REQUIRE(group.goes_offline(slot));
     CHECK_THAT(*group[slot].fatal, Contains("step 7"));
     REQUIRE(group.run_until_leader(slot));
     group.crash(slot);
@@ -194,11 +194,11 @@ TEST_CASE("a replica with a damaged log continues while the majority needs it") 
     const auto third = (group.first + 2) % 3;
     group.crash(third);
     group.damage_log(group.other);
-    CHECK_FALSE(group.steps_aside(group.other, base::seconds(60)));
+    CHECK_FALSE(group.goes_offline(group.other, base::seconds(60)));
     CHECK_THAT(group.replica(group.other).status().damage, Contains("step 7"));
     CHECK(group.add(*group.leader(), "a"));
     group.start(third);
-    CHECK(group.steps_aside(group.other));
+    CHECK(group.goes_offline(group.other));
     CHECK(group.run_until_leader(group.other));
 }
 
@@ -211,12 +211,12 @@ TEST_CASE("two damaged logs are repaired one after the other") {
     REQUIRE(group.run([&] { return gone(group.other) || gone(third); }));
     const auto earlier = gone(group.other) ? group.other : third;
     const auto later = gone(group.other) ? third : group.other;
-    CHECK_FALSE(group.steps_aside(later, base::seconds(60)));
+    CHECK_FALSE(group.goes_offline(later, base::seconds(60)));
     REQUIRE(group.add(*group.leader(), "a"));
 
     group.crash(earlier);
     group.start(earlier);
-    REQUIRE(group.steps_aside(later));
+    REQUIRE(group.goes_offline(later));
     REQUIRE(group.replica(earlier).status().voter);
     REQUIRE(group.add(*group.leader(), "a"));
     group.crash(later);

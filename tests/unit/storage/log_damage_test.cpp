@@ -143,7 +143,7 @@ TEST_CASE("damage is reported with file, place and kind", "[storage][log][damage
         flip(segment(folder.path(), 1), segment_header_bytes + 3);
         CHECK_THAT(what_is_wrong(folder.path()), Contains("at offset 32 there is no record, though"));
     }
-    SECTION("a segment, used or spare, was cut short") {
+    SECTION("a segment, used or preallocated, was cut short") {
         const unsigned number = GENERATE(1u, 2u, 3u, 4u);
         const auto length = GENERATE(0u, 10u, 32u, 100u, 3'000u, 4'095u);
         std::filesystem::resize_file(segment(folder.path(), number), length);

@@ -115,7 +115,7 @@ struct ScrubbedState {
 
 } // namespace
 
-TEST_CASE("a state with a damaged page is kept aside and replaced by an empty one",
+TEST_CASE("a state with a damaged page is preserved and replaced by an empty one",
           "[storage][state][damage]") {
     const TemporaryFolder folder;
     make_state(folder.path());

@@ -269,7 +269,7 @@ TEST_CASE("a new leader is asked at once, even while a request to the old one is
         return std::nullopt; // stopped
     };
     shop->scheduler.run_for(milliseconds(260)); // the renewal is on its way to the old leader
-    shop->transport.notice_handlers.at(method::new_leader)(encode(NewLeader{6, 2}));
+    shop->transport.message_handlers.at(method::new_leader)(encode(NewLeader{6, 2}));
     shop->scheduler.run_for({});
     CHECK(shop->transport.made(method::lease).back()->to == shop->at(Role::catalog, 2));
     CHECK(shop->metric("bookstored_lease_registrations_total") == 2);
@@ -278,9 +278,9 @@ TEST_CASE("a new leader is asked at once, even while a request to the old one is
 TEST_CASE("invalid messages about a new leader are ignored", "[frontend][lease]") {
     const auto shop = Shop::open();
     const auto before = shop->transport.made(method::lease).size();
-    shop->transport.notice_handlers.at(method::new_leader)(encode(NewLeader{6, 77}));
-    shop->transport.notice_handlers.at(method::new_leader)("?");
-    shop->transport.notice_handlers.at(method::new_leader)(encode(NewLeader{5, 0})); // no news
+    shop->transport.message_handlers.at(method::new_leader)(encode(NewLeader{6, 77}));
+    shop->transport.message_handlers.at(method::new_leader)("?");
+    shop->transport.message_handlers.at(method::new_leader)(encode(NewLeader{5, 0})); // no news
     shop->scheduler.run_for({});
     CHECK(shop->transport.made(method::lease).size() == before);
 }

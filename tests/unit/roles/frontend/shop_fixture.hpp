@@ -54,7 +54,7 @@ public:
         call_handlers[method] = std::move(handler);
     }
     void on_message(rpc::Method method, MessageHandler handler) override {
-        notice_handlers[method] = std::move(handler);
+        message_handlers[method] = std::move(handler);
     }
     void on_state(StateHandler) override {}
     void notify(const net::Endpoint&, rpc::Method, std::string) override {}
@@ -89,7 +89,7 @@ public:
     std::vector<std::shared_ptr<Call>> calls;
     std::map<rpc::Method, Answerer> answerers;
     std::map<rpc::Method, CallHandler> call_handlers;
-    std::map<rpc::Method, MessageHandler> notice_handlers;
+    std::map<rpc::Method, MessageHandler> message_handlers;
 
 private:
     base::Scheduler& scheduler_;
