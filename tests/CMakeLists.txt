@@ -3,10 +3,16 @@
 # Every *_test.cpp below FOLDER becomes part of the Catch2 program <name>, which CTest runs as one test.
 # The configuration fails when a *_test.cpp belongs to no program.
 
+# With sanitizers, optimising the tests' own code costs more time than it saves. The layers stay optimised.
+if(BOOKSTORE_SANITIZE)
+  set(test_options -O0 $<$<BOOL:${BOOKSTORE_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
+endif()
+
 find_package(Catch2 REQUIRED)
 if(Catch2_VERSION VERSION_LESS 3)
   add_library(catch_main STATIC unit/main.cpp)
   target_link_libraries(catch_main PUBLIC Catch2::Catch2 PRIVATE bookstore_options)
+  target_compile_options(catch_main PRIVATE ${test_options})
 else()
   add_library(catch_main INTERFACE)
   target_include_directories(catch_main INTERFACE support/catch3)
@@ -27,6 +33,7 @@ function(bookstore_tests name)
   add_executable(${name} ${sources} ${ARG_SOURCES})
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
   target_link_libraries(${name} PRIVATE catch_main ${needed} ${ARG_LIBRARIES} bookstore_options)
+  target_compile_options(${name} PRIVATE ${test_options})
   add_test(NAME ${name} COMMAND ${name})
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 1200)
@@ -40,8 +47,10 @@ foreach(layer base shop verify consensus storage net http rpc cluster replicatio
   if(found)
     bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${layer} LABEL unit)
     add_dependencies(unit_tests unit_${layer})
-    if(layer MATCHES "^(net|http|rpc|cluster|replication|roles|ctl)$") # their headers include Asio
-      target_precompile_headers(unit_${layer} REUSE_FROM bookstore_net)
+    if(layer STREQUAL "net") # the layers' precompiled header may have another optimisation level
+      target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/asio_pch.hpp)
+    elseif(layer MATCHES "^(http|rpc|cluster|replication|roles|ctl)$") # their headers include Asio
+      target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
     endif()
   endif()
 endforeach()
