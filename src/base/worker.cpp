@@ -100,6 +100,16 @@ private:
 
 } // namespace
 
+std::string describe(const std::exception_ptr& failure) {
+    try {
+        std::rethrow_exception(failure);
+    } catch (const std::exception& e) {
+        return e.what();
+    } catch (...) {
+        return "unknown failure";
+    }
+}
+
 std::unique_ptr<Worker> make_thread_worker(Scheduler& scheduler, const std::string& name, Priority priority) {
     return std::make_unique<ThreadWorker>(scheduler, name, priority);
 }

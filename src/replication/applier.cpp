@@ -177,7 +177,7 @@ void Applier::compact() {
 void Applier::failed(const std::exception_ptr& failure) {
     if (halted_) return;
     halt();
-    client_.state_failed(describe(failure));
+    client_.state_failed(base::describe(failure));
 }
 
 void Applier::resume() {

@@ -5,7 +5,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <string>
 #include <utility>
 
 #include <bookstore/base/error.hpp>
@@ -102,17 +101,6 @@ public:
 private:
     std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
-
-/// The message of what a worker's job threw.
-inline std::string describe(const std::exception_ptr& failure) {
-    try {
-        std::rethrow_exception(failure);
-    } catch (const std::exception& e) {
-        return e.what();
-    } catch (...) {
-        return "unknown failure";
-    }
-}
 
 inline bool is_damage(const std::exception_ptr& failure) {
     try {

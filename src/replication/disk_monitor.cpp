@@ -72,7 +72,7 @@ void DiskSpaceMonitor::look() {
     worker_.submit([probe = probe_, space] { *space = probe(); },
                    guard_.wrap([this, space](const std::exception_ptr& failure) {
                        look_later();
-                       if (failure) return probe_failed(describe(failure));
+                       if (failure) return probe_failed(base::describe(failure));
                        update(*space);
                    }));
 }
@@ -187,7 +187,7 @@ void Scrubber::read_piece() {
 void Scrubber::piece_read(const storage::ScrubProgress& scrubbed, const std::exception_ptr& failure) {
     if (failure) {
         const bool damaged = is_damage(failure);
-        const auto cause = describe(failure);
+        const auto cause = base::describe(failure);
         base::log::error(damaged ? "scrubbing found damage" : "scrubbing failed",
                          {{"group", group_}, {"part", name_}, {"cause", cause}});
         if (damaged) damage_ = cause;

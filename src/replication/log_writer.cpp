@@ -164,7 +164,7 @@ void LogWriter::completed(const std::exception_ptr& failure) {
     const auto job = std::exchange(running_, nullptr);
     if (failure) {
         halt();
-        return client_.log_failed(describe(failure));
+        return client_.log_failed(base::describe(failure));
     }
     preallocated_bytes_ = job->preallocated_bytes;
     if (took > slow_write)

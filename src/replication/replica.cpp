@@ -60,10 +60,10 @@ Node::Call<std::vector<base::Row>> read_stored(Self self, std::uint8_t table, st
             --self->stored_reads;
             if (!failure) return promise.set(std::move(*rows));
             if (const auto others = self->stored_read_log_limit.pass(self->env.scheduler.now()))
-                base::log::error(
-                    "cannot read stored rows",
-                    {{"group", self->options.group}, {"cause", describe(failure)}, {"others", *others}});
-            if (is_damage(failure)) self->health.state_scrubber.set_damage(describe(failure));
+                base::log::error("cannot read stored rows", {{"group", self->options.group},
+                                                             {"cause", base::describe(failure)},
+                                                             {"others", *others}});
+            if (is_damage(failure)) self->health.state_scrubber.set_damage(base::describe(failure));
             promise.set(base::Errc::storage_failed);
         });
     const auto expiry = self->env.scheduler.at(deadline, [promise] { promise.set(base::Errc::timed_out); });
@@ -508,7 +508,7 @@ void Node::log_lost_entries() {
             if (!self) return;
             if (problem) // the next start finds the same log, and its leader the same defect
                 base::log::error("could not rename the outdated log",
-                                 {{"group", self->options.group}, {"cause", describe(problem)}});
+                                 {{"group", self->options.group}, {"cause", base::describe(problem)}});
             if (self->fatal_handler) self->fatal_handler(self->failure);
         });
 }

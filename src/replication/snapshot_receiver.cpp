@@ -130,7 +130,7 @@ SnapshotReceiver::write(SnapshotHeader header, std::function<std::uint64_t()> jo
         guard_.wrap([this, promise, header = std::move(header), size](const std::exception_ptr& failure) {
             writing_ = false;
             current_.reset(); // after a failure the file has to be resumed
-            if (failure && std::exchange(problem_, describe(failure)) != describe(failure))
+            if (failure && std::exchange(problem_, base::describe(failure)) != base::describe(failure))
                 base::log::error("could not receive a snapshot", {{"cause", problem_}});
             if (std::exchange(forgotten_, false) || failure) return promise.set(base::Errc::not_ready);
             problem_.clear();
@@ -173,7 +173,7 @@ void SnapshotReceiver::verify() {
 void SnapshotReceiver::verified(const std::optional<storage::SnapshotSummary>& summary,
                                 const std::exception_ptr& failure) {
     ++install_->steps;
-    if (failure) return abandon(describe(failure));
+    if (failure) return abandon(base::describe(failure));
     if (!summary) return verify();
     const auto& [index, term] = summary->position;
     if (index != number(install_->header.last_index) || term != number(install_->header.last_term))
@@ -186,7 +186,7 @@ void SnapshotReceiver::verified(const std::optional<storage::SnapshotSummary>& s
 
 void SnapshotReceiver::put_in_place(const std::exception_ptr& failure) {
     ++install_->steps;
-    if (failure) return fail(describe(failure));
+    if (failure) return fail(base::describe(failure));
     client_.restart_log(install_->header, install_guard_.wrap([this] { start_loading(); }));
 }
 
@@ -203,7 +203,7 @@ void SnapshotReceiver::read_rows() {
     stores_.snapshot_worker.submit([&store = stores_.snapshots, rows] { *rows = store.next_rows(); },
                                    install_guard_.wrap([this, rows](const std::exception_ptr& failure) {
                                        ++install_->steps;
-                                       if (failure) return fail(describe(failure));
+                                       if (failure) return fail(base::describe(failure));
                                        if (!*rows) return loaded();
                                        load(std::make_shared<const Rows>(std::move(**rows)), 0);
                                    }));

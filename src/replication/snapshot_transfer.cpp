@@ -90,8 +90,8 @@ void SnapshotTransfer::made(const std::optional<storage::SnapshotSummary>& summa
                             const std::exception_ptr& failure) {
     making_.reset();
     if (failure) {
-        if (is_damage(failure)) node_.health.state_scrubber.set_damage(describe(failure));
-        return all_failed(describe(failure));
+        if (is_damage(failure)) node_.health.state_scrubber.set_damage(base::describe(failure));
+        return all_failed(base::describe(failure));
     }
     if (!obsolete_.empty()) return all_failed(std::string(obsolete_));
     if (!header()) return all_failed("this replica does not lead any more");
@@ -246,7 +246,7 @@ void SnapshotTransfer::drop() {
                                      [](const std::exception_ptr& failure) {
                                          if (failure)
                                              base::log::warning("could not remove a snapshot",
-                                                                {{"cause", describe(failure)}});
+                                                                {{"cause", base::describe(failure)}});
                                      });
 }
 

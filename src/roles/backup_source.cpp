@@ -36,14 +36,6 @@ std::string read_piece(const std::filesystem::path& file, std::uint64_t offset) 
     return piece;
 }
 
-std::string text_of(const std::exception_ptr& failure) {
-    try {
-        std::rethrow_exception(failure);
-    } catch (const std::exception& thrown) {
-        return thrown.what();
-    }
-}
-
 /// Of a process that was killed meanwhile.
 void remove_leftovers(const std::filesystem::path& folder) {
     std::vector<std::filesystem::path> leftovers;
@@ -142,7 +134,8 @@ void BackupSource::make(std::shared_ptr<Current> current) {
         if (!self || (*self)->current_ != current) return;
         if (failure) {
             current->failed = true;
-            base::log::warning("a snapshot for a backup cannot be made", {{"cause", text_of(failure)}});
+            base::log::warning("a snapshot for a backup cannot be made",
+                               {{"cause", base::describe(failure)}});
         } else if (!*made) {
             return (*self)->make_later(current);
         }

@@ -24,6 +24,9 @@ public:
     virtual void submit(std::function<void()> job, Done done) = 0;
 };
 
+/// The message of a job's exception. `failure` is not null.
+std::string describe(const std::exception_ptr& failure);
+
 enum class Priority : std::uint8_t {
     normal,
     background, ///< lower CPU and I/O priority than all other threads
