@@ -42,7 +42,7 @@ void remove_leftovers(const std::filesystem::path& folder) {
     for (const auto& entry : std::filesystem::directory_iterator(folder))
         if (entry.path().filename().string().starts_with(file_beginning)) leftovers.push_back(entry.path());
     for (const auto& leftover : leftovers)
-        std::filesystem::remove(leftover);
+        storage::remove_stepwise(leftover);
 }
 
 /// A copy takes no more than the state does. What is left must stay above what the log lives on.
@@ -173,7 +173,7 @@ void BackupSource::give_up() {
     again_.reset();
     // Removing gigabytes takes seconds. The worker does it after the jobs that still use the file.
     if (!current_->file.empty())
-        worker_->submit([file = current_->file] { std::filesystem::remove(file); }, {});
+        worker_->submit([file = current_->file] { storage::remove_stepwise(file); }, {});
     current_.reset();
 }
 

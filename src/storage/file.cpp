@@ -151,6 +151,28 @@ bool StepwiseSync::operator()(File& file) {
     return true;
 }
 
+void remove_stepwise(const std::filesystem::path& path) {
+    remove_stepwise(path, Env::posix());
+}
+
+void remove_stepwise(const std::filesystem::path& path, Env& env) {
+    // Shrinking a link would destroy the contents under the file's other name.
+    struct stat info{};
+    if (::lstat(path.c_str(), &info) == 0 && S_ISREG(info.st_mode) && info.st_nlink == 1) {
+        try {
+            File file(path, File::Mode::update, env);
+            // The name goes first, so that a killed process leaves no partial file.
+            if (!std::filesystem::remove(path)) return;
+            for (auto bytes = file.size(); bytes > sync_step_bytes; bytes -= sync_step_bytes) {
+                file.resize(bytes - sync_step_bytes);
+                file.sync_data();
+            }
+        } catch (const std::system_error&) { // NOLINT(bugprone-empty-catch): the rest is freed at once
+        }
+    }
+    std::filesystem::remove(path);
+}
+
 void sync_directory(const std::filesystem::path& directory) {
     sync_directory(directory, Env::posix());
 }

@@ -1,7 +1,5 @@
 #include <bookstore/storage/snapshot_store.hpp>
 
-#include <system_error>
-
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/hash.hpp>
@@ -38,14 +36,32 @@ private:
     std::uint64_t bytes_ = 0;
 };
 
-struct UnfinishedFile {
-    ~UnfinishedFile() {
-        std::error_code ignored;
-        if (!finished) std::filesystem::remove(path, ignored);
-    }
-    std::filesystem::path path;
-    bool finished = false;
-};
+/// VACUUM INTO and not SQLite's backup API: it writes the tables anew, so that damage to the structure of one
+/// replica's file does not spread, and free pages are not copied.
+std::optional<SnapshotSummary> copy_and_verify(sqlite::Database& state, std::span<const base::Table> tables,
+                                               const std::filesystem::path& path,
+                                               const std::function<bool()>& wanted) {
+    File file(path, File::Mode::truncate);
+    StepwiseSync sync;
+    if (!state.copy_into(path.string(), [&] { return !sync(file) || wanted(); })) return std::nullopt;
+    file.sync_data();
+
+    sqlite::Database copy(path.string(), sqlite::Database::Access::immutable);
+    const auto stored = read_position(copy);
+    SnapshotSummary summary{stored.position, 0, stored.digest};
+    RowReader rows(copy, tables);
+    while (rows.next())
+        if (++summary.rows % rows_between_questions == 0 && !wanted()) return std::nullopt;
+    if (rows.digest() != stored.digest)
+        throw CorruptionError(state.path() +
+                              ": damaged: its rows do not add up to the digest stored with them");
+    FileChecksum checksum;
+    while (checksum.step(file))
+        if (!wanted()) return std::nullopt;
+    summary.checksum = checksum.value();
+    summary.bytes = checksum.bytes();
+    return summary;
+}
 
 /// A snapshot that arrives in pieces. Its label is in a file beside it, so that it can continue after a
 /// restart.
@@ -58,7 +74,7 @@ public:
         close();
         File known(label_path_, File::Mode::create);
         if (known.read_at(0, label.size() + 1) != label) {
-            std::filesystem::remove(path_);
+            remove_stepwise(path_);
             known.resize(0);
             known.append(label);
         }
@@ -88,7 +104,7 @@ public:
     }
     void drop() {
         close();
-        std::filesystem::remove(path_);
+        remove_stepwise(path_);
         std::filesystem::remove(label_path_);
     }
 
@@ -130,7 +146,7 @@ public:
     }
     void drop_made() override {
         made_file_.reset();
-        std::filesystem::remove(made_path_);
+        remove_stepwise(made_path_);
     }
 
     std::uint64_t resume(std::string_view label) override { return incoming_.resume(label); }
@@ -169,35 +185,20 @@ open_sqlite_snapshots(const std::string& directory, std::span<const base::Table>
     return std::make_unique<SqliteSnapshots>(directory, StateSchema{tables, schema_version});
 }
 
-/// VACUUM INTO and not SQLite's backup API: it writes the tables anew, so that damage to the structure of one
-/// replica's file does not spread, and free pages are not copied.
 std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,
                                                  std::span<const base::Table> tables, std::uint64_t least,
                                                  const std::filesystem::path& path,
                                                  const std::function<bool()>& wanted) {
     sqlite::Database state(StateFiles(directory).current.string(), sqlite::Database::Access::read_only);
     if (read_position(state).position.index < least || !wanted()) return std::nullopt;
-    UnfinishedFile unfinished{path};
-    File file(path, File::Mode::truncate);
-    StepwiseSync sync;
-    if (!state.copy_into(path.string(), [&] { return !sync(file) || wanted(); })) return std::nullopt;
-    file.sync_data();
-
-    sqlite::Database copy(path.string(), sqlite::Database::Access::immutable);
-    const auto stored = read_position(copy);
-    SnapshotSummary summary{stored.position, 0, stored.digest};
-    RowReader rows(copy, tables);
-    while (rows.next())
-        if (++summary.rows % rows_between_questions == 0 && !wanted()) return std::nullopt;
-    if (rows.digest() != stored.digest)
-        throw CorruptionError(state.path() +
-                              ": damaged: its rows do not add up to the digest stored with them");
-    FileChecksum checksum;
-    while (checksum.step(file))
-        if (!wanted()) return std::nullopt;
-    summary.checksum = checksum.value();
-    summary.bytes = checksum.bytes();
-    unfinished.finished = true;
+    std::optional<SnapshotSummary> summary;
+    try {
+        summary = copy_and_verify(state, tables, path, wanted);
+    } catch (...) {
+        remove_stepwise(path);
+        throw;
+    }
+    if (!summary) remove_stepwise(path);
     return summary;
 }
 

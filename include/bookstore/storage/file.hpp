@@ -70,6 +70,12 @@ private:
     std::uint64_t synced_bytes_ = 0;
 };
 
+/// Removes a file that may be large, and frees its space in pieces: syncs of other files would wait for
+/// seconds while the file system frees gigabytes at once. Nobody may read the file any more. A missing file
+/// is no error.
+void remove_stepwise(const std::filesystem::path& path);
+void remove_stepwise(const std::filesystem::path& path, Env& env);
+
 /// Makes the names in `directory` durable.
 void sync_directory(const std::filesystem::path& directory);
 void sync_directory(const std::filesystem::path& directory, Env& env);

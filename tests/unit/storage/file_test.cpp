@@ -1,6 +1,8 @@
 #include <bookstore/storage/file.hpp>
 
+#include <cerrno>
 #include <system_error>
+#include <vector>
 
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -8,6 +10,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "storage/env.hpp"
 #include "unit/storage/files_fixture.hpp"
 
 using namespace bookstore::storage;
@@ -143,4 +146,42 @@ TEST_CASE("free and total space are reported in bytes") {
 TEST_CASE("the space of a missing folder is an error") {
     const TemporaryFolder folder;
     CHECK_THROWS_AS(disk_space_at(folder.path() / "gone"), std::system_error);
+}
+
+TEST_CASE("a large file is removed in steps") {
+    struct RecordingEnv : Env {
+        int sync_data(int fd) override {
+            synced_mib.push_back(::lseek(fd, 0, SEEK_END) >> 20);
+            errno = ENOSPC;
+            return full ? -1 : 0;
+        }
+        std::vector<off_t> synced_mib;
+        bool full = false;
+    } env;
+    const TemporaryFolder folder;
+    const auto path = folder.path() / "large";
+    const auto link = folder.path() / "link";
+    constexpr std::uint64_t bytes = 13u << 20;
+    File(path, File::Mode::create).resize(bytes);
+
+    SECTION("each step is synced") {
+        remove_stepwise(path, env);
+        CHECK(env.synced_mib == std::vector<off_t>{9, 5, 1});
+        CHECK_FALSE(std::filesystem::exists(path));
+        CHECK_NOTHROW(remove_stepwise(path, env));
+    }
+    SECTION("a full disk does not prevent the removal") {
+        env.full = true;
+        remove_stepwise(path, env);
+        CHECK_FALSE(std::filesystem::exists(path));
+    }
+    SECTION("removing a link leaves the contents") {
+        if (GENERATE(true, false))
+            std::filesystem::create_hard_link(path, link);
+        else
+            std::filesystem::create_symlink(path, link);
+        remove_stepwise(link, env);
+        CHECK_FALSE(std::filesystem::exists(link));
+        CHECK(std::filesystem::file_size(path) == bytes);
+    }
 }
