@@ -50,7 +50,7 @@ export interface Event {
     after_ms?: number;
 }
 
-/** A second of the cluster's life; null: nothing to measure. */
+/** The time between two requests for the status; rates are per second. null: nothing to measure. */
 export interface Sample {
     at: number; ///< seconds since 1970
     purchases: number;
@@ -61,7 +61,7 @@ export interface Sample {
 }
 
 export const history_s = 300;
-const interval_ms = 1000;
+const interval_ms = 2000;
 const events_max = 200;
 
 export const status = signal<Status | null>(null);
@@ -116,7 +116,7 @@ async function update(before: Status | null, seconds: number) {
     return now;
 }
 
-/** Asks once a second, for as long as the page is open. */
+/** Asks every two seconds, for as long as the page is open. */
 export async function watch() {
     let asked_at = performance.now();
     for (;;) {
