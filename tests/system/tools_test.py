@@ -108,6 +108,17 @@ class Bookstorectl(unittest.TestCase):
         self.assertCountEqual(['restock', 'restore'], completed('rest'))
         self.assertEqual(['--dry-run'], completed('import', '--dry'))
 
+    @unittest.skipUnless(shutil.which('zsh'), 'zsh is not installed')
+    def test_zsh_completes_commands_and_options(self):
+        # Types the line into a terminal. Ctrl-A and "echo" then print it instead of running it.
+        script = r'''zmodload zsh/zpty; zpty shell zsh -fi
+            zpty -w shell "bindkey -e; autoload compinit; compinit -u -D; _shop() { . $0 }; compdef _shop bookstorectl"
+            zpty -w shell "$1"$'\C-aecho line$((6 * 7)) \C-e; exit'
+            zpty -r shell'''
+        shown = subprocess.run(['zsh', '-fc', script, TOP / 'packaging' / 'completion' / 'zsh', 'bookstorectl imp\t--dry\t'],
+                               env={**os.environ, 'PATH': f'{BIN}:{os.environ["PATH"]}'}, capture_output=True, text=True, timeout=TIMEOUT_S)
+        self.assertIn('line42 bookstorectl import --dry-run', shown.stdout)
+
     def test_bad_usage(self):
         for wrong in (('fly',), ('lookup',), ('lookup', 'x'), ('buy', '1', '--colour'), ()):
             with self.subTest(wrong):
