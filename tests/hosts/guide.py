@@ -78,7 +78,7 @@ def boot(folder):
     return packages
 
 
-def follow(packages):
+def follow(packages, init_options=''):
     """From the packages to a purchase through the second host."""
     for host in ALL:
         for package in packages:
@@ -87,7 +87,7 @@ def follow(packages):
     began = time.monotonic()
     for host in ALL:
         on(host, install)
-    printed = re.findall('(?m)^    (.*)', on(1, init))
+    printed = re.findall('(?m)^    (.*)', on(1, f'{init} {init_options}'))
     assert len(printed) == 2 * len(ALL), printed
     for command in printed:
         on(1, command)
