@@ -79,8 +79,10 @@ BackupSummary read_summary(Database& database) {
 struct TemporaryFile {
     explicit TemporaryFile(const std::filesystem::path& path) : file(path, storage::File::Mode::truncate) {}
     ~TemporaryFile() {
-        std::error_code ignored;
-        std::filesystem::remove(file.path(), ignored);
+        try {
+            storage::remove_stepwise(file.path());
+        } catch (const std::system_error&) { // NOLINT(bugprone-empty-catch): the file stays
+        }
     }
     void append(std::string_view bytes) {
         file.append(bytes);

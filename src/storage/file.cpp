@@ -20,6 +20,7 @@ namespace {
 
 constexpr const char* lock_name = "lock";
 constexpr std::uint64_t sync_step_bytes = 4u << 20;
+constexpr std::uint64_t removal_steps_max = 512; ///< a stopping process waits for the removal
 
 int flags_of(File::Mode mode) {
     switch (mode) {
@@ -161,12 +162,14 @@ void remove_stepwise(const std::filesystem::path& path, Env& env) {
     if (::lstat(path.c_str(), &info) == 0 && S_ISREG(info.st_mode) && info.st_nlink == 1) {
         try {
             File file(path, File::Mode::update, env);
-            // The name goes first, so that a killed process leaves no partial file.
+            // Unlink first, so that a killed process leaves no partial file.
             if (!std::filesystem::remove(path)) return;
-            for (auto bytes = file.size(); bytes > sync_step_bytes; bytes -= sync_step_bytes) {
-                file.resize(bytes - sync_step_bytes);
+            const auto step = std::max(sync_step_bytes, file.size() / removal_steps_max);
+            for (auto bytes = file.size(); bytes > step; bytes -= step) {
+                file.resize(bytes - step);
                 file.sync_data();
             }
+            return;
         } catch (const std::system_error&) { // NOLINT(bugprone-empty-catch): the rest is freed at once
         }
     }

@@ -1,5 +1,7 @@
 #include <bookstore/storage/snapshot_store.hpp>
 
+#include <system_error>
+
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/hash.hpp>
@@ -195,7 +197,8 @@ std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,
     try {
         summary = copy_and_verify(state, tables, path, wanted);
     } catch (...) {
-        remove_stepwise(path);
+        std::error_code ignored; // the first error matters: it may report damage
+        std::filesystem::remove(path, ignored);
         throw;
     }
     if (!summary) remove_stepwise(path);

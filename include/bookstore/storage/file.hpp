@@ -70,9 +70,9 @@ private:
     std::uint64_t synced_bytes_ = 0;
 };
 
-/// Removes a file that may be large, and frees its space in pieces: syncs of other files would wait for
-/// seconds while the file system frees gigabytes at once. Nobody may read the file any more. A missing file
-/// is no error.
+/// Removes a file, and frees its space in up to 512 synced steps. If the file system freed gigabytes at once,
+/// syncs of other files would wait for seconds. The file must not be open elsewhere, because it is truncated.
+/// A missing file is no error.
 void remove_stepwise(const std::filesystem::path& path);
 void remove_stepwise(const std::filesystem::path& path, Env& env);
 

@@ -170,6 +170,11 @@ TEST_CASE("a large file is removed in steps") {
         CHECK_FALSE(std::filesystem::exists(path));
         CHECK_NOTHROW(remove_stepwise(path, env));
     }
+    SECTION("the number of steps is limited") {
+        std::filesystem::resize_file(path, std::uint64_t{8} << 30); // sparse
+        remove_stepwise(path, env);
+        CHECK(env.synced_mib.size() == 511);
+    }
     SECTION("a full disk does not prevent the removal") {
         env.full = true;
         remove_stepwise(path, env);
