@@ -110,7 +110,8 @@ class Bookstorectl(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which('zsh'), 'zsh is not installed')
     def test_zsh_completes_commands_and_options(self):
-        # Types the line into a terminal. Ctrl-A and "echo" then print it instead of running it.
+        # Loads the completion ($0) and types the line ($1) into a terminal. Ctrl-A and "echo" then print it instead of running it.
+        # The computed 42 tells that output from the terminal's echo of the input.
         script = r'''zmodload zsh/zpty; zpty shell zsh -fi
             zpty -w shell "bindkey -e; autoload compinit; compinit -u -D; _shop() { . $0 }; compdef _shop bookstorectl"
             zpty -w shell "$1"$'\C-aecho line$((6 * 7)) \C-e; exit'

@@ -50,7 +50,7 @@ export interface Event {
     after_ms?: number;
 }
 
-/** The time between two requests for the status; rates are per second. null: nothing to measure. */
+/** Measurements between two status requests; rates are per second. null: nothing to measure. */
 export interface Sample {
     at: number; ///< seconds since 1970
     purchases: number;
