@@ -80,20 +80,20 @@ std::vector<Entry> Log::slice(LogIndex from, LogIndex last, std::size_t bytes_ma
     return taken;
 }
 
-Persist& PersistTracker::current_step() {
-    if (!step_) step_.emplace().sequence = ++sequence_;
-    return *step_;
+Persist& PersistTracker::current_update() {
+    if (!update_) update_.emplace().sequence = ++sequence_;
+    return *update_;
 }
 
 void PersistTracker::write(const HardState& hard_state) {
-    current_step().hard_state = hard_state;
+    current_update().hard_state = hard_state;
     hard_state_sequence_ = sequence_;
 }
 
 void PersistTracker::truncate_from(LogIndex index) {
-    auto& step = current_step();
-    INVARIANT(step.append.empty()); // a step truncates before it appends
-    step.truncate_from = index;
+    auto& update = current_update();
+    INVARIANT(update.append.empty()); // an update truncates before it appends
+    update.truncate_from = index;
     log_sequence_ = sequence_;
     durable_index_ = std::min(durable_index_, index - 1);
     for (auto& pending : pending_)
@@ -101,22 +101,22 @@ void PersistTracker::truncate_from(LogIndex index) {
 }
 
 void PersistTracker::append(Entry entry) {
-    current_step().append.push_back(std::move(entry));
+    current_update().append.push_back(std::move(entry));
     log_sequence_ = sequence_;
 }
 
 void PersistTracker::compact_to(LogIndex index, std::optional<Configuration> base_configuration) {
-    auto& step = current_step();
-    step.compact_to = index;
-    if (base_configuration) step.base_configuration = std::move(base_configuration);
+    auto& update = current_update();
+    update.compact_to = index;
+    if (base_configuration) update.base_configuration = std::move(base_configuration);
 }
 
 std::optional<Persist> PersistTracker::take(base::TimePoint now) {
-    if (step_) {
-        const auto last = step_->append.empty() ? LogIndex{} : step_->append.back().index;
-        pending_.push_back({step_->sequence, last, now});
+    if (update_) {
+        const auto last = update_->append.empty() ? LogIndex{} : update_->append.back().index;
+        pending_.push_back({update_->sequence, last, now});
     }
-    return std::exchange(step_, std::nullopt);
+    return std::exchange(update_, std::nullopt);
 }
 
 void PersistTracker::persisted(std::uint64_t sequence) {
@@ -129,7 +129,7 @@ void PersistTracker::persisted(std::uint64_t sequence) {
 }
 
 void PersistTracker::reset(LogIndex base) {
-    INVARIANT(pending_.empty() && !step_);
+    INVARIANT(pending_.empty() && !update_);
     durable_index_ = base;
 }
 

@@ -50,9 +50,9 @@ private:
     std::size_t bytes_ = 0; ///< of payload
 };
 
-/// Collects the changes of one event into one Persist step, and tracks which steps are durable. Steps become
-/// durable in order, so one sequence number describes the progress of the disk. An entry is durable when the
-/// step that appended it is, unless it was truncated since.
+/// Collects the changes of one event into one Persist update, and tracks which updates are durable. Updates
+/// become durable in order, so one sequence number describes the progress of the disk. An entry is durable
+/// when the update that appended it is, unless it was truncated since.
 class PersistTracker {
 public:
     /// `durable`: last index of the restored log.
@@ -62,30 +62,30 @@ public:
     void truncate_from(LogIndex index);
     void append(Entry entry);
     void compact_to(LogIndex index, std::optional<Configuration> base_configuration);
-    /// Ends the step; empty when nothing has changed.
+    /// Ends the update; empty when nothing has changed.
     std::optional<Persist> take(base::TimePoint now);
 
     void persisted(std::uint64_t sequence);
-    /// A snapshot replaced the log on disk. No step is pending.
+    /// A snapshot replaced the log on disk. No update is pending.
     void reset(LogIndex base);
 
     bool is_durable(std::uint64_t sequence) const { return sequence <= durable_sequence_; }
     LogIndex durable_index() const { return durable_index_; }
-    /// The steps with the newest hard state and the newest change of the log.
+    /// The updates with the newest hard state and the newest change of the log.
     std::uint64_t hard_state_sequence() const { return hard_state_sequence_; }
     std::uint64_t log_sequence() const { return log_sequence_; }
-    /// When the oldest pending step was issued.
+    /// When the oldest pending update was issued.
     std::optional<base::TimePoint> waiting_since() const;
 
 private:
     struct Pending {
         std::uint64_t sequence = 0;
-        LogIndex last_index{}; ///< of the entries that the step appends; 0: none
+        LogIndex last_index{}; ///< of the entries that the update appends; 0: none
         base::TimePoint issued{};
     };
-    Persist& current_step();
+    Persist& current_update();
 
-    std::optional<Persist> step_;
+    std::optional<Persist> update_;
     std::deque<Pending> pending_;
     std::uint64_t sequence_ = 0;
     std::uint64_t durable_sequence_ = 0;

@@ -16,19 +16,19 @@ constexpr base::Duration latency_memory = base::seconds(60);
 constexpr base::Duration slow_write = base::seconds(1);
 constexpr std::size_t shared_write_bytes_max = 4u << 20;
 
-void add_to(storage::LogWrite& write, const consensus::Persist& step) {
-    if (step.hard_state)
-        write.vote = storage::VoteRecord{number(step.hard_state->term), number(step.hard_state->vote)};
-    if (step.truncate_from) write.truncate_from = number(*step.truncate_from);
-    for (const auto& entry : step.append)
+void add_to(storage::LogWrite& write, const consensus::Persist& update) {
+    if (update.hard_state)
+        write.vote = storage::VoteRecord{number(update.hard_state->term), number(update.hard_state->vote)};
+    if (update.truncate_from) write.truncate_from = number(*update.truncate_from);
+    for (const auto& entry : update.append)
         write.append.push_back(
             {number(entry.index), number(entry.term), static_cast<std::uint8_t>(entry.kind), entry.payload});
-    if (step.compact_to) write.compact_to = number(*step.compact_to);
+    if (update.compact_to) write.compact_to = number(*update.compact_to);
 }
 
-std::size_t payload_bytes(const consensus::Persist& step) {
+std::size_t payload_bytes(const consensus::Persist& update) {
     std::size_t bytes = 0;
-    for (const auto& entry : step.append)
+    for (const auto& entry : update.append)
         bytes += entry.payload->size();
     return bytes;
 }
@@ -60,22 +60,22 @@ bool DiskLatency::forgotten(base::TimePoint now) const {
 
 struct LogWriter::Job {
     storage::LogWrite write;
-    std::uint64_t sequence = 0; ///< of the last step in it; 0: none
+    std::uint64_t sequence = 0; ///< of the last update in it; 0: none
     std::size_t bytes = 0;
     std::size_t preallocated_bytes = 0; ///< after this write
     std::function<void()> done;
 
     /// A LogWrite is carried out in the order vote, truncation, appends, so only votes and appends may
     /// follow.
-    bool accepts(const consensus::Persist& step, std::size_t step_bytes) const {
-        return sequence != 0 && !step.truncate_from && !step.compact_to && !write.compact_to &&
-               bytes + step_bytes <= shared_write_bytes_max;
+    bool accepts(const consensus::Persist& update, std::size_t update_bytes) const {
+        return sequence != 0 && !update.truncate_from && !update.compact_to && !write.compact_to &&
+               bytes + update_bytes <= shared_write_bytes_max;
     }
 };
 
 struct LogWriter::Metrics {
     prometheus::Histogram& seconds;
-    prometheus::Counter& steps;
+    prometheus::Counter& updates;
 };
 
 LogWriter::LogWriter(const std::string& group, storage::LogStore& store, base::Worker& worker,
@@ -96,20 +96,20 @@ LogWriter::LogWriter(const std::string& group, storage::LogStore& store, base::W
 
 LogWriter::~LogWriter() = default;
 
-void LogWriter::persist(const consensus::Persist& step, std::optional<std::string> metadata) {
+void LogWriter::persist(const consensus::Persist& update, std::optional<std::string> metadata) {
     if (halted_) return;
-    metrics_->steps.Increment();
-    const auto bytes = payload_bytes(step);
-    if (!metadata && !queue_.empty() && queue_.back()->accepts(step, bytes)) {
-        add_to(queue_.back()->write, step);
-        queue_.back()->sequence = step.sequence;
+    metrics_->updates.Increment();
+    const auto bytes = payload_bytes(update);
+    if (!metadata && !queue_.empty() && queue_.back()->accepts(update, bytes)) {
+        add_to(queue_.back()->write, update);
+        queue_.back()->sequence = update.sequence;
         queue_.back()->bytes += bytes;
         return;
     }
     auto job = std::make_unique<Job>();
-    add_to(job->write, step);
+    add_to(job->write, update);
     job->write.metadata = std::move(metadata);
-    job->sequence = step.sequence;
+    job->sequence = update.sequence;
     job->bytes = bytes;
     submit(std::move(job));
 }

@@ -80,8 +80,8 @@ public:
     void start() { preallocated_bytes_ = store_.preallocated_bytes(); }
 
     /// `metadata`, if any, is written in the same atomic step.
-    void persist(const consensus::Persist& step, std::optional<std::string> metadata = {});
-    /// Sends the message when the step that it depends on is durable, which may be now.
+    void persist(const consensus::Persist& update, std::optional<std::string> metadata = {});
+    /// Sends the message when the update that it depends on is durable, which may be now.
     void defer(consensus::DeferredMessage message);
     /// Calls `done`, if any, when the metadata is durable.
     void write_metadata(std::string metadata, std::function<void()> done);

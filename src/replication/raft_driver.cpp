@@ -100,13 +100,13 @@ void RaftDriver::carry_out(consensus::Effects effects) {
     if (effects.role_change) log_role(*effects.role_change);
 }
 
-void RaftDriver::persist(consensus::Persist step) {
+void RaftDriver::persist(consensus::Persist update) {
     std::optional<std::string> metadata;
-    if (step.base_configuration) {
-        node_.identity.configuration = std::move(*step.base_configuration);
+    if (update.base_configuration) {
+        node_.identity.configuration = std::move(*update.base_configuration);
         metadata = encode(node_.identity);
     }
-    node_.log.persist(step, std::move(metadata));
+    node_.log.persist(update, std::move(metadata));
 }
 
 void RaftDriver::send(const consensus::Message& message) {

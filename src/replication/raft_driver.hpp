@@ -46,7 +46,7 @@ public:
 private:
     void arm_timer();
     void carry_out(consensus::Effects effects);
-    void persist(consensus::Persist step);
+    void persist(consensus::Persist update);
     void log_role(const consensus::RoleChange& change) const;
 
     void receive(const std::string& bytes);

@@ -6,7 +6,7 @@
 ///
 /// Contract of the caller:
 ///   - it passes one event at a time, and carries out all effects before it passes the next;
-///   - it writes the Persist steps to disk in order, and reports Persisted in order once they are durable;
+///   - it writes the Persist updates to disk in order, and reports Persisted in order once they are durable;
 ///   - it sends a deferred message only when its sequence is durable, and never after a restart;
 ///   - it applies committed entries in order;
 ///   - after a failed write it passes no more events.
@@ -39,7 +39,7 @@ struct Proposed {
     std::shared_ptr<const std::string> payload;
 };
 
-/// Every Persist step up to this sequence is durable.
+/// Every Persist update up to this sequence is durable.
 struct Persisted {
     std::uint64_t sequence = 0;
 };
