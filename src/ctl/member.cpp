@@ -158,10 +158,11 @@ const Command member_command{
         "`member list [GROUP]`, `member add GROUP SLOT`, `member remove GROUP NODE`.\n\n"
         "GROUP is catalog or order. `member list` shows every node: its slot, which is its place in the\n"
         "configuration, its standing, whether it answers the leader, and up to which entry its log is\n"
-        "durable. A learner receives the log, and becomes a voter when it has caught up; a guest has asked\n"
-        "to join. A replica that lost its disk comes back as a new node, and replaces the old one by itself\n"
-        "when that has been silent for some time. `member add` admits the guest in a slot at once; `member\n"
-        "remove` removes a node for good. Changes that would leave too few healthy voters are refused.\n",
+        "durable. A learner receives the log, and becomes a voter when it has caught up; a joining node\n"
+        "waits to become a learner. A replica that lost its disk comes back as a new node, and replaces\n"
+        "the old one by itself when that has been silent for some time. `member add` admits the joining\n"
+        "node in a slot at once; `member remove` removes a node for good. Changes that would leave too\n"
+        "few healthy voters are refused.\n",
     .options = member_options,
     .arguments_min = 1,
     .arguments_max = 3,

@@ -29,7 +29,7 @@ std::string_view to_string(MemberStatus::Standing standing) {
     case MemberStatus::Standing::joining:
         break;
     }
-    return "guest";
+    return "joining";
 }
 
 std::string node_text(NodeId node) {

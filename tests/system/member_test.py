@@ -53,7 +53,7 @@ class ANewcomer(Members):
                     seen.append(member['standing'])
             return seen[-1:] == ['voter']
         wait_until(is_voter, what='the newcomer being a voter')
-        self.assertEqual(sorted(seen, key=['guest', 'learner', 'voter'].index), seen)
+        self.assertEqual(sorted(seen, key=['joining', 'learner', 'voter'].index), seen)
         self.assertTrue(any('promotes a learner' in p.log.read_text() for p in self.shop.of('catalog')), 'a newcomer was a voter at once')
         wait_until(self.whole, what='three members again')
         self.ctl('member', 'remove', 'catalog', old, status=1)
@@ -86,7 +86,7 @@ class Member(Members):
         self.shop.restart('catalog', other)
         wait_until(self.whole, what='all answering again')
         self.assertIn(node, self.ctl('member', 'remove', 'catalog', node))
-        self.assertNotIn(node, [m['node'] for ms in self.members().values() for m in ms if m['standing'] != 'guest'])
+        self.assertNotIn(node, [m['node'] for ms in self.members().values() for m in ms if m['standing'] != 'joining'])
         wait_until(lambda: 'was removed from the catalog group' in self.shop['catalog', slot].get('/readyz').text, what='it being told')
         self.shop.bought((1, 1))
         address = self.shop['catalog', slot].address
