@@ -10,7 +10,11 @@
 namespace bookstore::cluster {
 namespace {
 
-constexpr base::Duration pause_max = base::milliseconds(200);
+/// Between two rounds of a call that searches for the leader. A failover takes up to this much longer than
+/// its election.
+constexpr base::Duration pause_max = base::milliseconds(50);
+/// After this time a waiting call checks whether it may start its own search.
+constexpr base::Duration recheck_interval = base::milliseconds(200);
 /// A committed write takes three round trips. Where one takes 200 ms, a shorter attempt would always end
 /// before the answer, although the leader works.
 constexpr base::Duration attempt_min = base::milliseconds(800);
@@ -30,7 +34,7 @@ RetryPolicy policy_for(const Group& group) {
 struct LeaderClient::Search {
     bool no_leader = false;                 ///< a whole round has found none
     std::size_t active = 0;                 ///< calls that go round all members meanwhile
-    std::deque<net::Promise<bool>> waiting; ///< each for pause_max or less
+    std::deque<net::Promise<bool>> waiting; ///< each for recheck_interval or less
 
     bool is_full() const { return no_leader && active >= searches_max; }
     void found() {
@@ -66,7 +70,7 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
     std::optional<Searching> searching;
     while (scheduler_.now() < deadline) {
         if (!searching && search_->is_full()) {
-            co_await wait_for_leader(std::min(deadline, scheduler_.now() + pause_max));
+            co_await wait_for_leader(std::min(deadline, scheduler_.now() + recheck_interval));
             continue;
         }
         std::vector<bool> asked(group_.slots.size());

@@ -108,7 +108,18 @@ TEST_CASE_METHOD(Fixture, "calls wait for an election, with growing pauses", "[c
                           }}};
     CHECK(call(Repeat::if_refused).has_value());
     CHECK(transport.calls.size() > 9);
-    CHECK(transport.calls.size() < 30);
+    CHECK(transport.calls.size() < 50);
+}
+
+TEST_CASE_METHOD(Fixture, "a call finds a new leader soon after the election", "[cluster][leader_client]") {
+    const auto election = milliseconds(GENERATE(range(300, 600, 30)));
+    const auto answer = test::begin(
+        time, client.call(rpc::Method{7}, "it", time.now() + milliseconds(3'000), Repeat::always));
+    time.run_for(election);
+    transport.members[2] = leads();
+    time.run_for(milliseconds(60));
+    REQUIRE(answer->has_value());
+    CHECK((*answer)->value() == "did it");
 }
 
 TEST_CASE_METHOD(Fixture, "without a leader a few calls search for it, and the others wait",
@@ -124,8 +135,8 @@ TEST_CASE_METHOD(Fixture, "without a leader a few calls search for it, and the o
             test::begin(time, client.call(rpc::Method{7}, "it", time.now() + milliseconds(3'000),
                                           n % 2 == 0 ? Repeat::always : Repeat::if_refused)));
     time.run_for(elected - time.now());
-    CHECK(transport.calls.size() < 30 * LeaderClient::searches_max);
-    time.run_for(milliseconds(250)); // the longest pause of who looks, and a little
+    CHECK(transport.calls.size() < 50 * LeaderClient::searches_max);
+    time.run_for(milliseconds(100)); // more than the longest pause between two rounds
     CHECK(std::all_of(answers.begin(), answers.end(),
                       [](const auto& answer) { return answer->has_value() && (*answer)->has_value(); }));
 }
