@@ -71,7 +71,7 @@ private:
 };
 
 /// Removes a file, and frees its space in up to 512 synced steps. If the file system freed gigabytes at once,
-/// syncs of other files would wait for seconds. The file must not be open elsewhere, because it is truncated.
+/// syncs of other files would wait for seconds. The file is truncated, so open handles lose its contents too.
 /// A missing file is no error.
 void remove_stepwise(const std::filesystem::path& path);
 void remove_stepwise(const std::filesystem::path& path, Env& env);
