@@ -129,6 +129,7 @@ void ConnectionManager::set_limits(const Limits& bounds) {
 
 void ConnectionManager::add(Session& session) {
     sessions_.insert(&session);
+    if (session.in_reserve()) reserve_.push_back(&session);
     metrics.connections(sessions_.size());
     if (!check_timer_) check_timer_ = scheduler.after(check_period_, [this] { check_deadlines(); });
 }
@@ -136,20 +137,32 @@ void ConnectionManager::add(Session& session) {
 void ConnectionManager::remove(Session& session) {
     if (detached_) return;
     sessions_.erase(&session);
+    if (session.in_reserve()) std::erase(reserve_, &session);
     metrics.connections(sessions_.size());
     metrics.flush();
     if (sessions_.empty() && on_empty) on_empty();
 }
 
 bool ConnectionManager::make_room() {
+    const std::size_t regular = sessions_.size() - reserve_.size();
+    if (regular < limits.connections_max) return true;
     Session* longest = nullptr;
     for (auto* session : sessions_) {
-        if (!session->waits_for_client()) continue;
+        if (session->in_reserve() || !session->waits_for_client()) continue;
         if (longest == nullptr || session->waits_since() < longest->waits_since()) longest = session;
     }
     if (longest == nullptr || scheduler.now() - longest->waits_since() < limits.evict_after) return false;
     metrics.rejected(Rejection::evicted);
     longest->evict();
+    return regular < limits.connections_max + limits.closing_max;
+}
+
+bool ConnectionManager::make_room_in_reserve() {
+    if (reserve_.size() < limits.reserve_max) return true;
+    const auto oldest = std::ranges::find_if(reserve_, &Session::waits_for_client);
+    if (oldest == reserve_.end()) return false;
+    (*oldest)->evict_from_reserve();
+    remove(**oldest); // its descriptor is free already
     return true;
 }
 

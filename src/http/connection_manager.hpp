@@ -109,12 +109,15 @@ public:
                       base::Metrics& metrics);
 
     void add(Session& session);
-    /// Also called when the loop is destroyed with a session still in it.
+    /// Also called when the loop is destroyed with a session still in it. May be called twice.
     void remove(Session& session);
     std::size_t connections() const { return sessions_.size(); }
-    /// Evicts the session that has waited for its client for longest. False when none has for
-    /// Limits::evict_after.
+    /// Whether another session fits into Limits::connections_max. Evicts the one that has waited for its
+    /// client for longest if that makes room, but none within Limits::evict_after.
     bool make_room();
+    /// Whether another session fits into the reserve. Evicts the oldest one there that waits for its
+    /// client if that makes room; otherwise silent clients could fill the reserve and lock out the peers.
+    bool make_room_in_reserve();
 
     /// Whether another large response fits into Limits::unsent_bytes_max. Cuts off the slowest clients if
     /// that makes room, but none within Limits::evict_after.
@@ -157,6 +160,7 @@ private:
     void check_deadlines();
 
     std::unordered_set<Session*> sessions_;
+    std::vector<Session*> reserve_; ///< those of sessions_ that are in the reserve, oldest first
     std::unordered_set<UnsentResponse*> unsent_responses_;
     std::size_t unsent_bytes_ = 0; ///< of unsent_responses_
     std::unique_ptr<base::Timer> check_timer_;

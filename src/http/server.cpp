@@ -212,13 +212,11 @@ void refuse(tcp::socket socket, ConnectionManager& manager) {
 }
 
 void start_session(tcp::socket socket, const std::shared_ptr<ConnectionManager>& manager) {
-    const auto open = manager->connections();
-    if (open >= manager->limits.connections_max + manager->limits.reserve_max)
-        return refuse(std::move(socket), *manager);
-    const bool over_limit = open >= manager->limits.connections_max && !manager->make_room();
+    const bool in_reserve = !manager->make_room();
+    if (in_reserve && !manager->make_room_in_reserve()) return refuse(std::move(socket), *manager);
     net::Stream stream(std::move(socket));
     if (manager->tls != nullptr) stream.accept_tls(*manager->tls, manager->client_certificate);
-    std::make_shared<Session>(std::move(stream), manager, over_limit)->serve();
+    std::make_shared<Session>(std::move(stream), manager, in_reserve)->serve();
 }
 
 } // namespace

@@ -48,10 +48,10 @@ bool is_broken(error_code ec) {
 
 } // namespace
 
-Session::Session(net::Stream stream, std::shared_ptr<ConnectionManager> manager, bool over_limit)
+Session::Session(net::Stream stream, std::shared_ptr<ConnectionManager> manager, bool in_reserve)
     : manager_(std::move(manager)),
       stream_(std::move(stream)),
-      over_limit_(over_limit),
+      in_reserve_(in_reserve),
       parser_({manager_->limits.header_bytes_max, manager_->limits.body_bytes_max}) {
     error_code ignored; // a socket that is dead already fails its first read
     stream_.socket().non_blocking(true, ignored);
@@ -73,11 +73,11 @@ void Session::enter(Phase phase, base::Duration limit) {
 }
 
 base::Duration Session::idle_time() const {
-    return over_limit_ ? manager_->limits.reserve_time : manager_->limits.idle_time;
+    return in_reserve_ ? manager_->limits.reserve_time : manager_->limits.idle_time;
 }
 
 bool Session::stays_open() const {
-    return !manager_->draining() && !over_limit_ && !evicted_;
+    return !manager_->draining() && !in_reserve_ && !evicted_;
 }
 
 // Requests
@@ -122,7 +122,7 @@ bool Session::serve_next() {
 
 bool Session::serve_fast(const FastRequest& fast) {
     const bool admitted = has_turn_ || manager_->request_scheduler.take_briefly(arrived_);
-    if (!admitted && !over_limit_) { // parsed again when its turn has come
+    if (!admitted && !in_reserve_) { // parsed again when its turn has come
         fast.copy_to(request_);
         return wait_for_turn();
     }
@@ -172,7 +172,7 @@ bool Session::parse() {
     } else if (phase_ == Phase::idle && filled_ > used_) {
         const auto& limits = manager_->limits;
         enter(Phase::header,
-              over_limit_ ? std::min(limits.reserve_time, limits.header_time) : limits.header_time);
+              in_reserve_ ? std::min(limits.reserve_time, limits.header_time) : limits.header_time);
     }
     return receive();
 }
@@ -203,7 +203,7 @@ bool Session::dispatch() {
     if (options_.upgrade) {
         if (const auto* to = wanted_upgrade()) return upgrade(*to);
     }
-    if (over_limit_ && !manager_->router.serves_in_reserve(request_))
+    if (in_reserve_ && !manager_->router.serves_in_reserve(request_))
         return reject(full_response(), Rejection::connections);
     if (!has_turn_ && !manager_->request_scheduler.take(since_)) return wait_for_turn();
     has_turn_ = has_request_ = false;
@@ -278,6 +278,7 @@ bool Session::receive() {
 }
 
 void Session::on_received(error_code ec, std::size_t bytes) {
+    if (in_reserve_ && evicted_) return; // it was refused after this read had completed
     filled_ += bytes;
     if (std::exchange(expired_, false)) return on_expired();
     if (ec.category() == net::tls_category())
@@ -449,7 +450,7 @@ void Session::check_deadline(base::TimePoint now) {
             deadline_ = since_ + idle_time();
             return;
         }
-        if (over_limit_) break;
+        if (in_reserve_) break;
         manager_->metrics.closed_idle();
         return evict();
     case Phase::queued: // refused when its turn comes
@@ -474,7 +475,7 @@ void Session::on_expired() {
         reject(problem(408, "The request's header took too long."), Rejection::header_time);
     else if (phase_ == Phase::body)
         reject(problem(408, "The request's body took too long."), Rejection::body_time);
-    else if (over_limit_)
+    else if (in_reserve_)
         reject(full_response(), Rejection::connections);
 }
 
@@ -496,13 +497,25 @@ void Session::drain() {
 }
 
 bool Session::waits_for_client() const {
-    return phase_ != Phase::queued && phase_ != Phase::handling && !over_limit_ && !evicted_;
+    return phase_ != Phase::queued && phase_ != Phase::handling && !evicted_;
 }
 
 void Session::evict() {
     evicted_ = true;
     if (phase_ != Phase::idle) return cut();
     stream_.cancel();
+}
+
+void Session::evict_from_reserve() {
+    evicted_ = true;
+    if (phase_ != Phase::writing && phase_ != Phase::draining_input) {
+        manager_->metrics.rejected(Rejection::connections);
+        if (!stream_.in_handshake()) {
+            receive_last(); // closing with unread bytes would reset the connection
+            write_last(full_response());
+        }
+    }
+    cut();
 }
 
 void Session::cut() {

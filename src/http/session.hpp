@@ -19,8 +19,8 @@ namespace bookstore::http {
 /// one by one: a request that arrives meanwhile stays in the buffer.
 class Session final : public std::enable_shared_from_this<Session>, private ResponseWriter {
 public:
-    /// `over_limit`: it is one of the reserve, see Limits.
-    Session(net::Stream stream, std::shared_ptr<ConnectionManager> manager, bool over_limit);
+    /// `in_reserve`: see Limits::reserve_max.
+    Session(net::Stream stream, std::shared_ptr<ConnectionManager> manager, bool in_reserve);
     ~Session();
     Session(const Session&) = delete;
     Session& operator=(const Session&) = delete;
@@ -40,6 +40,10 @@ public:
     /// Closes, because another client needs the place or this one was idle for too long. Requests that an
     /// idle client has sent by now are answered.
     void evict();
+    /// Closes at once, so that a new connection can use the descriptor. Sends 503 first, except during a TLS
+    /// handshake or after a response has begun.
+    void evict_from_reserve();
+    bool in_reserve() const { return in_reserve_; }
 
 private:
     /// `deadline_` belongs to it.
@@ -90,7 +94,7 @@ private:
 
     std::shared_ptr<ConnectionManager> manager_;
     net::Stream stream_;
-    const bool over_limit_;
+    const bool in_reserve_;
 
     std::string buffer_; ///< bytes received; [used_, filled_) are not parsed yet
     std::size_t used_ = 0;

@@ -66,7 +66,7 @@ http::Limits within_descriptors(const cluster::Config& config) {
     rlimit limit{};
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return limits;
     const rlim_t servers = has_public_listener(config) ? 2 : 1;
-    const rlim_t needed = descriptors_reserved + servers * limits.reserve_max;
+    const rlim_t needed = descriptors_reserved + servers * (limits.closing_max + limits.reserve_max);
     const rlim_t room = limit.rlim_cur > needed + servers ? (limit.rlim_cur - needed) / servers : 1;
     if (room >= limits.connections_max) return limits;
     base::log::warning("the limit of open files is low: fewer connections are served",

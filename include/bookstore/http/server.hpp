@@ -26,8 +26,11 @@ struct Limits {
     /// On a full server a new connection replaces the client that has kept it waiting (idle, in the middle of
     /// a request, not reading) for longest, if that is longer than this.
     base::Duration evict_after = base::milliseconds(250);
+    /// Replaced connections that may still be open, to answer a request that had already arrived.
+    std::size_t closing_max = 64;
     /// Further connections, for one request each: peers' upgrades and health checks; others get 503.
-    /// Connections beyond these get 503 before they ask.
+    /// A connection beyond these replaces the oldest of them that waits for its client. If there is none, it
+    /// gets 503 before it asks.
     std::size_t reserve_max = 64;
     base::Duration reserve_time = base::milliseconds(500); ///< for such a connection to send its request
     std::size_t pipelined_max = 64; ///< answered in a row on one connection before other connections continue
@@ -74,8 +77,8 @@ public:
            base::Metrics& metrics);
     ~Server();
 
-    /// Uses TLS for new connections. `tls` outlives the server. Connections beyond the reserve are closed
-    /// without a response.
+    /// Uses TLS for new connections. `tls` outlives the server. A connection that is refused before the end
+    /// of its handshake is closed without a response.
     void use_tls(const net::Tls& tls, net::ClientCertificate wanted);
 
     /// Limits for headers and bodies apply to new connections, all others at once.

@@ -281,6 +281,73 @@ TEST_CASE("a server that is full still answers health checks, one for a connecti
     shop.run(scenario);
 }
 
+TEST_CASE("clients that fill the reserve do not lock out health checks", "[http][limits]") {
+    const std::string unfinished = GENERATE(as<std::string>(), "", "GET /hello HTTP/1.1\r\nHo",
+                                            "POST /wait HTTP/1.1\r\nHost: shop\r\nContent-Length: 9\r\n\r\n");
+    http::Limits limits;
+    limits.connections_max = 1;
+    limits.reserve_max = 2;
+    limits.reserve_time = limits.evict_after = base::seconds(600);
+    ServerFixture shop(limits);
+    const auto scenario = [&]() -> awaitable<void> {
+        const std::string get_health = "GET /health HTTP/1.1\r\nHost: shop\r\n\r\n";
+        auto regular = shop.connect();
+        auto oldest = shop.connect();
+        auto younger = shop.connect();
+        co_await oldest.send(unfinished);
+        CHECK_AWAITED((co_await regular.ask(get_hello)).status == 200);
+
+        auto check = shop.connect();
+        CHECK_AWAITED((co_await check.ask(get_health)).status == 200);
+        CHECK_AWAITED((co_await oldest.answer()).status == 503);
+        CHECK_AWAITED(co_await oldest.closed());
+        CHECK_AWAITED((co_await younger.ask(get_health)).status == 200);
+        CHECK_AWAITED((co_await regular.ask(get_hello)).status == 200);
+        CHECK(shop.rejected("connections") == 1);
+    };
+    shop.run(scenario);
+}
+
+TEST_CASE("connections in the reserve do not count towards the limit", "[http][limits]") {
+    http::Limits limits;
+    limits.connections_max = 1;
+    limits.reserve_time = limits.evict_after = base::seconds(600);
+    ServerFixture shop(limits);
+    const auto scenario = [&]() -> awaitable<void> {
+        auto regular = shop.connect();
+        const auto silent = shop.connect();
+        CHECK_AWAITED(co_await shop.eventually([&] { return shop.server.connections() == 2; }));
+        regular.socket().close();
+        CHECK_AWAITED(co_await shop.eventually([&] { return shop.server.connections() == 1; }));
+        auto next = shop.connect();
+        CHECK_AWAITED((co_await next.ask(get_hello)).status == 200);
+    };
+    shop.run(scenario);
+}
+
+TEST_CASE("after the limit is lowered, health checks pass and idle clients are evicted", "[http][limits]") {
+    http::Limits limits;
+    limits.closing_max = limits.reserve_max = 1;
+    limits.evict_after = {};
+    limits.reserve_time = base::seconds(600);
+    ServerFixture shop(limits);
+    const auto scenario = [&]() -> awaitable<void> {
+        std::vector<RawClient> idle;
+        for (int n = 0; n < 5; ++n)
+            idle.push_back(shop.connect());
+        CHECK_AWAITED(co_await shop.eventually([&] { return shop.server.connections() == 5; }));
+        limits.connections_max = 1;
+        shop.server.set_limits(limits);
+
+        auto check = shop.connect();
+        const auto healthy = co_await check.ask("GET /health HTTP/1.1\r\nHost: shop\r\n\r\n");
+        CHECK(healthy.status == 200);
+        CHECK(healthy.header("Connection") == "close");
+        CHECK(shop.rejected("evicted") == 1);
+    };
+    shop.run(scenario);
+}
+
 TEST_CASE("the reserve is bounded, and a connection holds its place for a short time", "[http][limits]") {
     auto limits = short_limits();
     limits.connections_max = 1;
