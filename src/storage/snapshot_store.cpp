@@ -88,7 +88,7 @@ public:
         file_->append(piece);
         sync_(*file_); // verify() finds what a power cut takes nevertheless
     }
-    std::optional<SnapshotSummary> verify(std::uint64_t checksum, const StateSchema& schema) {
+    std::optional<SnapshotSummary> verify(std::uint64_t checksum, std::span<const base::Table> tables) {
         INVARIANT(file_.has_value());
         if (!checksum_) {
             file_->sync_data();
@@ -100,7 +100,7 @@ public:
         if (found.value() != checksum)
             throw CorruptionError(path_.string() + ": damaged: it does not match its sender's checksum");
         sqlite::Database database(path_.string(), sqlite::Database::Access::immutable);
-        require_schema(database, schema);
+        require_schema(database, tables);
         const auto stored = read_position(database);
         return SnapshotSummary{stored.position, 0, stored.digest, checksum, found.bytes()};
     }
@@ -127,9 +127,9 @@ private:
 
 class SqliteSnapshots final : public SnapshotStore {
 public:
-    SqliteSnapshots(std::string directory, StateSchema schema)
+    SqliteSnapshots(std::string directory, std::span<const base::Table> tables)
         : directory_(std::move(directory)),
-          schema_(std::move(schema)),
+          tables_(tables),
           files_(directory_),
           made_path_(std::filesystem::path(directory_) / "snapshot.made"),
           incoming_(files_.received) {
@@ -138,7 +138,7 @@ public:
 
     std::optional<SnapshotSummary> make(const std::function<bool()>& wanted) override {
         drop_made();
-        const auto summary = copy_sqlite_state(directory_, schema_.tables, 0, made_path_, wanted);
+        const auto summary = copy_sqlite_state(directory_, tables_, 0, made_path_, wanted);
         if (summary) made_file_.emplace(made_path_, File::Mode::read);
         return summary;
     }
@@ -154,10 +154,10 @@ public:
     std::uint64_t resume(std::string_view label) override { return incoming_.resume(label); }
     void append(std::string_view piece) override { incoming_.append(piece); }
     std::optional<SnapshotSummary> verify(std::uint64_t checksum) override {
-        return incoming_.verify(checksum, schema_);
+        return incoming_.verify(checksum, tables_);
     }
     std::optional<Rows> next_rows() override {
-        if (!rows_) rows_.emplace(files_.current, schema_.tables, RowReader::Contents::loadable);
+        if (!rows_) rows_.emplace(files_.current, tables_, RowReader::Contents::loadable);
         Rows rows;
         while (rows.size() < rows_at_once && rows_->next())
             rows.emplace_back(rows_->table(), rows_->row());
@@ -172,7 +172,7 @@ public:
 
 private:
     const std::string directory_;
-    const StateSchema schema_;
+    const std::span<const base::Table> tables_;
     const StateFiles files_;
     const std::filesystem::path made_path_;
     std::optional<File> made_file_;
@@ -182,9 +182,9 @@ private:
 
 } // namespace
 
-std::unique_ptr<SnapshotStore>
-open_sqlite_snapshots(const std::string& directory, std::span<const base::Table> tables, int schema_version) {
-    return std::make_unique<SqliteSnapshots>(directory, StateSchema{tables, schema_version});
+std::unique_ptr<SnapshotStore> open_sqlite_snapshots(const std::string& directory,
+                                                     std::span<const base::Table> tables) {
+    return std::make_unique<SqliteSnapshots>(directory, tables);
 }
 
 std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,

@@ -14,6 +14,8 @@ namespace {
 using base::ColumnType;
 using sqlite::quoted;
 
+constexpr int schema_version = 1;
+
 constexpr std::array position_columns{
     base::Column{"id", ColumnType::integer}, base::Column{"applied_index", ColumnType::integer},
     base::Column{"applied_term", ColumnType::integer}, base::Column{"digest", ColumnType::integer},
@@ -94,35 +96,35 @@ void StateFiles::finish_install() const {
     rename_durably(next, current);
 }
 
-int read_schema_version(sqlite::Database& database, int newest) {
+int read_schema_version(sqlite::Database& database) {
     const auto found = database.integer("read the schema version", "PRAGMA user_version");
-    if (found > newest)
+    if (found > schema_version)
         throw sqlite::Error(database.path() + ": schema version " + std::to_string(found) +
-                            " is newer than this program knows (" + std::to_string(newest) +
+                            " is newer than this program knows (" + std::to_string(schema_version) +
                             "); run the newer program that wrote it");
     return static_cast<int>(found);
 }
 
-void prepare_schema(sqlite::Database& database, const StateSchema& schema) {
-    if (read_schema_version(database, schema.version) == 0) {
+void prepare_schema(sqlite::Database& database, std::span<const base::Table> tables) {
+    if (read_schema_version(database) == 0) {
         const std::string operation = "create the schema";
         if (database.integer("read the schema", "SELECT count(*) FROM sqlite_schema") != 0)
             throw sqlite::Error(database.path() +
                                 ": has tables but no schema version: not made by bookstored");
         sqlite::Transaction transaction(database, operation);
-        database.execute(operation, create_sql(schema.tables));
-        database.execute(operation, "PRAGMA user_version = " + std::to_string(schema.version));
+        database.execute(operation, create_sql(tables));
+        database.execute(operation, "PRAGMA user_version = " + std::to_string(schema_version));
         transaction.commit();
     }
-    require_schema(database, schema);
+    require_schema(database, tables);
 }
 
-void require_schema(sqlite::Database& database, const StateSchema& schema) {
-    if (const auto found = read_schema_version(database, schema.version); found != schema.version)
+void require_schema(sqlite::Database& database, std::span<const base::Table> tables) {
+    if (const auto found = read_schema_version(database); found != schema_version)
         throw sqlite::Error(database.path() + ": schema version " + std::to_string(found) +
-                            " where this program needs " + std::to_string(schema.version));
+                            " where this program needs " + std::to_string(schema_version));
     check_columns(database, position_table);
-    for (const base::Table& table : schema.tables)
+    for (const base::Table& table : tables)
         check_columns(database, table);
 }
 

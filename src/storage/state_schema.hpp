@@ -37,18 +37,13 @@ struct StateFiles {
 /// half of SQLite's usual page size costs a quarter less at a million books.
 inline constexpr const char* state_page_size_sql = "PRAGMA page_size = 2048";
 
-struct StateSchema {
-    std::span<const base::Table> tables;
-    int version = 1;
-};
-
-/// Creates the tables in an empty file. Throws when the file is newer than `schema`, was made by another
-/// program, or has other columns.
-void prepare_schema(sqlite::Database& database, const StateSchema& schema);
-/// Throws unless the file has exactly the version and the columns of `schema`.
-void require_schema(sqlite::Database& database, const StateSchema& schema);
-/// The schema version of the file, 0 when it is empty. Throws when it is newer than `newest`.
-int read_schema_version(sqlite::Database& database, int newest);
+/// Creates the tables in an empty file. Throws when the file has a newer schema, was made by another program,
+/// or has other columns.
+void prepare_schema(sqlite::Database& database, std::span<const base::Table> tables);
+/// Throws unless the file has this program's schema version and exactly the columns of `tables`.
+void require_schema(sqlite::Database& database, std::span<const base::Table> tables);
+/// The schema version of the file, 0 when it is empty. Throws when it is newer than this program's.
+int read_schema_version(sqlite::Database& database);
 
 std::string create_table_sql(const base::Table& table);
 /// `rows`: how many rows one statement puts.

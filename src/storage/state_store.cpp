@@ -44,8 +44,8 @@ bool is_run(const base::RowChanges& changes, std::size_t at) {
 
 /// `exclusive`: SQLite keeps the index of its write-ahead log in memory, and nobody else can open the file.
 /// Otherwise the index needs 32 KiB on the disk (`state.db-shm`).
-std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& path, const StateSchema& schema,
-                                                bool exclusive) {
+std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& path,
+                                                std::span<const base::Table> tables, bool exclusive) {
     auto database = std::make_unique<sqlite::Database>(path.string());
     if (exclusive) database->execute("open", "PRAGMA locking_mode = EXCLUSIVE");
     database->execute("open", state_page_size_sql);
@@ -53,7 +53,7 @@ std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& pat
     database->execute("open", "PRAGMA synchronous = NORMAL");
     // Debian's SQLite overwrites deleted rows with zeros, which only costs writes.
     database->execute("open", "PRAGMA secure_delete = OFF");
-    prepare_schema(*database, schema);
+    prepare_schema(*database, tables);
     // A power cut may take the contents of a new file, which the log has, but not its name.
     sync_directory(path.parent_path());
     return database;
@@ -63,7 +63,7 @@ std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& pat
 class StateFile {
 public:
     /// On a full disk it opens the file read-only.
-    StateFile(const std::filesystem::path& path, const StateSchema& schema);
+    StateFile(const std::filesystem::path& path, std::span<const base::Table> tables);
 
     /// Why the file is open read-only; empty: it is not.
     const std::string& lack_of_space() const { return lack_of_space_; }
@@ -100,18 +100,18 @@ private:
 };
 
 std::unique_ptr<sqlite::Database> open_even_without_space(const std::filesystem::path& path,
-                                                          const StateSchema& schema,
+                                                          std::span<const base::Table> tables,
                                                           std::string& lack_of_space) {
     try {
-        return open_database(path, schema, false);
+        return open_database(path, tables, false);
     } catch (const sqlite::DiskFull& full) {
         lack_of_space = full.what();
     }
-    return open_database(path, schema, true);
+    return open_database(path, tables, true);
 }
 
-StateFile::StateFile(const std::filesystem::path& path, const StateSchema& schema)
-    : tables_(schema.tables), database_(open_even_without_space(path, schema, lack_of_space_)) {
+StateFile::StateFile(const std::filesystem::path& path, std::span<const base::Table> tables)
+    : tables_(tables), database_(open_even_without_space(path, tables, lack_of_space_)) {
     for (const base::Table& table : tables_) {
         const std::string name(table.name);
         auto& statements = statements_.emplace_back(
@@ -249,8 +249,8 @@ void StateFile::check_integrity() {
 /// A StateFile that can be replaced by another.
 class SqliteState final : public StateStore {
 public:
-    SqliteState(const std::string& directory, StateSchema schema)
-        : files_(directory), schema_(std::move(schema)) {
+    SqliteState(const std::string& directory, std::span<const base::Table> tables)
+        : files_(directory), tables_(tables) {
         files_.finish_install();
         try {
             open();
@@ -304,7 +304,7 @@ private:
         return *file_;
     }
     void open() {
-        file_ = std::make_unique<StateFile>(files_.current, schema_);
+        file_ = std::make_unique<StateFile>(files_.current, tables_);
         const bool known = std::exchange(closed_for_space_, false);
         if (file_->is_read_only() && !known)
             base::log::warning("the disk is full: the state can only be read until there is room",
@@ -326,7 +326,7 @@ private:
     }
 
     const StateFiles files_;
-    const StateSchema schema_;
+    const std::span<const base::Table> tables_;
     std::unique_ptr<StateFile> file_; ///< null after a failed replacement, and while closed_for_space_
     bool closed_for_space_ = false;   ///< the disk was full; the next call tries again
 };
@@ -343,7 +343,7 @@ void require_checksum(const base::Table& table, std::uint8_t index, const base::
 
 std::unique_ptr<StateStore> open_sqlite_state(const std::string& directory,
                                               std::span<const base::Table> tables) {
-    return std::make_unique<SqliteState>(directory, StateSchema{tables});
+    return std::make_unique<SqliteState>(directory, tables);
 }
 
 Position inspect_sqlite_state(const std::string& directory) {
@@ -352,7 +352,7 @@ Position inspect_sqlite_state(const std::string& directory) {
     sqlite::Database database(files.current.string(), sqlite::Database::Access::immutable);
     bool readable = false;
     try {
-        readable = read_schema_version(database, StateSchema{}.version) > 0;
+        readable = read_schema_version(database) > 0;
     } catch (const CorruptionError&) {
         return {}; // the next start replaces it
     }
@@ -368,7 +368,7 @@ Position check_sqlite_state(const std::string& directory, base::StateMachine& ma
     files.finish_install();
     if (!std::filesystem::exists(files.current))
         throw CorruptionError(files.current.string() + ": is missing");
-    StateFile file(files.current, {machine.tables()});
+    StateFile file(files.current, machine.tables());
     file.close_without_checkpoint();
     file.check_integrity();
     return file.load(machine);

@@ -57,10 +57,9 @@ public:
 };
 
 /// For the `state.db` in `directory`, which its store has opened. Removes a snapshot that an earlier process
-/// made. `tables` and `schema_version`: as the state's; the spans outlive the store.
+/// made. `tables`: as the state's; the spans outlive the store.
 std::unique_ptr<SnapshotStore> open_sqlite_snapshots(const std::string& directory,
-                                                     std::span<const base::Table> tables,
-                                                     int schema_version = 1);
+                                                     std::span<const base::Table> tables);
 
 /// Copies the `state.db` in `directory`, as it is committed now, to `file` and verifies the copy. Does not
 /// delay the state's store, but SQLite's write-ahead log grows meanwhile. Returns nothing, and leaves no

@@ -24,12 +24,11 @@ struct Snapshot {
 };
 
 struct Folder {
-    explicit Folder(std::filesystem::path path, std::span<const base::Table> tables = test_tables,
-                    int schema_version = 1)
+    explicit Folder(std::filesystem::path path, std::span<const base::Table> tables = test_tables)
         : directory(std::move(path)) {
         std::filesystem::create_directories(directory);
         state = open_sqlite_state(directory.string(), tables);
-        snapshots = open_sqlite_snapshots(directory.string(), tables, schema_version);
+        snapshots = open_sqlite_snapshots(directory.string(), tables);
     }
 
     Snapshot make(const std::function<bool()>& wanted = [] { return true; }) {
@@ -355,23 +354,29 @@ TEST_CASE("a snapshot of other tables is refused", "[storage][snapshot]") {
     static constexpr std::array retyped{base::Table{"book", retyped_columns}, test_tables[1]};
     static constexpr std::array other_name{base::Table{"volume", book_columns}, test_tables[1]};
     const TemporaryFolder folder;
-    const auto sent = small_snapshot(folder.path() / "source");
-    const auto refused = [&](std::span<const base::Table> tables, int version, const std::string& reason) {
-        Folder target(folder.path() / "target", tables, version);
+    Folder source(folder.path() / "source");
+    const auto refused = [&](std::span<const base::Table> tables, const std::string& reason) {
+        const auto sent = source.make();
+        Folder target(folder.path() / "target", tables);
         target.receive(sent.bytes);
         CHECK_THROWS_WITH(target.verify(sent), Contains("snapshot.received: " + reason));
     };
     SECTION("another column") {
-        refused(renamed, 1, "table book has columns");
+        refused(renamed, "table book has columns");
     }
     SECTION("another type") {
-        refused(retyped, 1, "table book has columns");
+        refused(retyped, "table book has columns");
     }
     SECTION("another table") {
-        refused(other_name, 1, "table volume has columns ()");
+        refused(other_name, "table volume has columns ()");
     }
-    SECTION("another version") {
-        refused(test_tables, 2, "schema version 1 where this program needs 2");
+    SECTION("an older version") {
+        Shell(source.directory / "state.db").run("PRAGMA user_version = 0");
+        refused(test_tables, "schema version 0 where this program needs 1");
+    }
+    SECTION("a newer version") {
+        Shell(source.directory / "state.db").run("PRAGMA user_version = 2");
+        refused(test_tables, "schema version 2 is newer than this program knows (1)");
     }
 }
 
