@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <bookstore/base/state_machine.hpp>
 #include <bookstore/offline/verify.hpp>
 #include <bookstore/storage/file.hpp>
+#include <bookstore/storage/state_store.hpp>
 
 namespace bookstore::offline {
 
@@ -39,8 +41,14 @@ std::unique_ptr<base::StateMachine> make_machine(const std::string& group);
 /// raises the catalog's change numbers above any that may have been used. Empty: none.
 std::string first_command(const base::StateMachine& state);
 
+struct VerifiedGroup {
+    std::vector<Finding> findings;
+    std::unique_ptr<base::StateMachine> machine;        ///< loaded, unless the state is damaged
+    std::optional<storage::StateStore::Position> state; ///< nothing: it is damaged
+};
+
 /// As verify_directory(), for one group of a directory that the caller has locked.
-std::vector<Finding> verify_group(const GroupFolder& folder);
+VerifiedGroup verify_group(const GroupFolder& folder);
 
 /// 16 hexadecimal digits, as nodes and digests are always written.
 std::string hex(std::uint64_t number);

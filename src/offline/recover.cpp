@@ -34,8 +34,8 @@ const GroupFolder& choose(const std::vector<GroupFolder>& folders, const std::st
     throw std::runtime_error("the directory has no replica of the " + group + " group");
 }
 
-void require_sound(const GroupFolder& folder) {
-    for (const Finding& finding : verify_group(folder))
+void require_sound(const VerifiedGroup& group) {
+    for (const Finding& finding : group.findings)
         if (finding.result == Finding::Result::damaged)
             throw std::runtime_error(finding.file +
                                      ": damaged; a group cannot be recovered from it: " + finding.text);
@@ -108,10 +108,10 @@ bool ReplicaInfo::is_more_up_to_date(const ReplicaInfo& other) const {
 struct Recovery::Impl {
     Impl(const std::filesystem::path& directory, const std::string& group)
         : folders(directory), folder(choose(folders.all(), group)) {
-        require_sound(folder);
-        const auto machine = make_machine(folder.group);
-        state = storage::check_sqlite_state(folder.path.string(), *machine);
-        command = first_command(*machine);
+        const auto verified = verify_group(folder);
+        require_sound(verified);
+        state = *verified.state;
+        command = first_command(*verified.machine);
         written = last_written(folder.path);
         read_log();
     }

@@ -35,12 +35,13 @@ class GroupVerifier {
 public:
     explicit GroupVerifier(const GroupFolder& folder) : folder_(folder) {}
 
-    std::vector<Finding> run() {
+    VerifiedGroup run() {
         const auto log = verify_log();
         if (log) verify_identity(*log);
-        const auto state = verify_state();
+        auto machine = make_machine(folder_.group);
+        const auto state = verify_state(*machine);
         if (log && state) verify_positions(*log, *state);
-        return std::move(findings_);
+        return {std::move(findings_), std::move(machine), state};
     }
 
 private:
@@ -49,7 +50,7 @@ private:
     }
     std::optional<storage::LoadedLog> verify_log();
     void verify_identity(const storage::LoadedLog& log);
-    std::optional<Position> verify_state();
+    std::optional<Position> verify_state(base::StateMachine& machine);
     void verify_positions(const storage::LoadedLog& log, Position state);
 
     const GroupFolder& folder_;
@@ -89,12 +90,11 @@ void GroupVerifier::verify_identity(const storage::LoadedLog& log) {
     add("log", Result::sound, text);
 }
 
-std::optional<Position> GroupVerifier::verify_state() {
-    const auto machine = make_machine(folder_.group);
+std::optional<Position> GroupVerifier::verify_state(base::StateMachine& machine) {
     try {
-        const auto position = storage::check_sqlite_state(folder_.path.string(), *machine);
+        const auto position = storage::check_sqlite_state(folder_.path.string(), machine);
         add("state.db", Result::sound,
-            "version " + std::to_string(position.index) + ", digest " + hex(machine->digest()) +
+            "version " + std::to_string(position.index) + ", digest " + hex(machine.digest()) +
                 ", matches its rows");
         return position;
     } catch (const storage::CorruptionError& damage) {
@@ -128,7 +128,7 @@ void GroupVerifier::verify_positions(const storage::LoadedLog& log, Position sta
 
 } // namespace
 
-std::vector<Finding> verify_group(const GroupFolder& folder) {
+VerifiedGroup verify_group(const GroupFolder& folder) {
     return GroupVerifier(folder).run();
 }
 
@@ -141,7 +141,7 @@ Verification verify_directory(const std::filesystem::path& directory) {
     const GroupFolders folders(directory);
     Verification verification;
     for (const GroupFolder& folder : folders.all())
-        std::ranges::move(verify_group(folder), std::back_inserter(verification.findings));
+        std::ranges::move(verify_group(folder).findings, std::back_inserter(verification.findings));
     return verification;
 }
 
