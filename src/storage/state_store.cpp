@@ -22,7 +22,8 @@ namespace {
 using Position = StateStore::Position;
 
 constexpr std::size_t rows_per_statement = 16;
-constexpr std::int64_t scrub_wal_pages_min = 32'768;
+/// 64 MiB. A start after a crash reads the whole write-ahead log, and its index is in memory.
+constexpr std::int64_t wal_pages_max = 32'768;
 
 /// Whether the next rows have consecutive integer keys. They go into the same pages then, and one statement
 /// for all of them is half the work.
@@ -96,6 +97,7 @@ private:
     std::vector<TableStatements> statements_; ///< by table
     std::unique_ptr<StateReader> scrub_;      ///< null: between two passes
     StoredPosition stored_;                   ///< committed, but perhaps not durable
+    std::int64_t wal_pages_kept_ = 0;         ///< by the last checkpoint, for a reader
     std::string failure_;                     ///< of an earlier write; empty: none
 };
 
@@ -175,6 +177,7 @@ void StateFile::apply(const base::RowChanges& changes, Position position, std::u
         transaction.commit();
         stored_ = {position, digest};
     });
+    if (database_->wal_pages() >= wal_pages_kept_ + wal_pages_max) checkpoint();
 }
 
 /// Stores the change `at`, or a run that begins there. Returns how many.
@@ -223,10 +226,12 @@ Position StateFile::checkpoint() {
     // A scrub keeps the write-ahead log from restarting. If the log outgrows the database, the pass
     // begins again.
     if (scrub_ && database_->wal_pages() >
-                      std::max(scrub_wal_pages_min, database_->integer("checkpoint", "PRAGMA page_count")))
+                      std::max(wal_pages_max, database_->integer("checkpoint", "PRAGMA page_count")))
         scrub_.reset();
     write([&] {
-        if (!database_->checkpoint() && !scrub_)
+        const bool restarted = database_->checkpoint();
+        wal_pages_kept_ = restarted ? 0 : database_->wal_pages();
+        if (!restarted && !scrub_)
             base::log::warning("a reader keeps SQLite's write-ahead log from restarting: it grows",
                                {{"file", database_->path()}, {"wal_pages", database_->wal_pages()}});
     });

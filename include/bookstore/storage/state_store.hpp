@@ -40,7 +40,7 @@ public:
 
     /// Stores the changes, the new position and the digest of all rows (base::StateMachine::digest()) in one
     /// transaction. It is not synced: a power cut may take the state back to the last checkpoint, and the log
-    /// replays the rest.
+    /// replays the rest. Makes a checkpoint when SQLite's write-ahead log has grown by 64 MiB since the last.
     virtual void apply(const base::RowChanges& changes, Position position, std::uint64_t digest) = 0;
 
     /// Reads the next `max_bytes` of rows back from the file and, at the end of a pass, compares their sum
@@ -49,8 +49,8 @@ public:
     virtual ScrubProgress scrub(std::size_t max_bytes) = 0;
 
     /// Makes all applied changes durable and returns their position: the log can be compacted up to there.
-    /// Nothing else shortens SQLite's write-ahead log, so call it regularly. The write-ahead log grows as
-    /// long as somebody reads the state (an operator's sqlite3, SnapshotStore::make()).
+    /// Empties SQLite's write-ahead log, unless somebody reads the state (a scrub, an operator's sqlite3,
+    /// SnapshotStore::make()).
     virtual Position checkpoint() = 0;
 
     /// Replaces the state, durably, by the snapshot that SnapshotStore::verify() has accepted, and returns

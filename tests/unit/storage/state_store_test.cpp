@@ -273,6 +273,31 @@ TEST_CASE("only checkpoints sync", "[storage][state]") {
     CHECK(std::filesystem::file_size(folder.path() / "state.db-wal") == 0);
 }
 
+TEST_CASE("many small transactions do not let the write-ahead log grow without limit", "[storage][state]") {
+    const TemporaryFolder folder;
+    const auto store = open(folder.path());
+    std::uintmax_t most = 0;
+    for (std::int64_t i = 1; i <= 40'000; ++i) { // two pages each: 160 MB
+        store->apply(listed({put_book(1, "one", i)}), {static_cast<std::uint64_t>(i), 1}, 0);
+        most = std::max(most, std::filesystem::file_size(folder.path() / "state.db-wal"));
+    }
+    CHECK(most < 70'000'000);
+}
+
+TEST_CASE("a reader that keeps the write-ahead log long does not make each transaction sync",
+          "[storage][state]") {
+    FaultyDisk disk;
+    const TemporaryFolder folder;
+    const auto store = open(folder.path());
+    Shell reader(folder.path() / "state.db");
+    reader.run("BEGIN; SELECT * FROM book");
+    store->apply(listed({put_book(1, std::string(70'000'000, 'x'), 1)}), {1, 1}, 0);
+    const int before = disk.syncs();
+    for (std::int64_t i = 2; i <= 10; ++i)
+        store->apply(listed({put_book(i, "title", 1)}), {static_cast<std::uint64_t>(i), 1}, 0);
+    CHECK(disk.syncs() == before);
+}
+
 TEST_CASE("a checkpoint makes changes durable although a reader keeps the write-ahead log from restarting",
           "[storage][state][crash]") {
     FaultyDisk disk;
