@@ -61,9 +61,16 @@ void Applier::start(Position position, const std::vector<consensus::Entry>& log)
     submitted_ = position.index;
     for (const auto& entry : log) {
         if (number(entry.index) > position.index) return;
-        retention_.applied(number(entry.index), entry.payload->size());
-        longest_retention_.applied(number(entry.index), entry.payload->size());
+        count_applied(entry);
     }
+}
+
+/// Entries from before the start count, too. Otherwise a shop that restarts more often than a checkpoint is
+/// due would never compact its log.
+void Applier::count_applied(const consensus::Entry& entry) {
+    retention_.applied(number(entry.index), entry.payload->size());
+    longest_retention_.applied(number(entry.index), entry.payload->size());
+    bytes_since_checkpoint_ += entry.payload->size();
 }
 
 void Applier::add(std::vector<consensus::Entry> entries) {
@@ -112,9 +119,7 @@ void Applier::apply(const consensus::Entry& entry) {
     }
     position_ = {index, number(entry.term)};
     client_.entry_applied(entry, outcomes);
-    retention_.applied(index, entry.payload->size());
-    longest_retention_.applied(index, entry.payload->size());
-    bytes_since_checkpoint_ += entry.payload->size();
+    count_applied(entry);
 }
 
 void Applier::store_soon() {

@@ -92,6 +92,8 @@ public:
     void add(std::vector<consensus::Entry> entries);
     bool backlog_full() const { return backlog_bytes_ >= backlog_bytes_max; }
     std::uint64_t applied() const { return position_.index; }
+    /// Index of the last checkpoint; 0: none since the start.
+    std::uint64_t durable() const { return durable_; }
 
     /// Writes the changes now, unless a transaction is in progress.
     void store();
@@ -111,6 +113,7 @@ public:
 private:
     void apply_some();
     void apply(const consensus::Entry& entry);
+    void count_applied(const consensus::Entry& entry);
     void store_soon();
     bool may_store() const;
     void store_completed(const std::exception_ptr& failure);
@@ -141,7 +144,7 @@ private:
     LogRetention longest_retention_;
     std::size_t bytes_since_checkpoint_ = 0;
     bool checkpointing_ = false;
-    std::uint64_t durable_ = 0;   ///< index of the last checkpoint
+    std::uint64_t durable_ = 0;
     std::uint64_t compacted_ = 0; ///< the last index passed to Client::compact_log()
     CallbackGuard guard_;
 };

@@ -109,6 +109,25 @@ TEST_CASE("a quarantined replica that receives no snapshot holds a bounded backl
     CHECK(group.machine(quarantined).digest() == group.machine(*group.leader()).digest());
 }
 
+TEST_CASE("the log is compacted although each process writes less than the interval of checkpoints") {
+    const std::string command(100, 'a');
+    ServingGroup group(1, [&](replication::ReplicaOptions& options) {
+        options.checkpoint_bytes = 20 * command.size();
+        options.log_keep_bytes = 10 * command.size();
+    });
+    for (int day = 0; day < 30; ++day) {
+        for (int i = 0; i < 5; ++i)
+            REQUIRE(group.add(0, command));
+        REQUIRE(group.run_until_stored());
+        group.crash(0);
+        group.start(0);
+        REQUIRE(group.run_until_serving(0));
+    }
+    CHECK(group.machine(0).value(command) == 150);
+    const auto& log = group[0].disks.log;
+    CHECK(log.last_index() - log.content.base_index < 50);
+}
+
 TEST_CASE("compaction keeps the required bytes of log, and not much more") {
     replication::LogRetention retention(6'400);
     for (std::uint64_t index = 1; index <= 1'000; ++index) {
