@@ -75,25 +75,6 @@ BackupSummary read_summary(Database& database) {
     return summary;
 }
 
-/// Appends a snapshot's bytes to a file that is removed at the end, unless it was renamed.
-struct TemporaryFile {
-    explicit TemporaryFile(const std::filesystem::path& path) : file(path, storage::File::Mode::truncate) {}
-    ~TemporaryFile() {
-        try {
-            storage::remove_stepwise(file.path());
-        } catch (const std::system_error&) { // NOLINT(bugprone-empty-catch): the file stays
-        }
-    }
-    void append(std::string_view bytes) {
-        file.append(bytes);
-        sync(file);
-    }
-    std::string name() const { return file.path().string(); }
-
-    storage::File file;
-    storage::StepwiseSync sync;
-};
-
 } // namespace
 
 /// The snapshot of the orders becomes the backup: it is the larger one.
@@ -102,24 +83,28 @@ struct BackupWriter::Impl {
         : path(file), order(file.string() + ".partial"), catalog(file.string() + ".partial-catalog") {}
 
     void join(const BackupSummary& summary) {
-        Database database(order.name());
+        Database database(order.path());
         // An unfinished file is worthless, so no transaction needs to be rolled back.
         database.execute("join", "PRAGMA journal_mode = OFF");
-        Statement(database, "attach " + catalog.name(), "ATTACH ? AS catalog")
-            .bind_text(0, catalog.name())
+        Statement(database, "attach " + catalog.path().string(), "ATTACH ? AS catalog")
+            .bind_text(0, catalog.path().native())
             .run();
         const shop::CatalogState state; // owns the tables
         for (const base::Table& table : state.tables()) {
             const auto name = quoted(table.name);
             database.execute("join", storage::create_table_sql(table));
-            database.execute("join", "INSERT INTO main." + name + " SELECT * FROM catalog." + name);
+            Statement insert(database, "join", "INSERT INTO main." + name + " SELECT * FROM catalog." + name);
+            insert.run_while([this] {
+                order.sync_stepwise();
+                return true;
+            });
         }
         write_summary(database, summary);
     }
 
     std::filesystem::path path;
-    TemporaryFile order;
-    TemporaryFile catalog;
+    storage::TemporaryFile order;
+    storage::TemporaryFile catalog;
 };
 
 BackupWriter::BackupWriter(const std::filesystem::path& file) {
@@ -131,14 +116,16 @@ BackupWriter::BackupWriter(const std::filesystem::path& file) {
 BackupWriter::~BackupWriter() = default;
 
 void BackupWriter::append(std::string_view group, std::string_view bytes) {
-    (group == "order" ? impl_->order : impl_->catalog).append(bytes);
+    storage::File& file = group == "order" ? impl_->order : impl_->catalog;
+    file.append(bytes);
+    file.sync_stepwise();
 }
 
 BackupContents BackupWriter::finish(const BackupSummary& summary) {
     impl_->join(summary);
-    impl_->order.file.sync();
-    auto contents = verify_backup(impl_->order.name());
-    storage::rename_durably(impl_->order.name(), impl_->path);
+    impl_->order.sync();
+    auto contents = verify_backup(impl_->order.path());
+    storage::rename_durably(impl_->order.path(), impl_->path);
     return contents;
 }
 

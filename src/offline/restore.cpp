@@ -17,7 +17,8 @@
 namespace bookstore::offline {
 namespace {
 
-constexpr std::size_t changes_at_once = 10'000;
+/// Rows between two checkpoints. Larger syncs would delay the purchases of a shop on the same disk.
+constexpr std::size_t changes_at_once = 5'000;
 
 /// The folder of a group while it is written. Removed at the end, unless it was renamed.
 struct UnfinishedFolder {
@@ -40,14 +41,14 @@ struct UnfinishedFolder {
     const std::filesystem::path path;
 };
 
-/// Writes a group's state and returns its digest. It is neither durable nor consistent before checkpoint();
-/// the folder gets its real name after it.
+/// Writes a group's state durably and returns its digest. The state is consistent only at the end.
 std::uint64_t write_orders(storage::StateStore& state, BackupReader& backup,
                            storage::StateStore::Position position) {
     shop::OrderState orders;
     const auto write = [&] {
         state.apply(orders.take_changes(), position, orders.digest());
         orders.changes_stored();
+        state.checkpoint();
     };
     backup.visit_orders([&](shop::Order order) {
         orders.apply(shop::RecordOrder{std::move(order)});
@@ -63,7 +64,10 @@ std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
     shop::CatalogState machine;
     base::RowChanges changes;
     std::uint64_t digest = 0;
-    const auto write = [&] { state.apply(std::exchange(changes, {}), position, digest); };
+    const auto write = [&] {
+        state.apply(std::exchange(changes, {}), position, digest);
+        state.checkpoint();
+    };
     backup.visit_catalog([&](std::uint8_t table, const base::Row& row) {
         if (machine.tables()[table].in_digest) digest += base::row_hash(table, row);
         changes.put(table, row);
@@ -73,6 +77,7 @@ std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
     state.load(machine); // verifies what a process will load
     machine.apply(first_command(machine));
     state.apply(machine.take_changes(), position, machine.digest());
+    state.checkpoint();
     return machine.digest();
 }
 
@@ -81,9 +86,7 @@ std::uint64_t write_state(const std::filesystem::path& folder, BackupReader& bac
     const auto machine = make_machine(group); // owns the tables
     const auto state = storage::open_sqlite_state(folder.string(), machine->tables());
     const auto write = group == "order" ? &write_orders : &write_catalog;
-    const auto digest = write(*state, backup, {part.version, part.term});
-    state->checkpoint();
-    return digest;
+    return write(*state, backup, {part.version, part.term});
 }
 
 } // namespace

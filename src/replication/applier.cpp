@@ -16,7 +16,7 @@ constexpr std::size_t stored_at_once_rows_max = 32'768; ///< collecting them tak
 constexpr base::Duration store_delay = base::seconds(3);
 
 constexpr std::size_t marks_per_retention = 64;
-constexpr std::size_t entry_overhead_bytes = 64; ///< of an entry beside its payload, roughly
+constexpr std::size_t entry_overhead_bytes = 128; ///< memory of an entry beside its payload, roughly
 
 std::size_t payload_bytes(const auto& entries) {
     std::size_t bytes = 0;

@@ -271,10 +271,10 @@ std::string Health::damage() const {
                 : ": it is replaced from another replica as soon as the leader allows it");
 }
 
-// Damage that scrubbing finds is not urgent, because memory holds an intact copy. A damaged state is replaced
-// with a snapshot; a replica with a damaged log stops, to rejoin as a new member after its restart. Disks
-// that were bought together fail together, so the leader lets one replica go at a time, and none that the
-// majority needs.
+// Damage that scrubbing finds is not urgent, because reads come from memory or verify a checksum. A damaged
+// state is replaced with a snapshot; a replica with a damaged log stops, to rejoin as a new member after its
+// restart. Disks that were bought together fail together, so the leader lets one replica go at a time, and
+// none that the majority needs.
 std::optional<Health::Offline> Health::needs_repair() const {
     if (node_.membership.alone()) return std::nullopt;
     if (!log_scrubber.damage().empty()) return Offline::for_good;

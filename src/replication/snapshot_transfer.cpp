@@ -29,6 +29,7 @@ SnapshotTransfer::SnapshotTransfer(Node& node)
 
 void SnapshotTransfer::listen() {
     node_.serve(GroupMethod::snapshot, *this, &SnapshotTransfer::serve);
+    drop(); // a killed process may have left its snapshot
 }
 
 void SnapshotTransfer::close() {
@@ -50,7 +51,7 @@ void SnapshotTransfer::send(consensus::NodeId to) {
     transfers_[to];
     if (made_) return start_transfer(to);
     if (making_) return;
-    position_ = first_index - 1;
+    position_ = std::max(first_index - 1, node_.applier.durable());
     make();
 }
 
@@ -76,6 +77,7 @@ void SnapshotTransfer::make() {
     const auto summary = std::make_shared<std::optional<storage::SnapshotSummary>>();
     node_.env.snapshot_worker.submit(
         [&store = node_.env.snapshots, space = space_, making = making_, summary] {
+            space.require(store.bytes_to_make() + make_step_bytes);
             *summary = store.make([&] {
                 space.require(make_step_bytes);
                 return making->load();

@@ -27,27 +27,18 @@ constexpr std::string_view file_beginning = "backup-";
 /// Its modification time is when the last backup was read to its end, also after a restart.
 constexpr const char* last_backup_file = "last-backup";
 
-std::string read_piece(const std::filesystem::path& file, std::uint64_t offset) {
-    std::ifstream in(file, std::ios::binary);
-    in.seekg(static_cast<std::streamoff>(offset));
-    std::string piece(BackupSource::piece_bytes, '\0');
-    in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
-    piece.resize(static_cast<std::size_t>(in.gcount()));
-    return piece;
-}
-
-/// Of a process that was killed meanwhile.
-void remove_leftovers(const std::filesystem::path& folder) {
+/// Snapshots of a process that was killed during a backup.
+std::vector<std::filesystem::path> leftovers_in(const std::filesystem::path& folder) {
     std::vector<std::filesystem::path> leftovers;
-    for (const auto& entry : std::filesystem::directory_iterator(folder))
+    std::error_code no_folder; // in simulations
+    for (const auto& entry : std::filesystem::directory_iterator(folder, no_folder))
         if (entry.path().filename().string().starts_with(file_beginning)) leftovers.push_back(entry.path());
-    for (const auto& leftover : leftovers)
-        storage::remove_stepwise(leftover);
+    return leftovers;
 }
 
-/// A copy takes no more than the state does. What is left must stay above what the log lives on.
+/// The copy must leave the reserve to the log.
 void require_room(const std::filesystem::path& folder, std::uint64_t reserve) {
-    const auto needed = std::filesystem::file_size(folder / "state.db") + reserve;
+    const auto needed = storage::bytes_to_copy(folder.string()) + reserve;
     if (storage::disk_space_at(folder).free_bytes < needed)
         throw std::runtime_error(folder.string() + ": no room for a snapshot beside the state");
 }
@@ -78,12 +69,14 @@ BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& re
                                          {{"group", folder_.filename()}})),
       self_(std::make_shared<BackupSource*>(this)) {
     show_last_backup();
+    for (const auto& leftover : leftovers_in(folder_))
+        remove(leftover);
 }
 
 BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& replica,
                            std::filesystem::path folder, std::span<const base::Table> tables)
     : BackupSource(context, replica, std::move(folder), tables, [&scheduler = context.scheduler] {
-          return base::make_thread_worker(scheduler, "backup");
+          return base::make_thread_worker(scheduler, "backup", base::Priority::background);
       }) {}
 
 /// The worker completes its jobs, so the file is removed.
@@ -104,7 +97,6 @@ awaitable<base::result<std::string>> BackupSource::begin(base::TimePoint deadlin
         co_return reached.error();
     }
     if (current_ != current) co_return Errc::overloaded; // it has been waiting for too long
-    start_worker();
     current->asked = context_.scheduler.now();
     current->file = folder_ / (std::string(file_beginning) + current->name);
     current->least = *reached;
@@ -120,10 +112,14 @@ void BackupSource::show_last_backup() {
         last_backup_.Set(static_cast<double>(status.st_mtim.tv_sec));
 }
 
-void BackupSource::start_worker() {
-    if (worker_) return;
-    worker_ = make_worker_();
-    worker_->submit([folder = folder_] { remove_leftovers(folder); }, [](std::exception_ptr) {});
+base::Worker& BackupSource::worker() {
+    if (!worker_) worker_ = make_worker_();
+    return *worker_;
+}
+
+/// Removing gigabytes takes seconds. The worker does it after the jobs that still use the file.
+void BackupSource::remove(const std::filesystem::path& file) {
+    worker().submit([file] { storage::remove_stepwise(file); }, {});
 }
 
 void BackupSource::make(std::shared_ptr<Current> current) {
@@ -142,7 +138,7 @@ void BackupSource::make(std::shared_ptr<Current> current) {
         current->summary = *made;
         (*self)->keep(current);
     };
-    worker_->submit(
+    worker().submit(
         [current, made, folder = folder_, tables = tables_, reserve = context_.config.storage.reserve_bytes] {
             const auto wanted = [&current] { return !current->given_up; };
             if (!wanted()) return;
@@ -171,9 +167,7 @@ void BackupSource::give_up() {
     current_->given_up = true;
     timer_.reset();
     again_.reset();
-    // Removing gigabytes takes seconds. The worker does it after the jobs that still use the file.
-    if (!current_->file.empty())
-        worker_->submit([file = current_->file] { storage::remove_stepwise(file); }, {});
+    if (!current_->file.empty()) remove(current_->file);
     current_.reset();
 }
 
@@ -202,9 +196,10 @@ awaitable<base::result<std::string>> BackupSource::read(std::string name, std::u
     const auto is_last = [offset, bytes = current->summary->bytes](const std::string& read) {
         return offset + read.size() == bytes;
     };
-    worker_->submit(
+    worker().submit(
         [current, piece, offset, is_last, folder = folder_] {
-            *piece = read_piece(current->file, offset);
+            const storage::File file(current->file, storage::File::Mode::read);
+            if (offset < file.size()) *piece = file.read_uncached(offset, piece_bytes);
             if (is_last(*piece)) std::ofstream(folder / last_backup_file).close();
         },
         [promise, piece](std::exception_ptr failure) {

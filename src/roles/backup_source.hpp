@@ -32,11 +32,11 @@ public:
 
     using MakeWorker = std::function<std::unique_ptr<base::Worker>()>;
 
-    /// `folder`: of the group; what an earlier life left there is removed by the first backup. `make_worker`:
-    /// what files are written and read on, asked for by the first backup, too.
+    /// `folder`: of the group; snapshots that an earlier process left there are removed. `make_worker`
+    /// returns the worker for all files, and is called when the first one needs it.
     BackupSource(const NodeContext& context, replication::RaftNode& replica, std::filesystem::path folder,
                  std::span<const base::Table> tables, MakeWorker make_worker);
-    /// With a thread of its own.
+    /// With a thread of its own, of low priority.
     BackupSource(const NodeContext& context, replication::RaftNode& replica, std::filesystem::path folder,
                  std::span<const base::Table> tables);
     ~BackupSource();
@@ -60,7 +60,8 @@ public:
 private:
     struct Current;
     void show_last_backup();
-    void start_worker();
+    base::Worker& worker();
+    void remove(const std::filesystem::path& file);
     void make(std::shared_ptr<Current> current);
     void make_later(const std::shared_ptr<Current>& current);
     void keep(const std::shared_ptr<Current>& current);
@@ -76,7 +77,7 @@ private:
     std::shared_ptr<Current> current_;   ///< shared with the worker's job
     std::unique_ptr<base::Timer> timer_; ///< then it is given up
     std::unique_ptr<base::Timer> again_;
-    std::unique_ptr<base::Worker> worker_; ///< from the first backup on
+    std::unique_ptr<base::Worker> worker_; ///< null until worker() is called
     std::shared_ptr<BackupSource*> self_;
 };
 

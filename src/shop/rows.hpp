@@ -23,8 +23,7 @@ inline constexpr std::uint8_t confirmed_table = 2;
 inline constexpr std::uint8_t sold_keys_table = 3;
 inline constexpr std::uint8_t outcomes_table = 4;
 inline constexpr std::uint8_t shop_table = 5;
-inline constexpr std::uint8_t orders_table = 0; ///< index into order_tables
-inline constexpr std::uint8_t recorded_table = 1;
+inline constexpr std::uint8_t recorded_table = 1; ///< index into order_tables
 
 inline constexpr std::array books_columns{
     base::Column{"id", base::ColumnType::integer},       base::Column{"title", base::ColumnType::text},

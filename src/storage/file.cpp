@@ -4,7 +4,9 @@
 #include <array>
 #include <cerrno>
 #include <charconv>
+#include <csignal>
 #include <cstring>
+#include <optional>
 #include <stdexcept>
 #include <system_error>
 #include <utility>
@@ -19,8 +21,9 @@ namespace bookstore::storage {
 namespace {
 
 constexpr const char* lock_name = "lock";
-constexpr std::uint64_t sync_step_bytes = 4u << 20;
-constexpr std::uint64_t removal_steps_max = 512; ///< a stopping process waits for the removal
+constexpr std::uint64_t sync_step_bytes = 512u << 10;
+constexpr off_t removal_step_bytes_min = 4u << 20;
+constexpr off_t removal_steps_max = 2'048; ///< a stopping process waits for the removal
 
 int flags_of(File::Mode mode) {
     switch (mode) {
@@ -42,6 +45,15 @@ int flags_of(File::Mode mode) {
 
 [[noreturn]] void refuse(const std::filesystem::path& directory, const std::string& reason) {
     throw std::runtime_error("data directory " + directory.string() + ": " + reason);
+}
+
+/// Whether the file has no name and no other descriptor, in any process. The kernel grants a write lease only
+/// for the sole descriptor of a file; see fcntl(2). It signals a broken lease, by default with SIGIO, which
+/// would end the process. SIGURG is ignored.
+bool is_last_reference(int fd) {
+    struct stat info{};
+    return ::fstat(fd, &info) == 0 && info.st_nlink == 0 && ::fcntl(fd, F_SETSIG, SIGURG) == 0 &&
+           ::fcntl(fd, F_SETLEASE, F_WRLCK) == 0 && ::fcntl(fd, F_SETLEASE, F_UNLCK) == 0;
 }
 
 /// Names the process that holds the lock. Its number may be missing if it took the lock this moment.
@@ -75,12 +87,16 @@ File::~File() {
 }
 
 File::File(File&& other) noexcept
-    : path_(std::move(other.path_)), env_(other.env_), fd_(std::exchange(other.fd_, -1)) {}
+    : path_(std::move(other.path_)),
+      env_(other.env_),
+      fd_(std::exchange(other.fd_, -1)),
+      synced_bytes_(other.synced_bytes_) {}
 
 File& File::operator=(File&& other) noexcept {
     std::swap(path_, other.path_);
     std::swap(env_, other.env_);
     std::swap(fd_, other.fd_);
+    std::swap(synced_bytes_, other.synced_bytes_);
     return *this;
 }
 
@@ -144,12 +160,32 @@ void File::sync() {
     if (env_->sync(fd_) != 0) fail("sync");
 }
 
-bool StepwiseSync::operator()(File& file) {
-    const auto bytes = file.size();
+bool File::sync_stepwise() {
+    const auto bytes = size();
     if (bytes < synced_bytes_ + sync_step_bytes) return false;
-    file.sync_data();
+    sync_data();
+    drop_cache(0, bytes);
     synced_bytes_ = bytes;
     return true;
+}
+
+std::string File::read_uncached(std::uint64_t offset, std::size_t bytes) const {
+    auto content = read_at(offset, bytes);
+    drop_cache(0, offset + bytes);
+    return content;
+}
+
+void File::free_stepwise() noexcept {
+    if (!is_last_reference(fd_)) return;
+    const auto bytes = ::lseek(fd_, 0, SEEK_END);
+    const auto step = std::max(removal_step_bytes_min, bytes / removal_steps_max);
+    for (auto left = bytes - step; left > 0; left -= step)
+        if (::ftruncate(fd_, left) != 0 || env_->sync_data(fd_) != 0) return;
+}
+
+TemporaryFile::~TemporaryFile() {
+    std::error_code ignored;
+    if (!kept_ && std::filesystem::remove(path(), ignored)) free_stepwise();
 }
 
 void remove_stepwise(const std::filesystem::path& path) {
@@ -157,23 +193,12 @@ void remove_stepwise(const std::filesystem::path& path) {
 }
 
 void remove_stepwise(const std::filesystem::path& path, Env& env) {
-    // Shrinking a link would destroy the contents under the file's other name.
-    struct stat info{};
-    if (::lstat(path.c_str(), &info) == 0 && S_ISREG(info.st_mode) && info.st_nlink == 1) {
-        try {
-            File file(path, File::Mode::update, env);
-            // Unlink first, so that a killed process leaves no partial file.
-            if (!std::filesystem::remove(path)) return;
-            const auto step = std::max(sync_step_bytes, file.size() / removal_steps_max);
-            for (auto bytes = file.size(); bytes > step; bytes -= step) {
-                file.resize(bytes - step);
-                file.sync_data();
-            }
-            return;
-        } catch (const std::system_error&) { // NOLINT(bugprone-empty-catch): the rest is freed at once
-        }
+    std::optional<File> file;
+    try {
+        file.emplace(path, File::Mode::update, env);
+    } catch (const std::system_error&) { // NOLINT(bugprone-empty-catch): missing, or freed at once
     }
-    std::filesystem::remove(path);
+    if (std::filesystem::remove(path) && file) file->free_stepwise();
 }
 
 void sync_directory(const std::filesystem::path& directory) {

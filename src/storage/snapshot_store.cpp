@@ -1,7 +1,5 @@
 #include <bookstore/storage/snapshot_store.hpp>
 
-#include <system_error>
-
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/hash.hpp>
@@ -13,7 +11,7 @@
 namespace bookstore::storage {
 namespace {
 
-constexpr std::uint64_t rows_between_questions = 16'384; ///< whether a copy is still wanted
+constexpr std::uint64_t rows_between_questions = 65'536; ///< whether a copy is still wanted
 constexpr std::size_t rows_at_once = 1'024;
 
 /// Of a file's bytes, read in steps. Sender and receiver need the same step size.
@@ -21,7 +19,7 @@ class FileChecksum {
 public:
     /// False at the end of the file.
     bool step(const File& file) {
-        const auto piece = file.read_at(bytes_, step_bytes);
+        const auto piece = file.read_uncached(bytes_, step_bytes);
         bytes_ += piece.size();
         base::ByteWriter both;
         both.u64(value_);
@@ -37,33 +35,6 @@ private:
     std::uint64_t value_ = 0;
     std::uint64_t bytes_ = 0;
 };
-
-/// VACUUM INTO and not SQLite's backup API: it writes the tables anew, so that damage to the structure of one
-/// replica's file does not spread, and free pages are not copied.
-std::optional<SnapshotSummary> copy_and_verify(sqlite::Database& state, std::span<const base::Table> tables,
-                                               const std::filesystem::path& path,
-                                               const std::function<bool()>& wanted) {
-    File file(path, File::Mode::truncate);
-    StepwiseSync sync;
-    if (!state.copy_into(path.string(), [&] { return !sync(file) || wanted(); })) return std::nullopt;
-    file.sync_data();
-
-    sqlite::Database copy(path.string(), sqlite::Database::Access::immutable);
-    const auto stored = read_position(copy);
-    SnapshotSummary summary{stored.position, 0, stored.digest};
-    RowReader rows(copy, tables);
-    while (rows.next())
-        if (++summary.rows % rows_between_questions == 0 && !wanted()) return std::nullopt;
-    if (rows.digest() != stored.digest)
-        throw CorruptionError(state.path() +
-                              ": damaged: its rows do not add up to the digest stored with them");
-    FileChecksum checksum;
-    while (checksum.step(file))
-        if (!wanted()) return std::nullopt;
-    summary.checksum = checksum.value();
-    summary.bytes = checksum.bytes();
-    return summary;
-}
 
 /// A snapshot that arrives in pieces. Its label is in a file beside it, so that it can continue after a
 /// restart.
@@ -86,7 +57,7 @@ public:
     void append(std::string_view piece) {
         INVARIANT(file_.has_value());
         file_->append(piece);
-        sync_(*file_); // verify() finds what a power cut takes nevertheless
+        file_->sync_stepwise(); // verify() finds what a power cut takes nevertheless
     }
     std::optional<SnapshotSummary> verify(std::uint64_t checksum, std::span<const base::Table> tables) {
         INVARIANT(file_.has_value());
@@ -114,14 +85,12 @@ private:
     /// Before the file becomes state.db: closing it later would release SQLite's locks on it.
     void close() {
         file_.reset();
-        sync_ = {};
         checksum_.reset();
     }
 
     const std::filesystem::path path_;
     const std::filesystem::path label_path_;
     std::optional<File> file_;
-    StepwiseSync sync_;
     std::optional<FileChecksum> checksum_; ///< while it is verified
 };
 
@@ -132,10 +101,9 @@ public:
           tables_(tables),
           files_(directory_),
           made_path_(std::filesystem::path(directory_) / "snapshot.made"),
-          incoming_(files_.received) {
-        std::filesystem::remove(made_path_);
-    }
+          incoming_(files_.received) {}
 
+    std::uint64_t bytes_to_make() override { return bytes_to_copy(directory_); }
     std::optional<SnapshotSummary> make(const std::function<bool()>& wanted) override {
         drop_made();
         const auto summary = copy_sqlite_state(directory_, tables_, 0, made_path_, wanted);
@@ -144,7 +112,7 @@ public:
     }
     std::string read_made(std::uint64_t offset, std::size_t bytes) override {
         INVARIANT(made_file_.has_value());
-        return made_file_->read_at(offset, bytes);
+        return made_file_->read_uncached(offset, bytes);
     }
     void drop_made() override {
         made_file_.reset();
@@ -187,22 +155,45 @@ std::unique_ptr<SnapshotStore> open_sqlite_snapshots(const std::string& director
     return std::make_unique<SqliteSnapshots>(directory, tables);
 }
 
+std::uint64_t bytes_to_copy(const std::string& directory) {
+    sqlite::Database state(StateFiles(directory).current.string(), sqlite::Database::Access::read_only);
+    return static_cast<std::uint64_t>(
+        state.integer("read the size", "SELECT (page_count - freelist_count) * page_size "
+                                       "FROM pragma_page_count, pragma_freelist_count, pragma_page_size"));
+}
+
 std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,
                                                  std::span<const base::Table> tables, std::uint64_t least,
                                                  const std::filesystem::path& path,
                                                  const std::function<bool()>& wanted) {
     sqlite::Database state(StateFiles(directory).current.string(), sqlite::Database::Access::read_only);
     if (read_position(state).position.index < least || !wanted()) return std::nullopt;
-    std::optional<SnapshotSummary> summary;
-    try {
-        summary = copy_and_verify(state, tables, path, wanted);
-    } catch (...) {
-        std::error_code ignored; // the first error matters: it may report damage
-        std::filesystem::remove(path, ignored);
-        throw;
+
+    // VACUUM INTO and not SQLite's backup API: it writes the tables anew, so that damage to the structure of
+    // one replica's file does not spread, and free pages are not copied.
+    TemporaryFile file(path);
+    sqlite::Statement vacuum(state, "copy to " + path.string(), "VACUUM INTO ?");
+    vacuum.bind_text(0, path.native());
+    if (!vacuum.run_while([&] { return !file.sync_stepwise() || wanted(); })) return std::nullopt;
+    file.sync_data();
+
+    sqlite::Database copy(path.string(), sqlite::Database::Access::immutable);
+    const auto stored = read_position(copy);
+    RowReader rows(copy, tables);
+    std::uint64_t count = 0;
+    while (rows.next()) {
+        if (++count % rows_between_questions != 0) continue;
+        file.drop_cache(0, file.size());
+        if (!wanted()) return std::nullopt;
     }
-    if (!summary) remove_stepwise(path);
-    return summary;
+    if (rows.digest() != stored.digest)
+        throw CorruptionError(state.path() +
+                              ": damaged: its rows do not add up to the digest stored with them");
+    FileChecksum checksum;
+    while (checksum.step(file))
+        if (!wanted()) return std::nullopt;
+    file.keep();
+    return SnapshotSummary{stored.position, count, stored.digest, checksum.value(), checksum.bytes()};
 }
 
 } // namespace bookstore::storage

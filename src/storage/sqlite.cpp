@@ -92,36 +92,6 @@ void Database::sync_wal() {
         throw Error(path_ + "-wal: sync: " + std::strerror(sqlite3_system_errno(handle())));
 }
 
-bool Database::copy_into(const std::string& path, const std::function<bool()>& proceed) {
-    struct Progress {
-        const std::function<bool()>& proceed;
-        bool stopped = false;
-        std::exception_ptr failure{}; ///< SQLite's C functions cannot pass it on
-    } progress{proceed};
-    const auto ask = [](void* context) {
-        auto& asked = *static_cast<Progress*>(context);
-        try {
-            asked.stopped = !asked.proceed();
-        } catch (...) {
-            asked.failure = std::current_exception();
-        }
-        return asked.stopped || asked.failure ? 1 : 0;
-    };
-    Statement copy(*this, "copy to " + path, "VACUUM INTO ?");
-    copy.bind_text(0, path);
-    sqlite3_progress_handler(handle(), instructions_per_question, ask, &progress);
-    try {
-        copy.run();
-    } catch (...) {
-        sqlite3_progress_handler(handle(), 0, nullptr, nullptr);
-        if (progress.failure) std::rethrow_exception(progress.failure);
-        if (!progress.stopped) throw;
-        return false;
-    }
-    sqlite3_progress_handler(handle(), 0, nullptr, nullptr);
-    return true;
-}
-
 void Database::skip_checkpoint_on_close() {
     sqlite3_db_config(handle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
 }
@@ -180,6 +150,32 @@ void Statement::rewind() {
 
 void Statement::run() {
     each([](const Statement&) {});
+}
+
+bool Statement::run_while(const std::function<bool()>& proceed) {
+    struct Progress {
+        const std::function<bool()>& proceed;
+        bool stopped = false;
+        std::exception_ptr failure{}; ///< SQLite's C functions cannot pass it on
+    } progress{proceed};
+    const auto ask = [](void* context) {
+        auto& asked = *static_cast<Progress*>(context);
+        try {
+            asked.stopped = !asked.proceed();
+        } catch (...) {
+            asked.failure = std::current_exception();
+        }
+        return asked.stopped || asked.failure ? 1 : 0;
+    };
+    sqlite3_progress_handler(database_->handle(), instructions_per_question, ask, &progress);
+    try {
+        run();
+    } catch (...) {
+        if (!progress.failure && !progress.stopped) progress.failure = std::current_exception();
+    }
+    sqlite3_progress_handler(database_->handle(), 0, nullptr, nullptr);
+    if (progress.failure) std::rethrow_exception(progress.failure);
+    return !progress.stopped;
 }
 
 void Statement::each(const std::function<void(const Statement& row)>& visit) {

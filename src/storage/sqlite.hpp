@@ -55,11 +55,6 @@ public:
     /// and grows.
     bool checkpoint();
 
-    /// Copies the database as it is now, without its free pages, into `path`, a missing or empty file, which
-    /// is not synced. Calls `proceed` several times for each megabyte; when that returns false, the copy is
-    /// unfinished, and the result false. What it throws is passed on.
-    bool copy_into(const std::string& path, const std::function<bool()>& proceed);
-
     /// Closing the database then leaves its write-ahead log as it is.
     void skip_checkpoint_on_close();
 
@@ -90,6 +85,9 @@ public:
 
     /// Runs to the end and ignores rows.
     void run();
+    /// The same for a statement that copies many rows. Calls `proceed` after every few hundred; when that
+    /// returns false, the statement is interrupted and the result false. What it throws is passed on.
+    bool run_while(const std::function<bool()>& proceed);
     /// The next row, for a run with pauses; false behind the last one. rewind() ends a run early.
     bool next();
     void rewind();

@@ -92,6 +92,7 @@ void StateFiles::finish_install() const {
     // SQLite would apply the old write-ahead log to the new database, so it must be gone, durably, before.
     std::filesystem::remove(current.string() + "-wal");
     std::filesystem::remove(current.string() + "-shm");
+    remove_stepwise(current); // the rename would free it at once
     sync_directory(current.parent_path());
     rename_durably(next, current);
 }

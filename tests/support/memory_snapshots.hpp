@@ -51,21 +51,23 @@ public:
         disk_.verified.reset();
     }
 
+    std::uint64_t bytes_to_make() override { return encode_snapshot(disk_.written).size(); }
     std::optional<storage::SnapshotSummary> make(const std::function<bool()>& wanted) override {
         check();
+        ++disk_.snapshots_begun;
         if (!wanted()) return std::nullopt;
         const auto& content = disk_.written;
         if (content.sum(tables_) != content.digest)
             throw storage::CorruptionError("state.db: damaged: its rows are others");
-        made_ = encode_snapshot(content);
+        disk_.made = encode_snapshot(content);
         return storage::SnapshotSummary{content.position, content.rows.size(), content.digest,
-                                        base::hash64(made_), made_.size()};
+                                        base::hash64(disk_.made), disk_.made.size()};
     }
     std::string read_made(std::uint64_t offset, std::size_t bytes) override {
         check();
-        return made_.substr(offset, bytes);
+        return disk_.made.substr(offset, bytes);
     }
-    void drop_made() override { made_.clear(); }
+    void drop_made() override { disk_.made.clear(); }
 
     std::uint64_t resume(std::string_view label) override {
         check();
@@ -119,7 +121,6 @@ private:
 
     StateDisk& disk_;
     std::span<const base::Table> tables_;
-    std::string made_;
     unsigned appended_ = 0;
     int steps_ = 0;     ///< of verify()
     bool read_ = false; ///< next_rows() has returned all of them

@@ -51,6 +51,8 @@ struct StateDisk {
     bool misread = false; ///< the next archived row is read with a wrong bit
 
     // See memory_snapshots.hpp.
+    std::uint64_t snapshots_begun = 0;
+    std::string made;
     std::string received_label;
     std::string received;             ///< of the snapshot that goes by the label
     std::size_t received_synced = 0;  ///< this much survives a power cut

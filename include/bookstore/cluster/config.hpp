@@ -53,7 +53,7 @@ struct Health {
 
 struct StorageSettings {
     std::size_t log_keep_bytes = 64u << 20;             ///< [storage] log-keep-mb
-    std::size_t log_growth_max = 4;                     ///< no key: for simulations
+    std::size_t log_growth_max = 2;                     ///< no key: for simulations
     std::size_t checkpoint_bytes = 16u << 20;           ///< [storage] checkpoint-mb
     std::size_t reserve_bytes = 64u << 20;              ///< [storage] reserve-mb
     std::size_t snapshot_piece_bytes = 256u << 10;      ///< no key: for simulations

@@ -50,7 +50,7 @@ struct ReplicaOptions {
     base::Duration drift_margin = base::milliseconds(30);
     std::size_t log_keep_bytes = 64u << 20;
     /// While a follower receives a snapshot, the log keeps at most this many times log_keep_bytes for it.
-    std::size_t log_growth_max = 4;
+    std::size_t log_growth_max = 2;
     std::size_t checkpoint_bytes = 16u << 20;
     std::size_t reserve_bytes = 64u << 20;              ///< with less free disk space writes are refused
     std::size_t snapshot_piece_bytes = 256u << 10;      ///< of a snapshot in one message

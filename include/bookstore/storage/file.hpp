@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace bookstore::storage {
 
@@ -51,28 +52,40 @@ public:
     /// The same with all metadata.
     void sync();
 
+    // For copies of a state, which may have gigabytes. While the kernel writes or frees much of one file at
+    // once, syncs of other files, such as the log, wait. Freeing its cached pages can stall the disk of a
+    // virtual machine, too. So these functions work in small steps, and keep the file out of the cache.
+
+    /// Call it while the file grows. Syncs when a step has been added since the last time, and returns true.
+    bool sync_stepwise();
+    /// As read_at(), and drops the file from the cache up to the end of these bytes.
+    std::string read_uncached(std::uint64_t offset, std::size_t bytes) const;
+    /// Frees the space of a removed file. Does nothing while the file has another name or is open elsewhere.
+    /// Ignores errors: the last close frees the rest.
+    void free_stepwise() noexcept;
+
 private:
     [[noreturn]] void fail(const std::string& operation) const;
 
     std::filesystem::path path_;
     Env* env_;
     int fd_ = -1;
+    std::uint64_t synced_bytes_ = 0; ///< by sync_stepwise()
 };
 
-/// Syncs a growing file in pieces. If the kernel wrote a large file at once, the next sync of another file,
-/// such as the log, would wait for that.
-class StepwiseSync {
+/// An empty file that the destructor removes in steps, unless it was renamed or kept.
+class TemporaryFile : public File {
 public:
-    /// Call it after each write. Returns whether it was time to sync.
-    bool operator()(File& file);
+    explicit TemporaryFile(std::filesystem::path path) : File(std::move(path), Mode::truncate) {}
+    ~TemporaryFile();
+
+    void keep() { kept_ = true; }
 
 private:
-    std::uint64_t synced_bytes_ = 0;
+    bool kept_ = false;
 };
 
-/// Removes a file, and frees its space in up to 512 synced steps. If the file system freed gigabytes at once,
-/// syncs of other files would wait for seconds. The file is truncated, so open handles lose its contents too.
-/// A missing file is no error.
+/// Removes a file, and frees its space as File::free_stepwise() does. A missing file is no error.
 void remove_stepwise(const std::filesystem::path& path);
 void remove_stepwise(const std::filesystem::path& path, Env& env);
 

@@ -33,11 +33,13 @@ class SnapshotStore {
 public:
     virtual ~SnapshotStore() = default;
 
+    /// About how much disk space make() needs.
+    virtual std::uint64_t bytes_to_make() = 0;
     /// Makes a snapshot as copy_sqlite_state() does. It stays until drop_made().
     virtual std::optional<SnapshotSummary> make(const std::function<bool()>& wanted) = 0;
     /// Reads up to `bytes` of the snapshot, fewer only at its end.
     virtual std::string read_made(std::uint64_t offset, std::size_t bytes) = 0;
-    /// Removes the snapshot, if there is one.
+    /// Removes the snapshot, if there is one, also that of an earlier process.
     virtual void drop_made() = 0;
 
     /// Returns how many bytes of the snapshot `label` have arrived, also before a restart. Removes what has
@@ -56,10 +58,13 @@ public:
     virtual void drop_received() = 0;
 };
 
-/// For the `state.db` in `directory`, which its store has opened. Removes a snapshot that an earlier process
-/// made. `tables`: as the state's; the spans outlive the store.
+/// For the `state.db` in `directory`, which its store has opened. `tables`: as the state's; the spans outlive
+/// the store.
 std::unique_ptr<SnapshotStore> open_sqlite_snapshots(const std::string& directory,
                                                      std::span<const base::Table> tables);
+
+/// About how much disk space copy_sqlite_state() needs. Thread: any; blocks. Throws as that function.
+std::uint64_t bytes_to_copy(const std::string& directory);
 
 /// Copies the `state.db` in `directory`, as it is committed now, to `file` and verifies the copy. Does not
 /// delay the state's store, but SQLite's write-ahead log grows meanwhile. Returns nothing, and leaves no

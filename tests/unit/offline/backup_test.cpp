@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "unit/storage/faulty_disk.hpp"
 #include "unit/storage/files_fixture.hpp"
 
 namespace bookstore::offline {
@@ -174,6 +175,24 @@ TEST_CASE("each group is restored as a single replica, with the orders that the 
     CHECK(recovery.replica().voters.size() == 1);
     CHECK(recovery.replica().slots == 3);
     CHECK(recovery.replica().last_index == 30);
+}
+
+TEST_CASE("a restore syncs in steps", "[offline][restore]") {
+    const TemporaryFolder folder;
+    const auto* const group = GENERATE("order", "catalog");
+    const auto syncs_with = [&](int sales) {
+        SavedShop shop;
+        shop.catalog.apply(shop::Update{item, sales, std::nullopt});
+        for (int i = 0; i < sales; ++i)
+            shop.catalog.apply(shop::Sell{"key-" + std::to_string(i), {{item, 1}}, base::WallTime{7}});
+        shop.catalog.apply(shop::ConfirmSales{{{shop::OrderNumber{1}, shop.catalog.last_order()}}});
+        const auto file = folder.path() / std::to_string(sales);
+        shop.write(file);
+        const storage::test::FaultyDisk disk;
+        restore_backup(file, file.string() + "-restored", {group, 0, 1});
+        return disk.syncs();
+    };
+    CHECK(syncs_with(16'000) >= syncs_with(0) + 3);
 }
 
 TEST_CASE("restore refuses directories in use or with content, and damaged backups", "[offline][restore]") {

@@ -129,9 +129,9 @@ TEST_CASE("the log is compacted although each process writes less than the inter
 }
 
 TEST_CASE("compaction keeps the required bytes of log, and not much more") {
-    replication::LogRetention retention(6'400);
+    replication::LogRetention retention(12'800);
     for (std::uint64_t index = 1; index <= 1'000; ++index) {
-        retention.applied(index, 36); // 100 with the overhead of an entry
+        retention.applied(index, 72); // 200 with the overhead of an entry
         if (index <= 64)
             CHECK(retention.compactable() == 0);
         else

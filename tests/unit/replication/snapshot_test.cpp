@@ -62,6 +62,16 @@ TEST_CASE("a replica that needs compacted entries receives a snapshot") {
     story.check_equal();
 }
 
+TEST_CASE("a replica serves while it removes the snapshot that a killed process has left") {
+    ServingGroup group(1);
+    group.crash(0);
+    group[0].disks.state.made = "left over";
+    group.start(0);
+    CHECK(group[0].disks.state.made == "left over"); // not on the loop
+    REQUIRE(group.run_until_serving(0));
+    CHECK(group.run([&] { return group[0].disks.state.made.empty(); }));
+}
+
 TEST_CASE("a worker destroys the machine's former contents") {
     LeftBehind story;
     story.group.start(story.away);
@@ -153,11 +163,12 @@ TEST_CASE("an interrupted transfer is repeated") {
 
 TEST_CASE("the log is kept while a snapshot is transferred") {
     LeftBehind story(30, 100'000, 1'000'000);
+    REQUIRE(story.group.run_until_stored());
     story.group.start(story.away);
     story.group[story.away].process->state_worker.set_latency(base::seconds(2));
     REQUIRE(
         story.group.run([&] { return story.group.replica(story.away).status().leader_slot.has_value(); }));
-    for (unsigned i = 0; i < 60; ++i)
+    for (unsigned i = 0; i < 36; ++i) // between once and twice the log that is always kept
         REQUIRE(story.group.add(story.leader, std::string(50'000, 'z')));
     REQUIRE(story.group.run_until_serving(story.away));
     CHECK(story.disks().state.installs == 1);
@@ -181,7 +192,8 @@ namespace {
 struct Transfer : ReplicaGroup {
     explicit Transfer(unsigned count = 3) : ReplicaGroup(count) {
         options.checkpoint_bytes = 200;
-        options.log_keep_bytes = 400;
+        options.log_keep_bytes = 600;
+        options.log_growth_max = 4;
         options.snapshot_piece_bytes = 256;
         start_all();
         REQUIRE(run_until_all_serve());
@@ -316,12 +328,40 @@ TEST_CASE("a leader does not fill its disk with a snapshot") {
     story.check_equal();
 }
 
+TEST_CASE("a leader does not begin a snapshot that cannot fit on its disk") {
+    Transfer story;
+    auto& disks = story[story.sender].disks;
+    disks.space.free_bytes = story.options.reserve_bytes + (16u << 20) + 1'000; // enough to begin
+    story.start(story.away);
+    story.scheduler.run_for(base::seconds(10));
+    CHECK(story.leader() == story.sender);
+    CHECK(disks.state.snapshots_begun == 0);
+    disks.space.free_bytes = 100ull << 30;
+    REQUIRE(story.run_until_serving(story.away));
+    story.check_equal();
+}
+
+TEST_CASE("log from before a snapshot does not count towards the log that is kept for it") {
+    constexpr std::size_t command_bytes = 72; // 200 with the overhead of an entry
+    LeftBehind story(150, command_bytes, 100 * 200);
+    auto& sender = story.group[story.leader];
+    sender.process->snapshot_worker.set_latency(base::seconds(10));
+    story.group.start(story.away);
+    story.group.scheduler.run_for(base::seconds(2));
+    sender.process->snapshot_worker.set_latency(base::milliseconds(1)); // for later jobs
+    for (int i = 0; i < 150; ++i)
+        REQUIRE(story.group.add(story.leader, std::string(command_bytes, 'z')));
+    REQUIRE(story.disks().state.installs == 0);
+    REQUIRE(story.group.run_until_serving(story.away));
+    CHECK(sender.disks.state.snapshots_begun == 1);
+}
+
 TEST_CASE("a slow receiver does not make the leader's log grow without limit") {
     Transfer story;
     const auto log_bytes = [&] {
         std::size_t bytes = 0;
         for (const auto& record : story[story.sender].disks.log.content.entries)
-            bytes += record.payload->size() + 64;
+            bytes += record.payload->size() + 128;
         return bytes;
     };
     story.start(story.away);

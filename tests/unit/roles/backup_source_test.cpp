@@ -25,6 +25,9 @@ struct Saving {
         group.start(0);
         REQUIRE(group.run_until_all_serve());
         store(stored_version);
+        start();
+    }
+    void start() {
         source.emplace(context, group.replica(0), folder, catalog.tables(),
                        [this] { return std::make_unique<VirtualWorker>(group.scheduler, latency); });
     }
@@ -190,6 +193,14 @@ TEST_CASE("the refusal of a second backup says when to try again") {
     CHECK(refused.status == 409);
     CHECK_THAT(refused.body, Catch::Contains("backup-in-use"));
     CHECK(refused.header("Retry-After") == "10");
+}
+
+TEST_CASE("the snapshot of a killed process is removed without waiting for the next backup") {
+    Saving replica;
+    storage::test::write_file(replica.folder / "backup-of-a-killed-process", "rows");
+    replica.start();
+    CHECK(replica.files() == 1); // not on the loop
+    CHECK(replica.group.run([&] { return replica.files() == 0; }));
 }
 
 TEST_CASE("a backup needs space above the reserve") {

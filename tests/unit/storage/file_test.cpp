@@ -171,14 +171,20 @@ TEST_CASE("a large file is removed in steps") {
         CHECK_NOTHROW(remove_stepwise(path, env));
     }
     SECTION("the number of steps is limited") {
-        std::filesystem::resize_file(path, std::uint64_t{8} << 30); // sparse
+        std::filesystem::resize_file(path, std::uint64_t{16} << 30); // sparse
         remove_stepwise(path, env);
-        CHECK(env.synced_mib.size() == 511);
+        CHECK(env.synced_mib.size() == 2'047);
     }
     SECTION("a full disk does not prevent the removal") {
         env.full = true;
         remove_stepwise(path, env);
         CHECK_FALSE(std::filesystem::exists(path));
+    }
+    SECTION("a reader keeps the contents") {
+        const File reader(path, File::Mode::read);
+        remove_stepwise(path, env);
+        CHECK_FALSE(std::filesystem::exists(path));
+        CHECK(reader.size() == bytes);
     }
     SECTION("removing a link leaves the contents") {
         if (GENERATE(true, false))
@@ -189,4 +195,32 @@ TEST_CASE("a large file is removed in steps") {
         CHECK_FALSE(std::filesystem::exists(link));
         CHECK(std::filesystem::file_size(path) == bytes);
     }
+}
+
+TEST_CASE("a growing file is synced in steps") {
+    const TemporaryFolder folder;
+    File file(folder.path() / "growing", File::Mode::create);
+    int syncs = 0;
+    for (int i = 0; i < 32; ++i) {
+        file.append(std::string(64u << 10, 'x'));
+        syncs += file.sync_stepwise() ? 1 : 0;
+    }
+    CHECK(syncs == 4);
+}
+
+TEST_CASE("a temporary file is removed, unless it is renamed or kept") {
+    const TemporaryFolder folder;
+    constexpr std::uint64_t bytes = 13u << 20;
+    {
+        TemporaryFile removed(folder.path() / "removed");
+        TemporaryFile renamed(folder.path() / "before");
+        TemporaryFile kept(folder.path() / "kept");
+        for (File* file : {&removed, &renamed, &kept})
+            file->resize(bytes);
+        rename_durably(renamed.path(), folder.path() / "renamed");
+        kept.keep();
+    }
+    CHECK_FALSE(std::filesystem::exists(folder.path() / "removed"));
+    CHECK(std::filesystem::file_size(folder.path() / "renamed") == bytes);
+    CHECK(std::filesystem::file_size(folder.path() / "kept") == bytes);
 }

@@ -3,6 +3,9 @@
 
 #include <algorithm>
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <catch2/catch.hpp>
 
 #include "storage/state_schema.hpp"
@@ -234,7 +237,7 @@ TEST_CASE("on a full disk the received part of a snapshot is kept", "[storage][s
     CHECK(there < 120'000);
 }
 
-TEST_CASE("snapshots of an earlier process are removed", "[storage][snapshot]") {
+TEST_CASE("the snapshot of an earlier process can be removed", "[storage][snapshot]") {
     const TemporaryFolder folder;
     {
         Folder former(folder.path());
@@ -243,6 +246,7 @@ TEST_CASE("snapshots of an earlier process are removed", "[storage][snapshot]") 
     }
     REQUIRE(std::filesystem::exists(folder.path() / "snapshot.made"));
     const Folder next(folder.path());
+    next.snapshots->drop_made();
     CHECK_FALSE(std::filesystem::exists(folder.path() / "snapshot.made"));
     CHECK(Content(*next.state).position.index == 7'000);
 }
@@ -256,15 +260,45 @@ TEST_CASE("an empty state can be sent and installed", "[storage][snapshot]") {
     CHECK(Content(*target.state).machine.books().empty());
 }
 
+TEST_CASE("the size of a snapshot is known before it is made", "[storage][snapshot]") {
+    const TemporaryFolder folder;
+    Folder source(folder.path());
+    fill_large(*source.state); // in the write-ahead log alone
+    if (GENERATE(false, true)) {
+        std::vector<RowChange> changes;
+        for (int i = 1; i <= 3'000; ++i)
+            changes.push_back(erase_book(i));
+        source.state->checkpoint();
+        apply(*source.state, changes, {7'001, 3}); // leaves free pages
+    }
+    const auto expected = static_cast<double>(source.snapshots->bytes_to_make());
+    CHECK(static_cast<double>(source.make().summary.bytes) == Approx(expected).epsilon(0.1));
+}
+
+TEST_CASE("an installation frees the old state in steps", "[storage][snapshot]") {
+    const TemporaryFolder folder;
+    const auto sent = small_snapshot(folder.path() / "source");
+    Folder target(folder.path() / "target");
+    fill_large(*target.state);
+    target.state->checkpoint();
+    const auto path = target.directory / "state.db";
+    const auto bytes = std::filesystem::file_size(path);
+    const int old = ::open(path.c_str(), O_PATH); // does not count as a reader
+    target.install(sent);
+    CHECK(std::filesystem::file_size("/proc/self/fd/" + std::to_string(old)) < bytes);
+    ::close(old);
+}
+
 TEST_CASE("a reader of the old state does not delay an installation", "[storage][snapshot]") {
     const TemporaryFolder folder;
     const auto sent = small_snapshot(folder.path() / "source");
     Folder target(folder.path() / "target");
-    apply(*target.state, {put_book(9, "before", 9)}, {2, 1});
+    fill_large(*target.state); // more than one step of a removal
+    target.state->checkpoint();
     Shell reader(target.directory / "state.db");
     reader.run("BEGIN; SELECT * FROM book");
     CHECK(target.install(sent).index == 7);
-    CHECK(reader.run("SELECT count(*) FROM book") == "1\n"); // it goes on seeing what it saw
+    CHECK(reader.run("SELECT count(*) FROM book") == "4000\n"); // it goes on seeing what it saw
     CHECK(Content(*target.state).machine.books() == small_books);
 }
 
@@ -297,6 +331,13 @@ TEST_CASE("a crash during an installation leaves the old state or the new one",
         files.stage_install(); // and the old log beside it
         SECTION("when the old log has gone") {
             std::filesystem::remove(files.current.string() + "-wal");
+        }
+        SECTION("when the old state has gone") {
+            std::filesystem::remove(files.current.string() + "-wal");
+            std::filesystem::remove(files.current);
+            CHECK(inspect_sqlite_state(copy.string()).index == 0);
+            TestMachine machine;
+            if (GENERATE(false, true)) CHECK(check_sqlite_state(copy.string(), machine).index == 7);
         }
         SECTION("when it is in place") {
             files.finish_install();
