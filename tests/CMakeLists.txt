@@ -71,7 +71,7 @@ if(on_disk)
 endif()
 
 # For scripts/bench/orders.
-add_executable(make_orders EXCLUDE_FROM_ALL tools/make_orders.cpp)
+add_executable(make_orders tools/make_orders.cpp)
 target_link_libraries(make_orders PRIVATE bookstore_replication bookstore_shop bookstore_storage bookstore_options)
 set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 

@@ -10,7 +10,7 @@ from support.shop import TOP
 sys.path.append(str(TOP / 'scripts' / 'lib'))
 from measuring import charts, page  # noqa: E402
 from measuring.charts import Series  # noqa: E402
-from measuring.statistics import percentile, summary, t_quantile  # noqa: E402
+from measuring.statistics import percentile, ratio_of_means, summary, t_quantile  # noqa: E402
 from measuring.wire import parse_head  # noqa: E402
 from reproduction import experiments, sections  # noqa: E402
 from support.http import server_timing  # noqa: E402
@@ -41,6 +41,13 @@ class Statistics(unittest.TestCase):
         drift = [i / 1000 for i in range(1000)]
         shuffled = random.Random(1).sample(drift, len(drift))
         self.assertGreater(summary(drift).half, 3 * summary(shuffled).half)
+
+    def test_a_drift_that_both_sides_share_does_not_widen_the_interval_of_a_ratio(self):
+        rng = random.Random(1)
+        speeds = [1 + i / 100 for i in range(200)]
+        ratio, half = ratio_of_means([1.2 * s * rng.gauss(1, 0.05) for s in speeds], [s * rng.gauss(1, 0.05) for s in speeds])
+        self.assertAlmostEqual(1.2, ratio, delta=0.02)
+        self.assertTrue(0.005 < half < 0.03, half)
 
     def test_of_a_few_nothing_is_claimed(self):
         self.assertTrue(math.isnan(summary([1, 2, 3]).half))

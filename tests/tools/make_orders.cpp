@@ -1,5 +1,5 @@
 // Makes the data directories of a shop with many orders: one catalog and one order replica, as after a
-// restore. Usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS SLOTS
+// restore. Usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB SLOTS
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -35,7 +35,6 @@ public:
     void write() {
         store_->apply(state.take_changes(), {1, 1}, state.digest());
         state.changes_stored();
-        if (++transactions_ % 100 == 0) store_->checkpoint();
     }
     void finish() {
         write();
@@ -52,7 +51,6 @@ private:
     std::filesystem::path folder_;
     std::size_t slots_;
     std::unique_ptr<storage::StateStore> store_;
-    std::uint64_t transactions_ = 0;
 };
 
 std::string key_of(std::uint64_t number) {
@@ -65,19 +63,21 @@ std::string key_of(std::uint64_t number) {
 } // namespace
 
 int main(int argc, char** argv) {
-    if (argc != 7) {
-        std::cerr << "usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS SLOTS\n";
+    if (argc != 8) {
+        std::cerr << "usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB "
+                     "SLOTS\n";
         return 2;
     }
     const auto number = [&](int i) { return std::strtoull(argv[i], nullptr, 10); };
     const std::uint64_t count = number(3), remembered = number(4), refusals = number(5);
-    Group<shop::CatalogState> catalog(std::filesystem::path(argv[1]) / "catalog", number(6));
-    Group<shop::OrderState> orders(std::filesystem::path(argv[2]) / "order", number(6));
+    Group<shop::CatalogState> catalog(std::filesystem::path(argv[1]) / "catalog", number(7));
+    Group<shop::OrderState> orders(std::filesystem::path(argv[2]) / "order", number(7));
     auto books = shop::default_catalog();
     for (shop::Book& book : books)
         book.stock = 1'000'000'000;
     const std::uint64_t kinds = books.size();
     catalog.state.apply(shop::LoadCatalog{0, true, std::move(books)});
+    catalog.state.apply(shop::LimitMemory{number(6) << 20});
 
     for (std::uint64_t n = 1; n <= count; ++n) {
         const shop::Sell sell{key_of(n), {{shop::ItemId{1 + n % kinds}, 1}}, at};

@@ -53,3 +53,11 @@ def summary(values):
     """`values` in the order in which they were measured; at least one."""
     ordered = sorted(values)
     return Summary(len(values), statistics.fmean(values), half_interval(values), percentile(ordered, 0.5), percentile(ordered, 0.99))
+
+
+def ratio_of_means(values, references):
+    """The ratio, and half the width of its 95 % confidence interval. Each value was measured together with its reference, so a
+    change in the speed of the machine cancels out (Cochran, Sampling Techniques, chapter 6)."""
+    ratio = statistics.fmean(values) / statistics.fmean(references)
+    residuals = [value - ratio * reference for value, reference in zip(values, references, strict=True)]
+    return ratio, half_interval(residuals) / statistics.fmean(references)
