@@ -139,7 +139,7 @@ void Client::on_opened(OpenedStream stream) {
     state_ = State::up;
     back_off_ = context_->limits.reconnect_min;
     const auto level =
-        std::exchange(failure_logged_, false) ? base::log::Level::info : base::log::Level::debug;
+        std::exchange(last_connect_failed_, false) ? base::log::Level::info : base::log::Level::debug;
     base::log::write(level, "peer connected", {{"peer", to_string(peer_)}});
     connection_ = std::make_shared<Connection>(context_, std::move(stream.stream), to_string(peer_),
                                                std::move(stream.read_ahead), std::exchange(queued_, {}));
@@ -155,7 +155,7 @@ void Client::on_opened(OpenedStream stream) {
 }
 
 void Client::on_refused(error_code why) {
-    if (!std::exchange(failure_logged_, true))
+    if (!std::exchange(last_connect_failed_, true))
         base::log::warning("cannot reach peer, will keep trying",
                            {{"peer", to_string(peer_)}, {"reason", why.message()}});
     queued_ = {};
@@ -181,6 +181,12 @@ void Client::retry_later() {
     state_ = State::backing_off;
     retry_timer_ = context_->scheduler.at(now + back_off_, [this] { connect(); });
     back_off_ = std::min(back_off_ * 2, context_->limits.reconnect_max);
+}
+
+void Client::skip_back_off() {
+    if (state_ != State::backing_off || !last_connect_failed_) return;
+    retry_timer_.reset();
+    connect();
 }
 
 bool Client::on_frame(const Frame& frame) {

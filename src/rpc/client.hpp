@@ -63,6 +63,10 @@ public:
     void notify(Method method, std::string_view message);
     void call(Method method, std::string_view request, base::TimePoint deadline, PendingCalls::Answer answer);
 
+    /// Connects now if it is waiting to retry a failed attempt. A broken stream keeps its back-off; otherwise
+    /// two peers that close each other's streams would reconnect without a pause.
+    void skip_back_off();
+
     /// Ends the stream and every call, for good.
     void close();
 
@@ -89,7 +93,7 @@ private:
     base::Duration back_off_;
     base::TimePoint last_used_;
     std::unique_ptr<base::Timer> retry_timer_;
-    bool failure_logged_ = false;
+    bool last_connect_failed_ = false;
 };
 
 } // namespace bookstore::rpc

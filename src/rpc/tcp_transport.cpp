@@ -196,6 +196,10 @@ struct TcpTransport::Impl : std::enable_shared_from_this<Impl> {
         accepted_stream->start([weak = weak_from_this(), key = std::weak_ptr(accepted_stream)] {
             if (const auto self = weak.lock()) self->accepted.erase(key.lock());
         });
+        // The peer has probably just started. The stream does not identify it, so retry every peer that could
+        // not be reached.
+        for (const auto& [to, client] : clients)
+            client->skip_back_off();
     }
 
     void close() {

@@ -25,7 +25,8 @@ inline constexpr std::string_view upgrade_protocol = "bookstored-peer/1";
 
 struct Limits {
     base::Duration connect_time = base::milliseconds(500);
-    base::Duration reconnect_min = base::milliseconds(20); ///< doubles to the maximum while refused
+    /// The pause between attempts to connect; it doubles up to the maximum. An incoming stream ends it early.
+    base::Duration reconnect_min = base::milliseconds(20);
     base::Duration reconnect_max = base::milliseconds(500);
     base::Duration dead_time =
         base::seconds(3); ///< a stream whose other end acknowledges nothing for so long ends

@@ -55,6 +55,26 @@ TEST_CASE("a stopped peer is unreachable, and is connected when it starts", "[rp
     fixture.run(scenario);
 }
 
+TEST_CASE("an incoming stream ends the back-off", "[rpc][fault]") {
+    LoopFixture fixture;
+    auto limits = generous_limits();
+    limits.reconnect_min = limits.reconnect_max = base::seconds(3'600);
+    Process here(fixture, "secret", limits);
+    const auto where = free_port(fixture);
+    const auto scenario = [&]() -> awaitable<void> {
+        const auto absent = co_await here.transport.call(where, echo, "", fixture.in(base::seconds(15)));
+        CHECK(absent.error() == Errc::unreachable);
+
+        Process there(fixture, "secret", generous_limits(), where);
+        const auto called =
+            co_await there.transport.call(here.where, echo, "", fixture.in(base::seconds(15)));
+        CHECK(called.has_value());
+        const auto back = co_await here.transport.call(where, echo, "", fixture.in(base::seconds(15)));
+        CHECK(back.has_value());
+    };
+    fixture.run(scenario);
+}
+
 TEST_CASE("calls in flight on a stream that breaks may have been executed", "[rpc][fault]") {
     LoopFixture fixture;
     Process here(fixture, "secret", impatient());
