@@ -94,6 +94,10 @@ int main(int argc, char** argv) {
         catalog.state.apply(shop::Sell{"refused-" + key_of(n), {{shop::ItemId{kinds + 1}, 1}}, at});
         if (catalog.state.changed_rows() >= rows_at_once) catalog.write();
     }
+    if (catalog.state.crowded_by_refusals()) {
+        std::cerr << "make_orders: the shop would forget refusals early; raise REMEMBERED-MB\n";
+        return 1;
+    }
     orders.finish();
     catalog.finish();
 }
