@@ -48,8 +48,9 @@ void write_summary(Database& database, const BackupSummary& summary) {
     Statement put(database, "write the summary", storage::put_sql(summary_tables[0]));
     for (const auto& [group, part] :
          {std::pair("order", summary.order), std::pair("catalog", summary.catalog)}) {
-        const auto row = to_row(group, summary.at, part);
-        storage::bind_row(put, row);
+        base::RowChanges rows;
+        rows.put(0, to_row(group, summary.at, part));
+        storage::bind_change(put, 0, rows[0], summary_tables[0]);
         put.run();
     }
 }

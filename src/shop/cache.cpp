@@ -59,7 +59,6 @@ public:
         if (base_ == highest_) own_.clear();
     }
 
-    std::uint64_t base() const { return base_; }
     std::uint64_t highest() const { return highest_; }
     std::uint64_t highest(const std::vector<Tag>& tags) const {
         std::uint64_t fence = base_;
@@ -285,10 +284,6 @@ std::size_t Cache::Impl::erase_dependents(std::string_view tag) {
 
 const CacheStats& Cache::stats() const {
     return impl_->stats;
-}
-
-std::uint64_t Cache::base_fence() const {
-    return impl_->fences.base();
 }
 
 // ---- Tags ----

@@ -20,10 +20,6 @@ auto Inventory::row_of(const StockRecord& record) {
                       static_cast<std::int64_t>(book.change_number));
 }
 
-std::uint64_t Inventory::hash_of(base::RowHasher& hasher, const StockRecord& record) {
-    return hasher(books_table, row_of(record));
-}
-
 const Book* Inventory::find(ItemId item) const {
     const auto found = records_.find(number(item));
     return found == records_.end() ? nullptr : &found->second.book;
@@ -128,7 +124,7 @@ std::uint64_t Inventory::recompute_digest() const {
     base::RowHasher hasher;
     std::uint64_t sum = 0;
     for (const auto& [id, record] : records_)
-        sum += hash_of(hasher, record);
+        sum += hasher(books_table, row_of(record));
     return sum;
 }
 
@@ -164,7 +160,7 @@ Inventory::StockRecord& Inventory::record(ItemId item) {
 }
 
 Inventory::StockRecord& Inventory::insert(StockRecord record) {
-    record.hash = hash_of(hasher_, record);
+    record.hash = hasher_(books_table, row_of(record));
     digest_ += record.hash;
     const ItemId item = record.book.id;
     const auto [it, inserted] = records_.emplace(number(item), std::move(record));
@@ -183,7 +179,7 @@ void Inventory::update_number_and_digest(StockRecord& record) {
     note_change(record);
     if (MUTANT("forgets-digest")) return;
     digest_ -= record.hash;
-    record.hash = hash_of(hasher_, record);
+    record.hash = hasher_(books_table, row_of(record));
     digest_ += record.hash;
 }
 

@@ -65,7 +65,6 @@ private:
     using ById = std::map<ItemId, const Book*>;
 
     static auto row_of(const StockRecord& record);
-    static std::uint64_t hash_of(base::RowHasher& hasher, const StockRecord& record);
     StockRecord& record(ItemId item);
     StockRecord& insert(StockRecord record);
     void update_number_and_digest(StockRecord& record);

@@ -107,8 +107,6 @@ struct RefusedLine {
     Line line;
     std::optional<std::int64_t> left = {}; ///< the stock, if it was insufficient
     bool unknown = false;                  ///< the item did not exist
-
-    bool operator==(const RefusedLine&) const = default;
 };
 
 /// Outcome of a change that had an idempotency key.

@@ -11,7 +11,8 @@
 namespace bookstore::storage {
 namespace {
 
-constexpr std::uint64_t rows_between_questions = 65'536; ///< whether a copy is still wanted
+/// After verifying so many rows, a copy drops its page cache and checks whether it is still wanted.
+constexpr std::uint64_t rows_per_step = 65'536;
 constexpr std::size_t rows_at_once = 1'024;
 
 /// Of a file's bytes, read in steps. Sender and receiver need the same step size.
@@ -182,7 +183,7 @@ std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,
     RowReader rows(copy, tables);
     std::uint64_t count = 0;
     while (rows.next()) {
-        if (++count % rows_between_questions != 0) continue;
+        if (++count % rows_per_step != 0) continue;
         file.drop_cache(0, file.size());
         if (!wanted()) return std::nullopt;
     }

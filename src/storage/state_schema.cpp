@@ -155,16 +155,6 @@ std::string erase_sql(const base::Table& table) {
     return "DELETE FROM " + quoted(table.name) + " WHERE " + quoted(table.columns.front().name) + " = ?";
 }
 
-void bind_row(sqlite::Statement& statement, const base::Row& row) {
-    int at = 0;
-    for (const base::Value& value : row) {
-        if (const auto* number = std::get_if<std::int64_t>(&value))
-            statement.bind(at++, *number);
-        else
-            statement.bind_text(at++, std::get<std::string>(value));
-    }
-}
-
 int bind_change(sqlite::Statement& statement, int at, const base::RowChanges::Change& change,
                 const base::Table& table) {
     for (std::size_t i = 0; i < change.size(); ++i, ++at) {

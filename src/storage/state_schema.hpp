@@ -51,9 +51,8 @@ std::string put_sql(const base::Table& table, std::size_t rows = 1);
 std::string erase_sql(const base::Table& table);
 /// Selects all columns, for read_row(); a condition may follow.
 std::string select_sql(const base::Table& table);
-/// Bound values must live until the statement has run.
-void bind_row(sqlite::Statement& statement, const base::Row& row);
 /// Binds the parameters from `at` on, with the checksum of an archived row. Returns the next parameter.
+/// The change must live until the statement has run.
 int bind_change(sqlite::Statement& statement, int at, const base::RowChanges::Change& change,
                 const base::Table& table);
 /// The row of tables[table] that `select` has reached. Throws CorruptionError when it does not match its

@@ -170,7 +170,7 @@ struct BatchResult {
 
 struct Node;
 
-/// Commands and outcomes as bytes; Replica<StateMachine> adds the types. Loop thread only.
+/// Commands and outcomes are bytes. Loop thread only.
 class RaftNode {
 public:
     RaftNode(ReplicaOptions options, Environment environment, base::StateMachine& machine,
@@ -243,21 +243,14 @@ private:
     std::shared_ptr<Node> node_;
 };
 
-/// A RaftNode with the types of one state machine. `encode` is found next to its commands.
+/// A RaftNode whose state machine can be read.
 template <typename StateMachine>
 class Replica : public RaftNode {
 public:
-    using Command = typename StateMachine::Command;
-
     Replica(ReplicaOptions options, Environment environment, StateMachine& machine,
             PreProposeHook* hook = nullptr)
         : RaftNode(std::move(options), environment, machine, hook), machine_(machine) {}
 
-    using RaftNode::propose;
-    boost::asio::awaitable<base::result<CommandResult>> propose(const Command& command,
-                                                                base::TimePoint deadline) {
-        return RaftNode::propose(encode(command), deadline);
-    }
     const StateMachine& state() const { return machine_; }
 
 private:

@@ -121,8 +121,6 @@ public:
     void drop(std::string_view tag);
 
     const CacheStats& stats() const;
-    /// The fence of all tags without a higher one.
-    std::uint64_t base_fence() const;
 
 private:
     struct Impl;

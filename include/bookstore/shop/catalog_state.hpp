@@ -52,9 +52,6 @@ public:
 ///       age_sales, age_outcomes, age_seconds   the last KeyAge
 class CatalogState final : public base::StateMachine {
 public:
-    using Command = CatalogCommand;
-    using Outcome = CatalogOutcome;
-
     /// `observer` may be null, and outlives the state.
     explicit CatalogState(InventoryObserver* observer = nullptr);
     ~CatalogState() override;

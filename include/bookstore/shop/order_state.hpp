@@ -26,8 +26,6 @@ namespace bookstore::shop {
 ///       one row: the numbers in `orders`, e.g. "1-1204 1207-1207", and the sum of the rows' hashes
 class OrderState final : public base::StateMachine {
 public:
-    using Command = OrderCommand;
-    using Outcome = OrderOutcome;
     static constexpr std::uint8_t orders_table = 0; ///< index into tables()
 
     OrderState();

@@ -187,7 +187,7 @@ awaitable<http::Response> CatalogNode::update(http::Request request) {
         shop::Update{shop::ItemId{*number}, change.value->delta, change.value->cost, std::move(terms)}});
     base::result<replication::CommandResult> applied = Errc::not_leader;
     if (change.value->order == 0)
-        applied = co_await replica_.RaftNode::propose(command, request.deadline); // forwarded already
+        applied = co_await replica_.propose(command, request.deadline); // forwarded already
     else
         applied = co_await replica_.propose_anywhere(command, request.deadline);
     const std::string shortage = replica_.status().shortage;

@@ -90,7 +90,8 @@ boost::asio::awaitable<void> CatalogMaintenance::load_catalog() {
             co_return;
         }
         set_problem("");
-        const auto loaded = co_await replica_.propose(command, context_.scheduler.now() + proposal_time);
+        const auto loaded =
+            co_await replica_.propose(encode(command), context_.scheduler.now() + proposal_time);
         if (!loaded) co_return; // the next run continues, if this replica still leads
         if (last) base::log::info("the shop is open", {{"books", replica_.state().size()}});
     }
@@ -117,7 +118,7 @@ void CatalogMaintenance::set_problem(const std::string& problem) {
 boost::asio::awaitable<void> CatalogMaintenance::forget_old_keys() {
     const shop::CatalogState& state = replica_.state();
     const auto propose = [this](const shop::CatalogCommand& command) {
-        return replica_.propose(command, context_.scheduler.now() + proposal_time);
+        return replica_.propose(encode(command), context_.scheduler.now() + proposal_time);
     };
     if (state.memory_max() != context_.config.remembered_bytes_max) {
         const shop::CatalogCommand limit = shop::LimitMemory{context_.config.remembered_bytes_max};

@@ -138,7 +138,7 @@ TEST_CASE("\"new\" raises all fences and removes the entries that depend on it",
     CHECK(cache.find("page/0") == nullptr);
     CHECK(cache.find("lookup/3") != nullptr);
     CHECK(cache.ticket({item4}).fence == 11);
-    CHECK(cache.base_fence() == 11);
+    CHECK(cache.ticket({}).fence == 11);
 }
 
 TEST_CASE("a response that was read before an invalidation is not stored", "[shop][cache]") {
@@ -198,7 +198,7 @@ TEST_CASE("a reset sets all fences, higher or lower", "[shop][cache]") {
     cache.reset(12);
     CHECK(cache.ticket({item3}).fence == 12);
     CHECK(cache.ticket({new_books_tag()}).fence == 12);
-    CHECK(cache.base_fence() == 12);
+    CHECK(cache.ticket({}).fence == 12);
 }
 
 TEST_CASE("the newer of two responses for a key is kept", "[shop][cache]") {
@@ -263,18 +263,18 @@ TEST_CASE("beyond fences_max all tags share the highest fence", "[shop][cache]")
     cache.reset(10);
     for (std::uint64_t i = 1; i <= 3; ++i)
         cache.invalidate(item_tag(ItemId{i}), 20 + i);
-    CHECK(cache.base_fence() == 10);
+    CHECK(cache.ticket({}).fence == 10);
     const Cache::Ticket before = cache.ticket({item4});
     cache.invalidate(item_tag(ItemId{1}), 30); // has its own fence
-    CHECK(cache.base_fence() == 10);
+    CHECK(cache.ticket({}).fence == 10);
     cache.invalidate(item4, 25);
-    CHECK(cache.base_fence() == 30);
+    CHECK(cache.ticket({}).fence == 30);
     CHECK(cache.ticket({item_tag(ItemId{1})}).fence == 30);
     CHECK(cache.ticket({item_tag(ItemId{9})}).fence == 30);
     CHECK_FALSE(cache.fill("lookup/9", before, answer(29, {item_tag(ItemId{9})})));
 
     cache.invalidate(item4, 31); // below the limit again
-    CHECK(cache.base_fence() == 30);
+    CHECK(cache.ticket({}).fence == 30);
     CHECK(cache.ticket({item4}).fence == 31);
 }
 
