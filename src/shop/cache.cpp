@@ -324,6 +324,7 @@ struct AffectedTags::Visitor {
     void operator()(const ConfirmSales&) const {}
     void operator()(const ForgetKeys&) const {}
     void operator()(const KeyAge&) const {}
+    void operator()(const HashKeys&) const {}
     void operator()(const LimitMemory&) const {}
     void operator()(const RenumberChanges&) const {} // the group's first command: there are no readers yet
     void operator()(const ContinueOrders&) const {}

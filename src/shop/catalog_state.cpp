@@ -24,6 +24,7 @@ constexpr std::string_view orders_name = "orders";
 constexpr std::string_view outcomes_name = "outcomes";
 constexpr std::string_view changes_name = "changes";
 constexpr std::string_view memory_name = "memory";
+constexpr std::string_view hash_keys_name = "hash_keys";
 constexpr std::string_view age_sales_name = "age_sales";
 constexpr std::string_view age_outcomes_name = "age_outcomes";
 constexpr std::string_view age_seconds_name = "age_seconds";
@@ -74,6 +75,7 @@ struct CatalogState::Impl {
     CatalogOutcome apply(const ConfirmSales& confirm);
     CatalogOutcome apply(const ForgetKeys& forget);
     CatalogOutcome apply(const KeyAge& age);
+    CatalogOutcome apply(const HashKeys& hash);
     CatalogOutcome apply(const LimitMemory& limit);
     CatalogOutcome apply(const RenumberChanges& renumber);
     CatalogOutcome apply(const ContinueOrders& orders);
@@ -156,7 +158,7 @@ CatalogOutcome CatalogState::Impl::sell_new(const Sell& sell) {
         sold.lines.push_back({line.item, book->title, line.quantity, book->cost});
     }
     if (!refusal.items.empty()) return refuse(sell, refusal);
-    if (sales.bytes() >= limit()) return MemoryFull{};
+    if (sales.bytes() >= std::min(limit(), key_queue_bytes_max)) return MemoryFull{};
     for (const Line& line : sell.lines)
         inventory.sell(line.item, line.quantity);
     sold.total = total_of(sold.lines);
@@ -272,6 +274,12 @@ CatalogOutcome CatalogState::Impl::apply(const KeyAge& age) {
     return Done{};
 }
 
+CatalogOutcome CatalogState::Impl::apply(const HashKeys& /*hash*/) {
+    outcomes.hash_keys();
+    shop_changed = true;
+    return Done{};
+}
+
 CatalogOutcome CatalogState::Impl::apply(const LimitMemory& limit) {
     if (limit.bytes == 0 || limit.bytes > std::numeric_limits<std::int64_t>::max()) return InvalidCommand{};
     memory_max = limit.bytes;
@@ -321,6 +329,8 @@ void CatalogState::Impl::load_shop_row(const base::Row& row) {
         inventory.load_last_change(at_least(inventory.last_change(), change_number_max));
     else if (name == memory_name)
         memory_max = in.number();
+    else if (name == hash_keys_name)
+        in.integer(1, 1), outcomes.hash_keys();
     else if (name == age_sales_name)
         age().sales = OrderNumber{at_most(order_number_max)};
     else if (name == age_outcomes_name)
@@ -338,6 +348,7 @@ void CatalogState::Impl::visit_shop_rows(auto visit) const {
     if (outcomes.last() > 0) visit(outcomes_name, static_cast<std::int64_t>(outcomes.last()));
     if (inventory.last_change() > 0) visit(changes_name, static_cast<std::int64_t>(inventory.last_change()));
     if (memory_max != 0) visit(memory_name, static_cast<std::int64_t>(memory_max));
+    if (outcomes.hashes_keys()) visit(hash_keys_name, std::int64_t{1});
     if (key_age) {
         visit(age_sales_name, static_cast<std::int64_t>(number(key_age->sales)));
         visit(age_outcomes_name, static_cast<std::int64_t>(key_age->outcomes));
@@ -504,6 +515,10 @@ std::uint64_t CatalogState::sales_bytes() const {
 
 std::optional<KeyAge> CatalogState::key_age() const {
     return impl_->key_age;
+}
+
+bool CatalogState::hashes_keys() const {
+    return impl_->outcomes.hashes_keys();
 }
 
 bool CatalogState::crowded_by_refusals() const {

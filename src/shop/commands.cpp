@@ -18,7 +18,7 @@ namespace {
 template <typename Variant>
 using Kinds = std::array<std::uint8_t, std::variant_size_v<Variant>>;
 
-constexpr Kinds<CatalogCommand> catalog_command_kinds{1, 2, 3, 4, 5, 6, 7, 8, 9, 10};
+constexpr Kinds<CatalogCommand> catalog_command_kinds{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11};
 constexpr Kinds<CatalogOutcome> catalog_outcome_kinds{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13};
 constexpr Kinds<OrderCommand> order_command_kinds{1};
 constexpr Kinds<OrderOutcome> order_outcome_kinds{1, 2};

@@ -1,44 +1,59 @@
 #include "shop/remembered_outcomes.hpp"
 
 #include <algorithm>
-#include <iterator>
-#include <tuple>
+#include <array>
+#include <charconv>
+#include <string>
 #include <utility>
 
 #include <bookstore/base/error.hpp>
+#include <bookstore/base/hash.hpp>
 
 namespace bookstore::shop {
 namespace {
 
 /// As stored in the column `kind`.
 constexpr std::array<std::string_view, 2> kind_names{"refusal", "change"};
+constexpr std::string_view hash_prefix = "hash "; ///< no idempotency key has a space
+constexpr std::int64_t hour_ms = 3'600'000;
+
+std::string hash_text(std::uint64_t hash) {
+    return std::string(hash_prefix) + std::to_string(hash);
+}
+
+std::optional<std::uint64_t> parse_hash(std::string_view text) {
+    if (!text.starts_with(hash_prefix)) return std::nullopt;
+    std::uint64_t hash = 0;
+    std::from_chars(text.data() + hash_prefix.size(), text.data() + text.size(), hash);
+    return hash_text(hash) == text ? std::optional(hash) : std::nullopt;
+}
 
 } // namespace
 
-auto RememberedOutcomes::row_of(const Outcome& outcome) {
-    return std::tuple(static_cast<std::int64_t>(outcome.number), outcome.key(),
-                      static_cast<std::int64_t>(outcome.at), kind_names[index(outcome.kind)],
+auto RememberedOutcomes::row_of(Kind kind, const Record& record) {
+    const Outcome& outcome = record.outcome->first;
+    return std::tuple(static_cast<std::int64_t>(record.number),
+                      record.is_hashed() ? hash_text(record.hash) : std::string(record.key()),
+                      static_cast<std::int64_t>(outcome.at), kind_names[static_cast<std::size_t>(kind)],
                       outcome.text.value());
 }
 
+const RememberedOutcomes::Record* RememberedOutcomes::find(const Store& in, std::string_view key) const {
+    // Keys from before hash_keys() are whole. A key that equals the bytes of a hash is like a collision.
+    const Record* found = in.records.find(key);
+    return found == nullptr && hashes_keys_ ? in.records.find(as_key(base::hash64(key))) : found;
+}
+
 std::optional<RememberedOutcomes::Remembered> RememberedOutcomes::find(std::string_view key) const {
-    const Outcome* outcome = by_key_.find(key);
-    if (outcome == nullptr) return std::nullopt;
-    return recall(*outcome);
+    for (const Store* in : {&refusals_, &changes_})
+        if (const Record* found = find(*in, key)) return recall(in->kind, *found);
+    return std::nullopt;
 }
 
-std::uint64_t RememberedOutcomes::forgettable(Kind kind, std::uint64_t until, std::size_t limit) const {
-    std::uint64_t last = 0;
-    for (const auto& [number, outcome] : outcomes_[index(kind)]) {
-        if (number > until || limit-- == 0) break;
-        last = number;
-    }
-    return last;
-}
-
-RememberedOutcomes::Remembered RememberedOutcomes::recall(const Outcome& outcome) {
+RememberedOutcomes::Remembered RememberedOutcomes::recall(Kind kind, const Record& record) {
+    const Outcome& outcome = record.outcome->first;
     Remembered remembered;
-    if (outcome.kind == Kind::change) {
+    if (kind == Kind::change) {
         auto change = parse_change(outcome.text.value());
         INVARIANT(change.has_value());
         remembered.request = change->request;
@@ -63,108 +78,114 @@ RememberedOutcomes::Remembered RememberedOutcomes::recall(const Outcome& outcome
 
 void RememberedOutcomes::add_refusal(std::string_view key, base::WallTime at,
                                      const std::vector<RefusedLine>& lines) {
-    insert({++last_, at, Kind::refusal, {key, to_text(lines)}});
+    // With their exact times, hardly any two refusals would be equal.
+    if (hashes_keys_) at = base::WallTime{static_cast<std::int64_t>(at) / hour_ms * hour_ms};
+    add(refusals_, key, at, to_text(lines));
 }
 
 void RememberedOutcomes::add_change(std::string_view key, base::WallTime at, const RememberedChange& change) {
-    insert({++last_, at, Kind::change, {key, to_text(change)}});
+    add(changes_, key, at, to_text(change));
+}
+
+void RememberedOutcomes::add(Store& to, std::string_view key, base::WallTime at, std::string_view text) {
+    insert(to, ++last_, base::hash64(key), {at, {hashes_keys_ ? std::string_view() : key, text}});
 }
 
 void RememberedOutcomes::renew_refusal(std::string_view key) {
-    const Outcome* refusal = by_key_.find(key);
-    INVARIANT(refusal != nullptr && refusal->kind == Kind::refusal);
-    Outcome renewed{++last_, refusal->at, Kind::refusal, {key, refusal->text.value()}};
-    erase(outcomes_[index(Kind::refusal)].find(refusal->number));
-    insert(std::move(renewed));
+    const Record* found = find(refusals_, key);
+    INVARIANT(found != nullptr);
+    const std::uint64_t hash = found->hash;
+    const Outcome& outcome = found->outcome->first;
+    Outcome copy{outcome.at, {outcome.text.key(), outcome.text.value()}};
+    erase(refusals_, *found);
+    insert(refusals_, ++last_, hash, std::move(copy));
 }
 
 void RememberedOutcomes::forget(Kind kind, std::uint64_t until) {
-    ByNumber& outcomes = outcomes_[index(kind)];
-    while (!outcomes.empty() && outcomes.begin()->first <= until)
-        erase(outcomes.begin());
+    Store& from = of(kind);
+    while (!from.records.empty() && from.records.front().number <= until)
+        erase(from, from.records.front());
 }
 
-void RememberedOutcomes::insert(Outcome outcome) {
-    ByNumber& outcomes = outcomes_[index(outcome.kind)];
-    const std::uint64_t number = outcome.number;
-    Outcome& inserted = outcomes.emplace_hint(outcomes.end(), number, std::move(outcome))->second;
-    bytes_[index(inserted.kind)] += inserted.bytes();
-    INVARIANT(by_key_.insert(inserted));
-    digest_ += hasher_(outcomes_table, row_of(inserted));
+void RememberedOutcomes::insert(Store& into, std::uint64_t number, std::uint64_t hash, Outcome outcome) {
+    const Record record{number, hash, into.outcomes.try_emplace(std::move(outcome), 0).first};
+    auto& [shared, users] = *record.outcome;
+    if (users++ == 0) into.bytes += shared.bytes();
+    into.bytes += remembered_key_bytes;
+    into.records.push_back(record);
+    digest_ += hasher_(outcomes_table, row_of(into.kind, record));
 }
 
-void RememberedOutcomes::erase(ByNumber::iterator found) {
-    const Outcome& outcome = found->second;
-    const Kind kind = outcome.kind;
-    digest_ -= hasher_(outcomes_table, row_of(outcome));
-    bytes_[index(kind)] -= outcome.bytes();
-    if (outcome.number <= reported_) erased_.push_back(outcome.number);
-    by_key_.erase(outcome);
-    outcomes_[index(kind)].erase(found);
+void RememberedOutcomes::erase(Store& from, Record record) {
+    digest_ -= hasher_(outcomes_table, row_of(from.kind, record));
+    if (record.number <= reported_) erased_.push_back(record.number);
+    from.records.erase(record.key());
+    from.bytes -= remembered_key_bytes;
+    auto& [shared, users] = *record.outcome;
+    if (--users > 0) return;
+    from.bytes -= shared.bytes();
+    from.outcomes.erase(record.outcome);
 }
 
 void RememberedOutcomes::load(const base::Row& row) {
     RowReader in(catalog_tables[outcomes_table], row);
-    Outcome outcome;
-    outcome.number = in.number();
-    if (outcome.number <= last_) in.reject("is not in order");
-    const std::string& key = in.text();
-    if (!is_idempotency_key(key)) in.reject("is not a valid key");
-    if (by_key_.find(key) != nullptr) in.reject("is a duplicate");
-    outcome.at = base::WallTime{in.integer()};
-    const auto kind = std::ranges::find(kind_names, in.text());
-    if (kind == kind_names.end()) in.reject("is neither \"refusal\" nor \"change\"");
-    outcome.kind = static_cast<Kind>(kind - kind_names.begin());
+    const std::uint64_t number = in.number();
+    if (number <= last_) in.reject("is not in order");
+    const std::string_view key = in.text();
+    const auto hash = parse_hash(key);
+    if (!hash && !is_idempotency_key(key)) in.reject("is not a valid key");
+    for (const Store* known : {&refusals_, &changes_})
+        if (known->records.find(hash ? as_key(*hash) : key) != nullptr) in.reject("is a duplicate");
+    const base::WallTime at{in.integer()};
+    const auto name = std::ranges::find(kind_names, in.text());
+    if (name == kind_names.end()) in.reject("is neither \"refusal\" nor \"change\"");
+    const auto kind = static_cast<Kind>(name - kind_names.begin());
     const std::string& text = in.text();
     const bool valid =
-        outcome.kind == Kind::change ? parse_change(text).has_value() : parse_refused_lines(text).has_value();
+        kind == Kind::change ? parse_change(text).has_value() : parse_refused_lines(text).has_value();
     if (!valid) in.reject("is not in the format of its kind");
-    outcome.text = PackedKeyValue(key, text);
-    last_ = reported_ = outcome.number;
-    insert(std::move(outcome));
+    last_ = reported_ = number;
+    insert(of(kind), number, hash.value_or(0), {at, {hash ? std::string_view() : key, text}});
 }
 
 void RememberedOutcomes::take_changes(base::RowChanges& into) {
     for (const std::uint64_t number : std::exchange(erased_, {}))
         into.erase(outcomes_table, static_cast<std::int64_t>(number));
-    for (const ByNumber& outcomes : outcomes_)
-        for (auto outcome = outcomes.upper_bound(reported_); outcome != outcomes.end(); ++outcome)
-            into.put(outcomes_table, row_of(outcome->second));
+    for (const Store* in : {&refusals_, &changes_})
+        for (const Record& record : in->records.after(reported_))
+            into.put(outcomes_table, row_of(in->kind, record));
     reported_ = last_;
 }
 
 std::uint64_t RememberedOutcomes::recompute_digest() const {
     base::RowHasher hasher;
     std::uint64_t sum = 0;
-    for (const ByNumber& outcomes : outcomes_)
-        for (const auto& [number, outcome] : outcomes)
-            sum += hasher(outcomes_table, row_of(outcome));
+    for (const Store* in : {&refusals_, &changes_})
+        for (const Record& record : in->records.all())
+            sum += hasher(outcomes_table, row_of(in->kind, record));
     return sum;
 }
 
 void RememberedOutcomes::check_invariants() const {
-    std::size_t count = 0;
-    for (const Kind kind : {Kind::refusal, Kind::change}) {
-        std::size_t bytes = 0;
-        for (const auto& [number, outcome] : outcomes_[index(kind)]) {
-            ++count;
+    for (const Store* in : {&refusals_, &changes_}) {
+        std::size_t bytes = in->records.size() * remembered_key_bytes;
+        for (const auto& [outcome, keys] : in->outcomes)
             bytes += outcome.bytes();
-            INVARIANT(outcome.kind == kind && outcome.number == number && number <= last_);
-            INVARIANT(by_key_.find(outcome.key()) == &outcome);
-            const auto [lines, request, remembered] = recall(outcome);
-            INVARIANT(request.has_value() == (kind == Kind::change));
-            INVARIANT(kind == Kind::change || !problem_with(lines));
+        INVARIANT(bytes == in->bytes);
+        INVARIANT(std::ranges::is_sorted(in->records.all(), {}, &Record::number));
+        for (const Record& record : in->records.all()) {
+            INVARIANT(record.number <= last_ && in->records.find(record.key()) == &record);
+            const auto [lines, request, remembered] = recall(in->kind, record);
+            INVARIANT(in->kind == Kind::change || !problem_with(lines));
             const auto* out_of_stock = std::get_if<OutOfStock>(&remembered);
             INVARIANT(out_of_stock == nullptr || !out_of_stock->items.empty());
         }
-        INVARIANT(bytes == bytes_[index(kind)]);
     }
-    INVARIANT(count == by_key_.size());
     INVARIANT(digest_ == recompute_digest());
 }
 
 std::size_t RememberedOutcomes::Outcome::bytes() const {
-    constexpr std::size_t fixed_bytes = 160; // the node of the map, the index entry, the allocator's part
+    constexpr std::size_t fixed_bytes = 120; // the node of the map, and the allocator's part
     return fixed_bytes + text.key().size() + text.value().size();
 }
 

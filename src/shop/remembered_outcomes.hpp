@@ -1,22 +1,23 @@
 #pragma once
 /// \file
 /// Remembered outcomes that no order group records: refused purchases, and changes made with a key.
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include <bookstore/base/state_machine.hpp>
 #include <bookstore/shop/commands.hpp>
 
-#include "shop/key_index.hpp"
+#include "shop/key_queue.hpp"
 #include "shop/rows.hpp"
 
 namespace bookstore::shop {
 
+/// After hash_keys(), each key takes 40 bytes and its outcome; equal outcomes are kept once.
 /// Thread: the event loop. See CatalogState for its table `outcomes`.
 class RememberedOutcomes {
 public:
@@ -28,14 +29,19 @@ public:
     };
 
     std::optional<Remembered> find(std::string_view key) const;
-    std::size_t count() const { return by_key_.size(); }
+    std::size_t count() const { return refusals_.records.size() + changes_.records.size(); }
     /// Approximate memory; the same on every replica.
-    std::size_t bytes(Kind kind) const { return bytes_[index(kind)]; }
+    std::size_t bytes(Kind kind) const { return of(kind).bytes; }
     /// Number of the last outcome added, forgotten or not.
     std::uint64_t last() const { return last_; }
     /// See CatalogState::forgettable(); 0: none.
-    std::uint64_t forgettable(Kind kind, std::uint64_t until, std::size_t limit) const;
+    std::uint64_t forgettable(Kind kind, std::uint64_t until, std::size_t limit) const {
+        return of(kind).records.last_until(until, limit);
+    }
+    bool hashes_keys() const { return hashes_keys_; }
 
+    /// See HashKeys.
+    void hash_keys() { hashes_keys_ = true; }
     // The key of an added outcome is new.
     void add_refusal(std::string_view key, base::WallTime at, const std::vector<RefusedLine>& lines);
     void add_change(std::string_view key, base::WallTime at, const RememberedChange& change);
@@ -55,27 +61,43 @@ public:
     void check_invariants() const;
 
 private:
-    /// Keeps the stored text, which is parsed only when the key is used again.
+    /// Keeps the stored text, which is parsed only when a key is used again.
     struct Outcome {
-        std::uint64_t number = 0;
         base::WallTime at{};
-        Kind kind = Kind::refusal;
-        PackedKeyValue text; ///< idempotency key and outcome
+        PackedKeyValue text; ///< the idempotency key unless it is hashed, and the outcome
 
-        std::string_view key() const { return text.key(); }
+        auto tie() const { return std::tuple(at, text.key(), text.value()); }
+        bool operator<(const Outcome& other) const { return tie() < other.tie(); }
         std::size_t bytes() const;
     };
-    using ByNumber = std::map<std::uint64_t, Outcome>;
+    using Outcomes = std::map<Outcome, std::size_t>; ///< with the number of keys that have it
+    struct Record {
+        std::uint64_t number = 0;
+        std::uint64_t hash = 0;
+        Outcomes::iterator outcome{};
 
-    static constexpr std::size_t index(Kind kind) { return static_cast<std::size_t>(kind); }
-    static auto row_of(const Outcome& outcome);
-    static Remembered recall(const Outcome& outcome);
-    void insert(Outcome outcome);
-    void erase(ByNumber::iterator outcome);
+        bool is_hashed() const { return outcome->first.text.key().empty(); }
+        std::string_view key() const { return is_hashed() ? as_key(hash) : outcome->first.text.key(); }
+    };
+    struct Store {
+        Kind kind;
+        KeyQueue<Record> records{};
+        Outcomes outcomes{};
+        std::size_t bytes = 0;
+    };
 
-    std::array<ByNumber, 2> outcomes_; ///< by kind
-    std::array<std::size_t, 2> bytes_{};
-    KeyIndex<Outcome> by_key_;
+    Store& of(Kind kind) { return kind == Kind::refusal ? refusals_ : changes_; }
+    const Store& of(Kind kind) const { return kind == Kind::refusal ? refusals_ : changes_; }
+    const Record* find(const Store& in, std::string_view key) const;
+    static auto row_of(Kind kind, const Record& record);
+    static Remembered recall(Kind kind, const Record& record);
+    void add(Store& to, std::string_view key, base::WallTime at, std::string_view text);
+    void insert(Store& into, std::uint64_t number, std::uint64_t hash, Outcome outcome);
+    void erase(Store& from, Record record); ///< a copy, because its slot is overwritten
+
+    Store refusals_{Kind::refusal};
+    Store changes_{Kind::change};
+    bool hashes_keys_ = false;
     std::uint64_t last_ = 0;
     std::uint64_t digest_ = 0;
     base::RowHasher hasher_;

@@ -30,8 +30,7 @@ auto Sales::row_of(const SoldKey& key) {
 // ---- Queries ----
 
 std::optional<OrderNumber> Sales::find(std::string_view key) const {
-    const SoldKey wanted{base::hash64(key)};
-    const SoldKey* found = by_hash_.find(wanted.key());
+    const SoldKey* found = keys_.find(as_key(base::hash64(key)));
     if (found == nullptr) return std::nullopt;
     return found->number;
 }
@@ -56,14 +55,12 @@ OrderNumber Sales::first_unconfirmed() const {
 }
 
 std::size_t Sales::bytes() const {
-    constexpr std::size_t key_bytes = 40; // with its part of the index
-    return keys_.size() * key_bytes + unconfirmed_bytes_;
+    return keys_.size() * remembered_key_bytes + unconfirmed_bytes_;
 }
 
 OrderNumber Sales::forgettable(OrderNumber until, std::size_t limit) const {
     if (!unconfirmed_.empty()) until = std::min(until, OrderNumber{number(first_unconfirmed()) - 1});
-    if (keys_.empty() || limit == 0 || keys_.front().number > until) return OrderNumber{0};
-    return std::min(until, keys_[std::min(limit, keys_.size()) - 1].number);
+    return keys_.last_until(until, limit);
 }
 
 Order Sales::order_of(const UnconfirmedSales::value_type& sale) {
@@ -106,8 +103,7 @@ void Sales::forget(OrderNumber until) {
         const SoldKey& key = keys_.front();
         digest_ -= hasher_(sold_keys_table, row_of(key));
         if (key.number <= reported_) erased_keys_.push_back(key.number);
-        by_hash_.erase(key);
-        keys_.pop_front();
+        keys_.erase(key.key());
     }
 }
 
@@ -123,7 +119,7 @@ void Sales::insert(OrderNumber number, Sale sale) {
 }
 
 void Sales::insert(SoldKey key) {
-    INVARIANT(by_hash_.insert(keys_.emplace_back(key)));
+    keys_.push_back(key);
     digest_ += hasher_(sold_keys_table, row_of(key));
 }
 
@@ -147,9 +143,9 @@ void Sales::load_key(const base::Row& row) {
     RowReader in(catalog_tables[sold_keys_table], row);
     SoldKey key;
     key.number = OrderNumber{in.number()};
-    if (!keys_.empty() && key.number <= keys_.back().number) in.reject("is not in order");
+    if (!keys_.after(OrderNumber{number(key.number) - 1}).empty()) in.reject("is not in order");
     key.hash = static_cast<std::uint64_t>(in.integer());
-    if (by_hash_.find(key.key()) != nullptr) in.reject("is a duplicate");
+    if (keys_.find(key.key()) != nullptr) in.reject("is a duplicate");
     insert(key);
     last_ = reported_ = std::max(last_, key.number);
 }
@@ -166,9 +162,8 @@ void Sales::take_changes(base::RowChanges& into) {
     }
     for (auto sale = unconfirmed_.upper_bound(reported_); sale != unconfirmed_.end(); ++sale)
         into.put(sales_table, row_of(sale->first, sale->second));
-    for (auto key = std::ranges::upper_bound(keys_, reported_, {}, &SoldKey::number); key != keys_.end();
-         ++key)
-        into.put(sold_keys_table, row_of(*key));
+    for (const SoldKey& key : keys_.after(reported_))
+        into.put(sold_keys_table, row_of(key));
     reported_ = last_;
     new_keys_ = 0;
 }
@@ -178,7 +173,7 @@ std::uint64_t Sales::recompute_digest() const {
     std::uint64_t sum = 0;
     for (const auto& [number, sale] : unconfirmed_)
         sum += hasher(sales_table, row_of(number, sale));
-    for (const SoldKey& key : keys_)
+    for (const SoldKey& key : keys_.all())
         sum += hasher(sold_keys_table, row_of(key));
     return sum;
 }
@@ -195,9 +190,8 @@ std::map<ItemId, std::int64_t> Sales::check_invariants() const {
         bytes += bytes_of(sale.second);
     }
     INVARIANT(bytes == unconfirmed_bytes_);
-    INVARIANT(by_hash_.size() == keys_.size());
-    INVARIANT(std::ranges::is_sorted(keys_, std::less<>(), &SoldKey::number));
-    INVARIANT(keys_.empty() || keys_.back().number <= last_);
+    INVARIANT(std::ranges::is_sorted(keys_.all(), std::less<>(), &SoldKey::number));
+    INVARIANT(keys_.after(last_).empty());
     INVARIANT(digest_ == recompute_digest());
     return copies;
 }

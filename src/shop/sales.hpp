@@ -4,7 +4,6 @@
 /// the idempotency key. The order group has the rest.
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -15,15 +14,15 @@
 #include <bookstore/base/state_machine.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
-#include "shop/key_index.hpp"
+#include "shop/key_queue.hpp"
 
 namespace bookstore::shop {
 
 /// Thread: the event loop. A confirmed sale takes at most 40 bytes. See CatalogState for its tables.
 class Sales {
 public:
-    /// Finds keys by a 64-bit hash: one in 10^12 unknown keys is taken for a known one when ten million are
-    /// remembered. So callers must compare the key before they return the contents of a sale.
+    /// Finds keys by a 64-bit hash, so callers must compare the key before they return the contents of a
+    /// sale.
     std::optional<OrderNumber> find(std::string_view key) const;
     /// Nothing when the order is confirmed.
     std::optional<Order> unconfirmed(OrderNumber number) const;
@@ -69,7 +68,7 @@ private:
         std::uint64_t hash = 0;
         OrderNumber number{};
 
-        std::string_view key() const { return {reinterpret_cast<const char*>(&hash), sizeof hash}; }
+        std::string_view key() const { return as_key(hash); }
     };
     using UnconfirmedSales = std::map<OrderNumber, Sale>;
 
@@ -82,8 +81,7 @@ private:
 
     UnconfirmedSales unconfirmed_;
     std::size_t unconfirmed_bytes_ = 0;
-    std::deque<SoldKey> keys_; ///< of all sales, by number
-    KeyIndex<SoldKey> by_hash_;
+    KeyQueue<SoldKey> keys_; ///< of all sales
     OrderNumber last_{};
     std::uint64_t digest_ = 0;
     base::RowHasher hasher_;

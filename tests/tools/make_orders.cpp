@@ -78,6 +78,7 @@ int main(int argc, char** argv) {
     const std::uint64_t kinds = books.size();
     catalog.state.apply(shop::LoadCatalog{0, true, std::move(books)});
     catalog.state.apply(shop::LimitMemory{number(6) << 20});
+    catalog.state.apply(shop::HashKeys{});
 
     for (std::uint64_t n = 1; n <= count; ++n) {
         const shop::Sell sell{key_of(n), {{shop::ItemId{1 + n % kinds}, 1}}, at};

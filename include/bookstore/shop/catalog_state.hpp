@@ -42,6 +42,8 @@ public:
 ///   outcomes(number, key, at, kind, outcome)
 ///       refusal   of a purchase: out of stock, or an unknown item; e.g. "3 x 2, 1 left"
 ///       change    of a book, made with an idempotency key; e.g. "request 8129: 3 x 7 @ 300, version 42"
+///       In rows added after HashKeys, `key` is "hash " and the XXH3 of the key, and `at` of a refusal is
+///       rounded down to the hour.
 ///   shop(name, value)
 ///       parts     loaded parts of the first catalogue
 ///       open      1 when it is complete; 2 while nothing is sold, until ContinueOrders
@@ -49,6 +51,7 @@ public:
 ///       outcomes  number of the last row of `outcomes`
 ///       changes   last change number
 ///       memory    limit for remembered outcomes in bytes
+///       hash_keys 1 after HashKeys
 ///       age_sales, age_outcomes, age_seconds   the last KeyAge
 class CatalogState final : public base::StateMachine {
 public:
@@ -98,6 +101,7 @@ public:
     std::uint64_t memory_max() const;
     std::uint64_t sales_bytes() const;     ///< at memory_max(), new purchases are refused
     std::optional<KeyAge> key_age() const; ///< the last one that was applied
+    bool hashes_keys() const;              ///< HashKeys was applied
     /// Refusals use more than half of their memory.
     bool crowded_by_refusals() const;
     /// A command that forgets at most `limit` outcomes of each kind, the oldest, numbered up to `until`. The

@@ -20,7 +20,8 @@ namespace bookstore::shop {
 /// one. docs/architecture/replication.md says what a higher level needs.
 ///   2: the catalog can be asked for its topics
 ///   3: the command KeyAge
-inline constexpr std::uint64_t feature_level = 3;
+///   4: the command HashKeys
+inline constexpr std::uint64_t feature_level = 4;
 
 // ---- Commands of the catalog group ----
 
@@ -104,6 +105,14 @@ struct KeyAge {
     bool operator==(const KeyAge&) const = default;
 };
 
+/// From now on, refusals and changes are remembered under a hash of their key, as sales are, which takes less
+/// memory. Keys that are remembered already stay whole until they are forgotten.
+struct HashKeys {
+    static constexpr std::uint64_t feature_level = 4;
+
+    bool operator==(const HashKeys&) const = default;
+};
+
 /// Limits the memory for remembered outcomes. See CatalogState::memory_max().
 struct LimitMemory {
     std::uint64_t bytes = 0;
@@ -130,7 +139,7 @@ struct ContinueOrders {
 };
 
 using CatalogCommand = std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory,
-                                    RenumberChanges, ContinueOrders, KeyAge>;
+                                    RenumberChanges, ContinueOrders, KeyAge, HashKeys>;
 
 // ---- Commands of the order group ----
 

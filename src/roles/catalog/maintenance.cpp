@@ -125,6 +125,11 @@ boost::asio::awaitable<void> CatalogMaintenance::forget_old_keys() {
         const auto limited = co_await propose(limit);
         if (!limited) co_return;
     }
+    if (!state.hashes_keys() && replica_.status().feature_level >= shop::HashKeys::feature_level) {
+        const shop::CatalogCommand hash = shop::HashKeys{};
+        const auto hashing = co_await propose(hash);
+        if (!hashing) co_return;
+    }
     const auto now = context_.scheduler.now();
     while (active()) {
         const shop::CatalogCommand old = state.forgettable(expired_keys(now), keys_per_command);

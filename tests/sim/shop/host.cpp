@@ -218,10 +218,12 @@ Host::Host(SimulationContext& context, cluster::Config config, HostClock its_clo
       config_(std::move(config)),
       id_(context.network.add_host()) {}
 
-/// Some hosts begin with the former version of the program, and are upgraded when they start again.
+/// Some hosts begin with one of the two former versions of the program, and are upgraded when they start
+/// again.
 void Host::start() {
     const bool upgraded = life_ > 0 || config_.id % 2 == 0;
-    config_.feature_level_max = upgraded ? shop::feature_level : shop::feature_level - 1;
+    config_.feature_level_max =
+        upgraded ? shop::feature_level : shop::feature_level - 1 - context_.random.below(2);
     ++life_;
     context_.network.set_power(id_, true);
     process_ = std::make_unique<Process>(context_, config_, clock, disk, id_);

@@ -45,6 +45,9 @@ public:
     test::StateDisk& stored_orders(unsigned id) {
         return process(cluster::Role::order, id).disks.at("order").state;
     }
+    test::StateDisk& stored_catalog(unsigned id) {
+        return process(cluster::Role::catalog, id).disks.at("catalog").state;
+    }
     std::size_t nodes_of_frontend() { return process(cluster::Role::frontend, 0).nodes.size(); }
 
     bool run_until_ready(base::Duration at_most = base::seconds(10)) {

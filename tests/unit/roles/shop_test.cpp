@@ -3,6 +3,7 @@
 #include <limits>
 #include <set>
 
+#include "shop/rows.hpp"
 #include "support/catch_result.hpp"
 
 namespace bookstore::roles {
@@ -139,6 +140,14 @@ TEST_CASE("keys expire although the catalog restarts more often than the retenti
     CHECK(is_remembered("second") != upgraded);
 }
 
+TEST_CASE("the catalog hashes keys when all its members can", "[roles][shop]") {
+    const bool upgraded = GENERATE(true, false);
+    ShopCluster shop(1, 1, base::seconds(100), shop::HashKeys::feature_level - (upgraded ? 0 : 1));
+    REQUIRE(shop.run_until_ready());
+    shop.scheduler.run_for(base::seconds(10));
+    CHECK(shop.stored_catalog(0).written.rows.contains({shop::shop_table, "hash_keys"}) == upgraded);
+}
+
 TEST_CASE("an order that a disk has lost is an error, not an unknown order", "[roles][shop]") {
     ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
@@ -160,9 +169,11 @@ TEST_CASE("a flood of refused purchases is deleted early and does not stop other
     bool full = false;
     for (int i = 0; !full && i < 100'000;) {
         replication::PackedStrings purchases;
-        for (const int end = i + 1'000; i < end; ++i)
+        for (const int end = i + 1'000; i < end; ++i) {
+            nothing_there.front().quantity = 1 + i; // equal refusals would share their memory
             purchases.add(
                 encode(shop::CatalogCommand{shop::Sell{"flood" + std::to_string(i), nothing_there}}));
+        }
         const auto applied = shop.propose_to_catalog(std::move(purchases));
         REQUIRE(applied);
         for (const std::string_view outcome : applied->outcomes)

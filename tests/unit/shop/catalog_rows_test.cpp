@@ -65,6 +65,30 @@ TEST_CASE("rows are readable for operators", "[shop][rows]") {
     CHECK(shop.rows.size() == 7 + 5);
 }
 
+TEST_CASE("after HashKeys, new keys are stored as hashes, and old ones stay whole", "[shop][rows]") {
+    StoredShop shop;
+    const auto refuse = [&](const char* key) { return shop.state.apply(Sell{key, {{ItemId{3}, 9}}, noon}); };
+    const CatalogOutcome refusal = refuse("old");
+    shop.state.apply(HashKeys{});
+    CHECK(refuse("new") == refusal);
+    shop.state.apply(Update{ItemId{3}, 100, {}, {"delivery", noon, {}}});
+    CHECK(refuse("old") == refusal);
+    shop.store();
+
+    const auto hashed = [](const char* key) { return "hash " + std::to_string(base::hash64(key)); };
+    CHECK(shop.rows.row(outcomes, 2) == Row{2, hashed("new"), 1'699'999'200'000, "refusal", "3 x 9, 5 left"});
+    CHECK(shop.rows.row(outcomes, 3)[1] == base::Value{hashed("delivery")});
+    CHECK(shop.rows.row(outcomes, 3)[2] == base::Value{noon_ms});
+    CHECK(shop.rows.row(outcomes, 4) == Row{4, "old", noon_ms, "refusal", "3 x 9, 5 left"});
+    CHECK(shop.rows.row(shop_table, "hash_keys") == Row{"hash_keys", 1});
+    shop.rows.load_into(shop.state);
+    CHECK(shop.state.digest() == shop.rows.digest());
+    CHECK(refuse("old") == refusal);
+    CHECK(refuse("new") == refusal);
+    CHECK(refuse("delivery") == CatalogOutcome{KeyReused{}});
+    CHECK(std::holds_alternative<Sold>(refuse("third")));
+}
+
 TEST_CASE("take_changes() returns each row once", "[shop][rows]") {
     StoredShop shop;
     CHECK(shop.state.take_changes().empty());
@@ -120,6 +144,7 @@ TEST_CASE("numbers of forgotten outcomes are not reused", "[shop][rows]") {
 
 TEST_CASE("a reloaded shop returns the same outcomes for known purchases", "[shop][rows]") {
     StoredShop shop;
+    if (GENERATE(false, true)) shop.state.apply(HashKeys{});
     const std::string tricky = "2 x 3 @ 4, 5 left \\n \"quoted\" \xe4\xb8\xad ";
     shop.state.apply(AddBook{{ItemId{0}, tricky, "an odd, topic", 0, 5}});
     const std::string sold = encode(CatalogCommand{Sell{"s", {{ItemId{8}, 2}, {ItemId{1}, 1}}, noon}});
@@ -145,6 +170,7 @@ TEST_CASE("a reloaded shop returns the same outcomes for known purchases", "[sho
 
 TEST_CASE("a reloaded shop returns the same outcomes for known changes", "[shop][rows]") {
     StoredShop shop;
+    if (GENERATE(false, true)) shop.state.apply(HashKeys{});
     const auto terms = [](const char* key) { return ChangeTerms{key, noon, std::nullopt}; };
     std::vector<std::pair<std::string, std::string>> answered;
     for (const CatalogCommand& command : std::vector<CatalogCommand>{
@@ -222,6 +248,9 @@ TEST_CASE("invalid rows are refused", "[shop][rows]") {
     refused(outcomes, {1, "k", 0, "change", "request 7: 1 x 1 @ 1"});
     refused(outcomes, {1, "k", 0, "change", "request 7: 1 x 1 @ 1, version 01"});
     refused(outcomes, {1, "k", 0, "forgotten", ""});
+    refused(outcomes, {1, "hash 07", 0, "refusal", "1 x 1, unknown"});
+    refused(outcomes, {1, "hash ", 0, "refusal", "1 x 1, unknown"});
+    refused(shop_table, {"hash_keys", 0});
     refused(shop_table, {"closed", 1});
     refused(shop_table, {"orders", 0});
     refused(shop_table, {"open", 0});
@@ -238,6 +267,8 @@ TEST_CASE("invalid rows are refused", "[shop][rows]") {
     state.load(sold_keys, {4, 17});
     refused(sold_keys, {4, 18});
     refused(sold_keys, {5, 17});
+    state.load(outcomes, {1, "hash 7", 0, "refusal", "1 x 1, unknown"});
+    refused(outcomes, {2, "hash 7", 0, "change", "request 7: id taken"});
     refused(shop_table, {"orders", 3}); // before the last there is
 }
 
@@ -247,7 +278,7 @@ public:
     explicit Commands(std::uint64_t seed) : random_(seed) {}
 
     CatalogCommand next() {
-        ++now_;
+        if (++now_ == hash_keys_at) return HashKeys{};
         switch (random_.below(12)) {
         case 0:
             return Update{item(), amount(), random_.below(2) == 0 ? std::optional(amount()) : std::nullopt,
@@ -306,6 +337,7 @@ private:
 
     base::Random random_;
     std::int64_t now_ = 1000;
+    static constexpr std::int64_t hash_keys_at = 1'400;
 };
 
 /// Computes the expected stock from the outcomes.
@@ -384,6 +416,19 @@ TEST_CASE("replicas that apply the same commands agree, reloaded or not", "[shop
     CHECK(kinds[CatalogOutcome(Sold{}).index()] > 0);
     CHECK(kinds[CatalogOutcome(OutOfStock{}).index()] > 0);
     CHECK(kinds[CatalogOutcome(KeyReused{}).index()] > 0);
+}
+
+TEST_CASE("HashKeys changes no outcome while memory suffices", "[shop][catalog][property]") {
+    const auto seed = GENERATE(range<std::uint64_t>(1, 11));
+    Commands commands(seed);
+    CatalogState whole;
+    CatalogState hashed;
+    for (int i = 0; i < 1'200; ++i) {
+        const CatalogCommand command = commands.next();
+        const CatalogOutcome outcome = hashed.apply(command);
+        if (!std::holds_alternative<HashKeys>(command)) REQUIRE(whole.apply(command) == outcome);
+    }
+    CHECK(hashed.hashes_keys());
 }
 
 TEST_CASE("damaged commands have the same effect on all replicas", "[shop][catalog][property]") {

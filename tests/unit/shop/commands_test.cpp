@@ -34,6 +34,7 @@ const std::vector<CatalogCommand> catalog_commands{
     ConfirmSales{{{OrderNumber{1}, OrderNumber{7}}, {OrderNumber{9}, OrderNumber{id_max}}}},
     ForgetKeys{OrderNumber{17}, 0, id_max},
     KeyAge{OrderNumber{7}, 3, 86'400},
+    HashKeys{},
     LimitMemory{id_max},
     RenumberChanges{17, id_max},
     ContinueOrders{OrderNumber{100'000}},
@@ -91,6 +92,7 @@ TEST_CASE("the encoding in existing logs does not change", "[shop][codec]") {
     CHECK(encode(CatalogCommand{Update{ItemId{3}, -1, 7}}) == std::string("\x03\x03\x03\x01\x0e\0", 6));
     CHECK(encode(CatalogCommand{ForgetKeys{OrderNumber{7}, 5, 6}}) == std::string("\x06\x07\x05\x06"));
     CHECK(encode(CatalogCommand{KeyAge{OrderNumber{7}, 5, 6}}) == std::string("\x0a\x07\x05\x06"));
+    CHECK(encode(CatalogCommand{HashKeys{}}) == std::string("\x0b"));
     CHECK(encode(CatalogOutcome{NotReady{}}) == std::string("\x0b"));
     CHECK(encode(OrderCommand{
               RecordOrder{{OrderNumber{9}, "k", base::WallTime{1}, {{ItemId{3}, "T", 1, 5}}, 5}}}) ==
@@ -122,7 +124,7 @@ TEST_CASE("damaged bytes are refused or decode to a valid value", "[shop][codec]
 
 TEST_CASE("unknown kinds are refused", "[shop][codec]") {
     CHECK_FALSE(decode_catalog_command(std::string(1, '\0')).has_value());
-    CHECK_FALSE(decode_catalog_command("\x0b").has_value());
+    CHECK_FALSE(decode_catalog_command("\x0c").has_value());
     CHECK_FALSE(decode_catalog_outcome(std::string(1, '\0')).has_value());
     CHECK_FALSE(decode_catalog_outcome("\x0e").has_value());
     CHECK_FALSE(decode_order_command("\x02").has_value());

@@ -243,6 +243,28 @@ TEST_CASE("the memory for refusals is limited", "[shop][catalog]") {
     shop.check_invariants();
 }
 
+TEST_CASE("equal refusals share their outcome, so each takes 40 bytes", "[shop][catalog]") {
+    CatalogState shop;
+    open(shop);
+    constexpr std::uint64_t refusals_bytes = 400'000;
+    shop.apply(LimitMemory{16 * refusals_bytes});
+    shop.apply(HashKeys{});
+    const auto refuse = [&](std::int64_t i) {
+        const base::WallTime at{test::noon_ms + i};
+        return shop.apply(sell(std::string(200, 'k') + std::to_string(i), {{ItemId{1}, 9}}, at));
+    };
+    for (int round = 0; round < 2; ++round) {
+        std::int64_t refused = 0;
+        while (std::holds_alternative<OutOfStock>(refuse(refused)))
+            ++refused;
+        CHECK(refused == refusals_bytes / 40 - 3); // the outcome takes the rest
+        CHECK(refuse(refused) == CatalogOutcome{MemoryFull{}});
+        CHECK(std::holds_alternative<OutOfStock>(refuse(7)));
+        shop.check_invariants();
+        test::forget_all(shop);
+    }
+}
+
 TEST_CASE("the memory for sold keys is limited, and no key is forgotten for a new one", "[shop][catalog]") {
     CatalogState shop;
     open(shop);
