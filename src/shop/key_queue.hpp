@@ -60,7 +60,7 @@ class KeyQueue {
 public:
     using Number = decltype(T::number);
 
-    KeyQueue() : tables_(1u << table_bits, Table(0, Hash{this}, Equal{this})) {}
+    KeyQueue() : tables_(table_count, Table(0, Hash{this}, Equal{this})) {}
     KeyQueue(const KeyQueue&) = delete;
     KeyQueue& operator=(const KeyQueue&) = delete;
 
@@ -131,8 +131,13 @@ private:
     };
     using Table = boost::unordered_flat_set<Position, Hash, Equal>;
 
-    static constexpr unsigned table_bits = 8;
-    static std::size_t table_of(std::string_view key) { return base::TableHash{}(key) >> (64 - table_bits); }
+    static constexpr std::uint64_t table_count = 1'024;
+    /// Tables of equal size would all grow at the same time. With (2x + x^2) / 3 for a uniform x in [0, 1),
+    /// the first gets twice as many keys as the last, so they grow one after the other.
+    static std::size_t table_of(std::string_view key) {
+        const double x = static_cast<double>(base::TableHash{}(key) >> 32) / 0x1p32;
+        return static_cast<std::size_t>((2 * x + x * x) / 3 * table_count);
+    }
     static bool is_used(const T& slot) { return slot.number != Number{}; }
 
     Position position_of(std::size_t slot) const {

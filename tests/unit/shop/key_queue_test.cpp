@@ -61,5 +61,24 @@ TEST_CASE("a key queue does not grow when a key is renewed again and again", "[s
     CHECK(slots_max <= keys + keys / 14);
 }
 
+struct CountingRecord : Record {
+    static inline std::uint64_t reads = 0;
+
+    std::string_view key() const {
+        ++reads;
+        return Record::key();
+    }
+};
+
+TEST_CASE("the index of a key queue grows in small steps", "[shop][keys]") {
+    constexpr std::uint64_t batch = 8'192;
+    KeyQueue<CountingRecord> queue;
+    for (std::uint64_t number = 1; number <= 128 * batch; ++number) {
+        queue.push_back({{number, number}});
+        // Growing a table reads all its keys.
+        if (number % batch == 0) REQUIRE(std::exchange(CountingRecord::reads, 0) < 7 * batch);
+    }
+}
+
 } // namespace
 } // namespace bookstore::shop
