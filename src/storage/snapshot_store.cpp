@@ -126,7 +126,7 @@ public:
         return incoming_.verify(checksum, tables_);
     }
     std::optional<Rows> next_rows() override {
-        if (!rows_) rows_.emplace(files_.current, tables_, RowReader::Contents::loadable);
+        if (!rows_) rows_.emplace(files_.current, tables_);
         Rows rows;
         while (rows.size() < rows_at_once && rows_->next())
             rows.emplace_back(rows_->table(), rows_->row());

@@ -175,6 +175,7 @@ std::string select_sql(const base::Table& table) {
 
 base::Row read_row(const sqlite::Statement& select, std::span<const base::Table> tables, std::uint8_t table) {
     base::Row row;
+    row.reserve(tables[table].columns.size());
     int at = 0;
     for (const base::Column& column : tables[table].columns) {
         if (column.type == ColumnType::integer)
@@ -183,8 +184,12 @@ base::Row read_row(const sqlite::Statement& select, std::span<const base::Table>
             row.emplace_back(std::string(select.text(at++)));
     }
     if (tables[table].archived)
-        require_checksum(tables[table], table, row, static_cast<std::uint64_t>(select.integer(at)));
+        require_checksum(tables[table], table, row, checksum_of(select, tables[table]));
     return row;
+}
+
+std::uint64_t checksum_of(const sqlite::Statement& select, const base::Table& table) {
+    return static_cast<std::uint64_t>(select.integer(static_cast<int>(table.columns.size())));
 }
 
 StoredPosition read_position(sqlite::Database& database) {
@@ -221,7 +226,8 @@ bool RowReader::next() {
             select_.emplace(database_, "read " + std::string(table.name), select_sql(table) + " ORDER BY 1");
         if (!select_->next()) continue;
         row_ = read_row(*select_, tables_, table_);
-        if (table.in_digest) digest_ += base::row_hash(table_, row_);
+        if (table.in_digest)
+            digest_ += table.archived ? checksum_of(*select_, table) : base::row_hash(table_, row_);
         return true;
     }
     return false;
@@ -236,10 +242,9 @@ std::string digest_mismatch(const sqlite::Database& database, const StoredPositi
            std::to_string(stored.position.index) + ": they do not add up to the digest stored with it";
 }
 
-StateReader::StateReader(const std::filesystem::path& database, std::span<const base::Table> tables,
-                         RowReader::Contents contents)
+StateReader::StateReader(const std::filesystem::path& database, std::span<const base::Table> tables)
     : database_(database.string(), sqlite::Database::Access::read_only),
       stored_(begin_reading(database_)),
-      rows_(database_, tables, contents) {}
+      rows_(database_, tables, RowReader::Contents::loadable) {}
 
 } // namespace bookstore::storage

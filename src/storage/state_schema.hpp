@@ -58,6 +58,8 @@ int bind_change(sqlite::Statement& statement, int at, const base::RowChanges::Ch
 /// The row of tables[table] that `select` has reached. Throws CorruptionError when it does not match its
 /// checksum.
 base::Row read_row(const sqlite::Statement& select, std::span<const base::Table> tables, std::uint8_t table);
+/// The stored base::row_hash() of the archived row that `select` has reached.
+std::uint64_t checksum_of(const sqlite::Statement& select, const base::Table& table);
 
 /// The version that the rows belong to, and the sum of their hashes.
 struct StoredPosition {
@@ -105,18 +107,19 @@ private:
     std::uint64_t digest_ = 0;
 };
 
-/// Reads one version of a state that its store goes on changing: through a connection of its own, in one
-/// transaction. Until it is destroyed, SQLite's write-ahead log cannot restart and grows.
+/// Reads the loadable rows of one version of a state that its store goes on changing: through a connection of
+/// its own, in one transaction. Until it is destroyed, SQLite's write-ahead log cannot restart and grows.
 /// Thread: any one at a time, beside the store's.
 class StateReader {
 public:
-    StateReader(const std::filesystem::path& database, std::span<const base::Table> tables,
-                RowReader::Contents contents);
+    StateReader(const std::filesystem::path& database, std::span<const base::Table> tables);
 
     /// False behind the last row. Throws CorruptionError when a row cannot be read.
     bool next() { return rows_.next(); }
-    /// As RowReader::verify().
-    void verify() const { rows_.verify(stored_); }
+    /// As RowReader::verify(), with the sum of the hashes of this version's archived rows.
+    void verify(std::uint64_t archived_digest) const {
+        rows_.verify({stored_.position, stored_.digest - archived_digest});
+    }
     std::uint8_t table() const { return rows_.table(); }
     const base::Row& row() const { return rows_.row(); }
 

@@ -60,6 +60,108 @@ std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& pat
     return database;
 }
 
+std::size_t bytes_of(const base::Row& row) {
+    std::size_t bytes = 0;
+    for (const base::Value& value : row) {
+        const auto* text = std::get_if<std::string>(&value);
+        bytes += text != nullptr ? text->size() : sizeof(std::int64_t);
+    }
+    return bytes;
+}
+
+/// One pass of a scrub. Reading the archived rows can take hours, and one transaction for them would make the
+/// write-ahead log grow all that time. They never change, so each piece is a transaction of its own; new rows
+/// outside the unread range enter the digest when they are committed. Then one transaction reads all other
+/// rows.
+class ScrubPass {
+public:
+    ScrubPass(const std::string& path, std::span<const base::Table> tables)
+        : database_(path, sqlite::Database::Access::read_only), tables_(tables), unread_(tables.size()) {
+        for (std::uint8_t table = 0; table < tables.size(); ++table) {
+            if (!tables[table].archived) continue;
+            sqlite::Statement last = select_rows(table, "ORDER BY 1 DESC LIMIT 1");
+            if (last.next()) unread_[table].last = key_of(read_row(last, tables, table));
+        }
+    }
+
+    /// As StateStore::scrub().
+    ScrubProgress read(std::size_t max_bytes) {
+        ScrubProgress progress;
+        for (std::uint8_t table = 0; table < tables_.size() && progress.bytes < max_bytes; ++table)
+            progress.bytes += read_archived(table, max_bytes - progress.bytes);
+        while (progress.bytes < max_bytes) {
+            if (!loadable_) loadable_.emplace(database_.path(), tables_);
+            if (!loadable_->next()) {
+                loadable_->verify(archived_digest_);
+                progress.pass_complete = true;
+                break;
+            }
+            progress.bytes += bytes_of(loadable_->row());
+        }
+        return progress;
+    }
+
+    /// Call it after each commit of the store.
+    void add_committed(const base::RowChanges& changes) {
+        if (in_transaction()) return; // which sees an earlier version
+        for (std::size_t i = 0; i < changes.size(); ++i) {
+            const auto change = changes[i];
+            const base::Table& table = tables_[change.table()];
+            if (!table.archived || !table.in_digest) continue;
+            INVARIANT(change.kind() == base::RowChanges::Kind::put);
+            const auto key = std::get<std::int64_t>(change[0]);
+            const auto [after, last] = unread_[change.table()];
+            if (key <= after || key > last) archived_digest_ += base::row_hash(change);
+        }
+    }
+
+    bool in_transaction() const { return loadable_.has_value(); }
+
+private:
+    /// Without `after`, with `last`.
+    struct KeyRange {
+        std::int64_t after = std::numeric_limits<std::int64_t>::min();
+        std::int64_t last = after;
+    };
+
+    static std::int64_t key_of(const base::Row& row) { return std::get<std::int64_t>(row.front()); }
+
+    sqlite::Statement select_rows(std::uint8_t table, const char* clauses) {
+        return {database_, "read " + std::string(tables_[table].name),
+                select_sql(tables_[table]) + ' ' + clauses};
+    }
+
+    /// Returns the bytes read; less than `max_bytes` only at the end of the range.
+    std::size_t read_archived(std::uint8_t index, std::size_t max_bytes) {
+        auto& [after, last] = unread_[index];
+        if (after >= last) return 0;
+        const base::Table& table = tables_[index];
+        // No upper bound in the SQL: a damaged key would end the scan without an error.
+        sqlite::Statement select = select_rows(index, "WHERE rowid > ? ORDER BY 1");
+        select.bind(0, after);
+        std::size_t bytes = 0;
+        while (bytes < max_bytes && select.next()) {
+            const base::Row row = read_row(select, tables_, index);
+            if (key_of(row) > last) break;
+            // With a damaged inner page of the tree, the pass could repeat the same rows for ever.
+            if (key_of(row) <= after)
+                throw CorruptionError(database_.path() + ": damaged: the rows of table " +
+                                      std::string(table.name) + " are not in order");
+            after = key_of(row);
+            bytes += bytes_of(row);
+            if (table.in_digest) archived_digest_ += checksum_of(select, table);
+        }
+        if (bytes < max_bytes) after = last;
+        return bytes;
+    }
+
+    sqlite::Database database_; ///< not the store's connection, whose cache would hide damage
+    std::span<const base::Table> tables_;
+    std::vector<KeyRange> unread_;      ///< by table
+    std::uint64_t archived_digest_ = 0; ///< of the archived rows outside unread_
+    std::optional<StateReader> loadable_;
+};
+
 /// One open `state.db`. As StateStore, whose contract it keeps.
 class StateFile {
 public:
@@ -95,7 +197,7 @@ private:
     std::string lack_of_space_; ///< set while database_ is opened
     std::unique_ptr<sqlite::Database> database_;
     std::vector<TableStatements> statements_; ///< by table
-    std::unique_ptr<StateReader> scrub_;      ///< null: between two passes
+    std::optional<ScrubPass> scrub_;          ///< nothing: between two passes
     StoredPosition stored_;                   ///< committed, but perhaps not durable
     std::int64_t wal_pages_kept_ = 0;         ///< by the last checkpoint, for a reader
     std::string failure_;                     ///< of an earlier write; empty: none
@@ -177,6 +279,7 @@ void StateFile::apply(const base::RowChanges& changes, Position position, std::u
         transaction.commit();
         stored_ = {position, digest};
     });
+    if (scrub_) scrub_->add_committed(changes);
     if (database_->wal_pages() >= wal_pages_kept_ + wal_pages_max) checkpoint();
 }
 
@@ -199,39 +302,28 @@ std::size_t StateFile::put_or_erase(const base::RowChanges& changes, std::size_t
 }
 
 ScrubProgress StateFile::scrub(std::size_t max_bytes) {
-    ScrubProgress progress;
     try {
-        if (!scrub_)
-            scrub_ = std::make_unique<StateReader>(database_->path(), tables_, RowReader::Contents::all);
-        while (progress.bytes < max_bytes) {
-            if (!scrub_->next()) {
-                scrub_->verify();
-                scrub_.reset();
-                progress.pass_complete = true;
-                break;
-            }
-            for (const base::Value& value : scrub_->row()) {
-                const auto* text = std::get_if<std::string>(&value);
-                progress.bytes += text != nullptr ? text->size() : sizeof(std::int64_t);
-            }
-        }
+        if (!scrub_) scrub_.emplace(database_->path(), tables_);
+        const ScrubProgress progress = scrub_->read(max_bytes);
+        if (progress.pass_complete) scrub_.reset();
+        return progress;
     } catch (...) {
         scrub_.reset();
         throw;
     }
-    return progress;
 }
 
 Position StateFile::checkpoint() {
-    // A scrub keeps the write-ahead log from restarting. If the log outgrows the database, the pass
-    // begins again.
-    if (scrub_ && database_->wal_pages() >
-                      std::max(wal_pages_max, database_->integer("checkpoint", "PRAGMA page_count")))
+    // The transaction of a scrub keeps the write-ahead log from restarting. If the log outgrows the database,
+    // the pass begins again.
+    const auto held_by_scrub = [&] { return scrub_ && scrub_->in_transaction(); };
+    if (held_by_scrub() && database_->wal_pages() >
+                               std::max(wal_pages_max, database_->integer("checkpoint", "PRAGMA page_count")))
         scrub_.reset();
     write([&] {
         const bool restarted = database_->checkpoint();
         wal_pages_kept_ = restarted ? 0 : database_->wal_pages();
-        if (!restarted && !scrub_)
+        if (!restarted && !held_by_scrub())
             base::log::warning("a reader keeps SQLite's write-ahead log from restarting: it grows",
                                {{"file", database_->path()}, {"wal_pages", database_->wal_pages()}});
     });

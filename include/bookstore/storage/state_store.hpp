@@ -44,13 +44,13 @@ public:
     virtual void apply(const base::RowChanges& changes, Position position, std::uint64_t digest) = 0;
 
     /// Reads the next `max_bytes` of rows back from the file and, at the end of a pass, compares their sum
-    /// with the stored digest. A pass sees one version of the state, however long it takes. Throws
-    /// CorruptionError when the rows are not those that were stored; the next call then begins another pass.
+    /// with the stored digest. Changes may be applied between the calls. Throws CorruptionError when the rows
+    /// are not those that were stored; the next call then begins another pass.
     virtual ScrubProgress scrub(std::size_t max_bytes) = 0;
 
     /// Makes all applied changes durable and returns their position: the log can be compacted up to there.
-    /// Empties SQLite's write-ahead log, unless somebody reads the state (a scrub, an operator's sqlite3,
-    /// SnapshotStore::make()).
+    /// Empties SQLite's write-ahead log, unless somebody reads the state (an operator's sqlite3,
+    /// SnapshotStore::make(), a scrub that has finished the archived rows).
     virtual Position checkpoint() = 0;
 
     /// Replaces the state, durably, by the snapshot that SnapshotStore::verify() has accepted, and returns

@@ -4,8 +4,11 @@
 #include <array>
 #include <limits>
 #include <map>
+#include <set>
 
 #include <catch2/catch.hpp>
+
+#include <bookstore/base/random.hpp>
 
 #include "support/captured_stderr.hpp"
 #include "unit/storage/faulty_disk.hpp"
@@ -157,6 +160,14 @@ std::unique_ptr<StateStore> make_archive(const std::filesystem::path& directory)
     return store;
 }
 
+constexpr std::size_t table_root = 2'048; ///< offset in the file of the first table's root page
+
+/// Offset in the file of the root page's cell whose pointer is at `pointer`. See SQLite's file format.
+std::size_t cell_at(const std::string& file, std::size_t pointer) {
+    const auto byte = [&](std::size_t at) { return std::size_t{static_cast<unsigned char>(file[at])}; };
+    return table_root + 256 * byte(pointer) + byte(pointer + 1);
+}
+
 } // namespace
 
 TEST_CASE("archived rows are read by key, and not loaded", "[storage][state][archive]") {
@@ -179,6 +190,76 @@ TEST_CASE("a changed archived row is found when it is read, and by a scrub", "[s
     CHECK_THROWS_AS(store->scrub(1u << 20), CorruptionError);
     Shell(folder.path() / "state.db").run("DELETE FROM sold WHERE id = 17");
     CHECK_THROWS_AS(store->scrub(1u << 20), CorruptionError);
+}
+
+TEST_CASE("a scrub of archived rows lets the write-ahead log restart", "[storage][state][archive]") {
+    const TemporaryFolder folder;
+    const auto store = make_archive(folder.path());
+    CHECK_FALSE(store->scrub(1'000).pass_complete);
+    store->checkpoint();
+    CHECK(std::filesystem::file_size(folder.path() / "state.db-wal") == 0);
+    CHECK(store->scrub(1u << 20).pass_complete);
+}
+
+TEST_CASE("archived rows that are added during a scrub are no damage", "[storage][state][archive]") {
+    const TemporaryFolder folder;
+    const auto store = open_sqlite_state(folder.string(), archive_tables);
+    base::Random random(GENERATE(1u, 2u, 3u));
+    std::set<std::int64_t> ids;
+    std::uint64_t digest = 0;
+    std::int64_t keys = 0;
+    // The rows fall before, into and behind the part that the pass has yet to read.
+    const auto add_rows = [&](int count) {
+        std::vector<RowChange> changes{put_sale("key " + std::to_string(++keys), 1)};
+        for (int i = 0; i < count; ++i)
+            if (const auto id = static_cast<std::int64_t>(random.below(1'000 + 2 * ids.size()));
+                ids.insert(id).second)
+                changes.push_back(put_book(id, "sold", 1));
+        for (const RowChange& change : changes)
+            digest += base::row_hash(change.table, change.row);
+        store->apply(listed(changes), {static_cast<std::uint64_t>(keys), 1}, digest);
+    };
+    add_rows(500);
+    for (int pass = 0; pass < 3; ++pass)
+        while (!store->scrub(500).pass_complete)
+            add_rows(10);
+    CHECK(keys > 30); // each pass had many pieces
+}
+
+TEST_CASE("a scrub finds a wrong key in an inner page of an archived table", "[storage][state][archive]") {
+    const TemporaryFolder folder;
+    const auto store = make_archive(folder.path());
+    store->checkpoint();
+    // A cell of an inner page has a page number and the highest key in that page.
+    std::string file = read_file(folder.path() / "state.db");
+    const std::size_t key = cell_at(file, table_root + 12) + 4;
+    REQUIRE(static_cast<unsigned char>(file[key]) < 120);
+    file[key] = static_cast<char>(file[key] + 5);
+    write_file(folder.path() / "state.db", file);
+    const auto scrub_row_by_row = [&] {
+        for (int row = 0; row < 1'000; ++row)
+            store->scrub(1);
+    };
+    CHECK_THROWS_WITH(scrub_row_by_row(), Contains("damaged: the rows of table sold are not in order"));
+}
+
+TEST_CASE("a scrub finds a damaged key of an archived row that is not in the digest",
+          "[storage][state][archive]") {
+    static constexpr std::array tables{base::Table{"sold", book_columns, true, false}};
+    const TemporaryFolder folder;
+    const auto store = open_sqlite_state(folder.string(), tables);
+    store->apply(listed({put_book(11, "sold", 1), put_book(12, "sold", 1), put_book(13, "sold", 1)}), {1, 1},
+                 0);
+    store->checkpoint();
+    CHECK(store->scrub(1u << 20).pass_complete);
+    // The cell of a row begins with its size and its key.
+    std::string file = read_file(folder.path() / "state.db");
+    const auto [row, key] = GENERATE(std::pair(1u, 99), std::pair(2u, 1));
+    const std::size_t at = cell_at(file, table_root + 8 + 2 * row) + 1;
+    REQUIRE(file[at] == static_cast<char>(11 + row));
+    file[at] = static_cast<char>(key);
+    write_file(folder.path() / "state.db", file);
+    CHECK_THROWS_WITH(store->scrub(1u << 20), Contains("does not match its checksum"));
 }
 
 TEST_CASE("a position can move without rows", "[storage][state]") {
