@@ -330,7 +330,8 @@ const std::array keys{
     Key{"shop", "sale-retention-hours", "HOURS", "24", "hours", {1, 8'760}, "",
         "How long the Idempotency-Key of a purchase or change is remembered, so that the same request is not executed twice.",
         [](Config& c, uint64_t v) { c.sale_retention = hours(static_cast<int>(v)); }},
-    Key{"shop", "remembered-mb", "MB", "1024", "MiB", {16, 1'048'576}, "",
+    // More would overflow a shop::KeyQueue.
+    Key{"shop", "remembered-mb", "MB", "1024", "MiB", {16, 131'072}, "",
         "Memory of each catalog server for remembered keys, 40 bytes for each purchase. When it is full, purchases get 503.",
         [](Config& c, uint64_t v) { c.remembered_bytes_max = v * mebibyte; }},
 

@@ -158,7 +158,7 @@ CatalogOutcome CatalogState::Impl::sell_new(const Sell& sell) {
         sold.lines.push_back({line.item, book->title, line.quantity, book->cost});
     }
     if (!refusal.items.empty()) return refuse(sell, refusal);
-    if (sales.bytes() >= std::min(limit(), key_queue_bytes_max)) return MemoryFull{};
+    if (sales.bytes() >= limit()) return MemoryFull{};
     for (const Line& line : sell.lines)
         inventory.sell(line.item, line.quantity);
     sold.total = total_of(sold.lines);

@@ -43,8 +43,6 @@ private:
 
 /// The most memory that a record of 24 bytes takes in a KeyQueue.
 inline constexpr std::size_t remembered_key_bytes = 40;
-/// Memory for a number of records that a KeyQueue can hold.
-inline constexpr std::uint64_t key_queue_bytes_max = std::uint64_t{128} << 30;
 
 /// A view of `hash`, valid as long as `hash` is, to be used in place of an idempotency key. One in 10^12
 /// random keys is taken for a known one when ten million are remembered.
@@ -91,7 +89,7 @@ public:
         return last;
     }
 
-    /// The key is new, and the number higher than all others.
+    /// The key is new, the number higher than all others, and the queue has fewer than 2^32 slots.
     void push_back(const T& record) {
         INVARIANT(slots_.size() < std::numeric_limits<std::uint32_t>::max());
         slots_.push_back(record);

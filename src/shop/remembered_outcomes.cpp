@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <string>
 #include <utility>
 
@@ -14,26 +13,14 @@ namespace {
 
 /// As stored in the column `kind`.
 constexpr std::array<std::string_view, 2> kind_names{"refusal", "change"};
-constexpr std::string_view hash_prefix = "hash "; ///< no idempotency key has a space
 constexpr std::int64_t hour_ms = 3'600'000;
-
-std::string hash_text(std::uint64_t hash) {
-    return std::string(hash_prefix) + std::to_string(hash);
-}
-
-std::optional<std::uint64_t> parse_hash(std::string_view text) {
-    if (!text.starts_with(hash_prefix)) return std::nullopt;
-    std::uint64_t hash = 0;
-    std::from_chars(text.data() + hash_prefix.size(), text.data() + text.size(), hash);
-    return hash_text(hash) == text ? std::optional(hash) : std::nullopt;
-}
 
 } // namespace
 
 auto RememberedOutcomes::row_of(Kind kind, const Record& record) {
     const Outcome& outcome = record.outcome->first;
     return std::tuple(static_cast<std::int64_t>(record.number),
-                      record.is_hashed() ? hash_text(record.hash) : std::string(record.key()),
+                      record.is_hashed() ? to_text(KeyHash{record.hash}) : std::string(record.key()),
                       static_cast<std::int64_t>(outcome.at), kind_names[static_cast<std::size_t>(kind)],
                       outcome.text.value());
 }
@@ -88,43 +75,50 @@ void RememberedOutcomes::add_change(std::string_view key, base::WallTime at, con
 }
 
 void RememberedOutcomes::add(Store& to, std::string_view key, base::WallTime at, std::string_view text) {
-    insert(to, ++last_, base::hash64(key), {at, {hashes_keys_ ? std::string_view() : key, text}});
+    const auto outcome = to.acquire({at, {hashes_keys_ ? std::string_view() : key, text}});
+    insert(to, {++last_, base::hash64(key), outcome});
 }
 
 void RememberedOutcomes::renew_refusal(std::string_view key) {
     const Record* found = find(refusals_, key);
     INVARIANT(found != nullptr);
-    const std::uint64_t hash = found->hash;
-    const Outcome& outcome = found->outcome->first;
-    Outcome copy{outcome.at, {outcome.text.key(), outcome.text.value()}};
-    erase(refusals_, *found);
-    insert(refusals_, ++last_, hash, std::move(copy));
+    const Record old = *found;
+    erase(refusals_, old);
+    insert(refusals_, {++last_, old.hash, old.outcome});
 }
 
 void RememberedOutcomes::forget(Kind kind, std::uint64_t until) {
     Store& from = of(kind);
-    while (!from.records.empty() && from.records.front().number <= until)
-        erase(from, from.records.front());
+    while (!from.records.empty() && from.records.front().number <= until) {
+        const Record old = from.records.front();
+        erase(from, old);
+        from.release(old.outcome);
+    }
 }
 
-void RememberedOutcomes::insert(Store& into, std::uint64_t number, std::uint64_t hash, Outcome outcome) {
-    const Record record{number, hash, into.outcomes.try_emplace(std::move(outcome), 0).first};
-    auto& [shared, users] = *record.outcome;
-    if (users++ == 0) into.bytes += shared.bytes();
-    into.bytes += remembered_key_bytes;
+void RememberedOutcomes::insert(Store& into, const Record& record) {
     into.records.push_back(record);
     digest_ += hasher_(outcomes_table, row_of(into.kind, record));
 }
 
-void RememberedOutcomes::erase(Store& from, Record record) {
+void RememberedOutcomes::erase(Store& from, const Record& record) {
     digest_ -= hasher_(outcomes_table, row_of(from.kind, record));
     if (record.number <= reported_) erased_.push_back(record.number);
     from.records.erase(record.key());
-    from.bytes -= remembered_key_bytes;
-    auto& [shared, users] = *record.outcome;
-    if (--users > 0) return;
-    from.bytes -= shared.bytes();
-    from.outcomes.erase(record.outcome);
+}
+
+auto RememberedOutcomes::Store::acquire(Outcome outcome) -> Outcomes::iterator {
+    const auto shared = outcomes.try_emplace(std::move(outcome), 0).first;
+    if (shared->second++ == 0) bytes += shared->first.bytes();
+    bytes += remembered_key_bytes;
+    return shared;
+}
+
+void RememberedOutcomes::Store::release(Outcomes::iterator shared) {
+    bytes -= remembered_key_bytes;
+    if (--shared->second > 0) return;
+    bytes -= shared->first.bytes();
+    outcomes.erase(shared);
 }
 
 void RememberedOutcomes::load(const base::Row& row) {
@@ -132,20 +126,23 @@ void RememberedOutcomes::load(const base::Row& row) {
     const std::uint64_t number = in.number();
     if (number <= last_) in.reject("is not in order");
     const std::string_view key = in.text();
-    const auto hash = parse_hash(key);
+    const auto hash = parse_key_hash(key);
     if (!hash && !is_idempotency_key(key)) in.reject("is not a valid key");
     for (const Store* known : {&refusals_, &changes_})
-        if (known->records.find(hash ? as_key(*hash) : key) != nullptr) in.reject("is a duplicate");
+        if (known->records.find(hash ? as_key(hash->value) : key) != nullptr) in.reject("is a duplicate");
     const base::WallTime at{in.integer()};
     const auto name = std::ranges::find(kind_names, in.text());
     if (name == kind_names.end()) in.reject("is neither \"refusal\" nor \"change\"");
     const auto kind = static_cast<Kind>(name - kind_names.begin());
     const std::string& text = in.text();
+    Outcome outcome{at, {hash ? std::string_view() : key, text}};
+    // A known outcome was already validated.
     const bool valid =
-        kind == Kind::change ? parse_change(text).has_value() : parse_refused_lines(text).has_value();
+        of(kind).outcomes.contains(outcome) ||
+        (kind == Kind::change ? parse_change(text).has_value() : parse_refused_lines(text).has_value());
     if (!valid) in.reject("is not in the format of its kind");
     last_ = reported_ = number;
-    insert(of(kind), number, hash.value_or(0), {at, {hash ? std::string_view() : key, text}});
+    insert(of(kind), {number, hash ? hash->value : 0, of(kind).acquire(std::move(outcome))});
 }
 
 void RememberedOutcomes::take_changes(base::RowChanges& into) {

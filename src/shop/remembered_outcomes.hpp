@@ -84,6 +84,10 @@ private:
         KeyQueue<Record> records{};
         Outcomes outcomes{};
         std::size_t bytes = 0;
+
+        // Count one more or one less key with this outcome.
+        Outcomes::iterator acquire(Outcome outcome);
+        void release(Outcomes::iterator shared);
     };
 
     Store& of(Kind kind) { return kind == Kind::refusal ? refusals_ : changes_; }
@@ -92,8 +96,8 @@ private:
     static auto row_of(Kind kind, const Record& record);
     static Remembered recall(Kind kind, const Record& record);
     void add(Store& to, std::string_view key, base::WallTime at, std::string_view text);
-    void insert(Store& into, std::uint64_t number, std::uint64_t hash, Outcome outcome);
-    void erase(Store& from, Record record); ///< a copy, because its slot is overwritten
+    void insert(Store& into, const Record& record);
+    void erase(Store& from, const Record& record); ///< pass a copy: the original is overwritten
 
     Store refusals_{Kind::refusal};
     Store changes_{Kind::change};

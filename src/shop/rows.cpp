@@ -210,6 +210,12 @@ std::string to_text(const std::vector<OrderRange>& ranges) {
     return text;
 }
 
+std::string to_text(KeyHash hash) {
+    std::string text = "hash ";
+    append(text, hash.value);
+    return text;
+}
+
 std::optional<std::vector<SoldLine>> parse_sold_lines(std::string_view text) {
     return parse_lines(text, scan_sold);
 }
@@ -258,6 +264,14 @@ std::optional<std::vector<OrderRange>> parse_ranges(std::string_view text) {
     } while (in.skip(" "));
     if (!in.complete() || to_text(ranges) != text) return std::nullopt;
     return ranges;
+}
+
+std::optional<KeyHash> parse_key_hash(std::string_view text) {
+    Scanner in(text);
+    in.expect("hash ");
+    const KeyHash hash{in.integer<std::uint64_t>()};
+    if (!in.complete() || to_text(hash) != text) return std::nullopt;
+    return hash;
 }
 
 } // namespace bookstore::shop

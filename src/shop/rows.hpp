@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// The stored form of the shop: tables and columns, checked access to a stored row, and the text form of a
-/// purchase's lines, of a remembered change and of a set of orders.
+/// purchase's lines, of a remembered change, of a set of orders and of a hashed key.
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -101,6 +101,11 @@ private:
 //     made       "<item> x <stock> @ <cost>, version <change number>"
 //     refused    the same with ", refused", or "<item> unknown", or "id taken"
 // A set of orders is the list of its ranges, "1-1204 1207-1207".
+// The hash of an idempotency key is "hash <number>". No idempotency key has a space.
+
+struct KeyHash {
+    std::uint64_t value = 0;
+};
 
 /// A line of a refused purchase, with the reason if this line caused the refusal.
 struct RefusedLine {
@@ -119,11 +124,13 @@ std::string to_text(const std::vector<SoldLine>& lines);
 std::string to_text(const std::vector<RefusedLine>& lines);
 std::string to_text(const RememberedChange& change);
 std::string to_text(const std::vector<OrderRange>& ranges);
+std::string to_text(KeyHash hash);
 
 /// Return nothing when `text` is not exactly what to_text() produces.
 std::optional<std::vector<SoldLine>> parse_sold_lines(std::string_view text);
 std::optional<std::vector<RefusedLine>> parse_refused_lines(std::string_view text);
 std::optional<RememberedChange> parse_change(std::string_view text);
 std::optional<std::vector<OrderRange>> parse_ranges(std::string_view text);
+std::optional<KeyHash> parse_key_hash(std::string_view text);
 
 } // namespace bookstore::shop

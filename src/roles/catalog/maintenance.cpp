@@ -65,7 +65,7 @@ boost::asio::awaitable<void> CatalogMaintenance::run() {
     key_memory_.Set(static_cast<double>(state.sales_bytes()) / static_cast<double>(state.memory_max()));
     try {
         if (active() && state.open())
-            co_await forget_old_keys();
+            co_await maintain_keys();
         else if (active())
             co_await load_catalog();
     } catch (const std::exception& failure) { // the next run is due all the same
@@ -115,32 +115,28 @@ void CatalogMaintenance::set_problem(const std::string& problem) {
     problem_ = problem;
 }
 
-boost::asio::awaitable<void> CatalogMaintenance::forget_old_keys() {
-    const shop::CatalogState& state = replica_.state();
-    const auto propose = [this](const shop::CatalogCommand& command) {
-        return replica_.propose(encode(command), context_.scheduler.now() + proposal_time);
-    };
-    if (state.memory_max() != context_.config.remembered_bytes_max) {
-        const shop::CatalogCommand limit = shop::LimitMemory{context_.config.remembered_bytes_max};
-        const auto limited = co_await propose(limit);
-        if (!limited) co_return;
-    }
-    if (!state.hashes_keys() && replica_.status().feature_level >= shop::HashKeys::feature_level) {
-        const shop::CatalogCommand hash = shop::HashKeys{};
-        const auto hashing = co_await propose(hash);
-        if (!hashing) co_return;
-    }
+/// After a failed proposal, the next run tries again.
+boost::asio::awaitable<void> CatalogMaintenance::maintain_keys() {
     const auto now = context_.scheduler.now();
     while (active()) {
-        const shop::CatalogCommand old = state.forgettable(expired_keys(now), keys_per_command);
-        if (old == shop::CatalogCommand{shop::ForgetKeys{}}) break;
-        const auto forgotten = co_await propose(old);
-        if (!forgotten) co_return;
+        const auto command = next_key_command(now);
+        if (!command) break;
+        const auto applied =
+            co_await replica_.propose(encode(*command), context_.scheduler.now() + proposal_time);
+        // A KeyAge stays due until the next run has seen it.
+        if (!applied || std::holds_alternative<shop::KeyAge>(*command)) break;
     }
-    if (const auto age = next_key_age(now); age && active()) {
-        const shop::CatalogCommand command = *age;
-        static_cast<void>(co_await propose(command)); // after a failure, the next run tries again
-    }
+}
+
+std::optional<shop::CatalogCommand> CatalogMaintenance::next_key_command(base::TimePoint now) const {
+    const shop::CatalogState& state = replica_.state();
+    if (state.memory_max() != context_.config.remembered_bytes_max)
+        return shop::LimitMemory{context_.config.remembered_bytes_max};
+    if (!state.hashes_keys() && replica_.status().feature_level >= shop::HashKeys::feature_level)
+        return shop::HashKeys{};
+    if (const auto old = state.forgettable(expired_keys(now), keys_per_command); old != shop::ForgetKeys{})
+        return old;
+    return next_key_age(now);
 }
 
 shop::ForgetKeys CatalogMaintenance::expired_keys(base::TimePoint now) const {

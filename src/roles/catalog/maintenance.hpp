@@ -34,7 +34,9 @@ private:
     void schedule();
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<void> load_catalog();
-    boost::asio::awaitable<void> forget_old_keys();
+    boost::asio::awaitable<void> maintain_keys();
+    /// The next command that is due: a setting, then expired keys, then the age of the remaining keys.
+    std::optional<shop::CatalogCommand> next_key_command(base::TimePoint now) const;
     /// The last keys of each kind that are old enough to be forgotten.
     shop::ForgetKeys expired_keys(base::TimePoint now) const;
     bool key_age_expired() const;
