@@ -18,8 +18,6 @@ using Catch::Contains;
 
 namespace {
 
-constexpr std::size_t page = 2'048; ///< SQLite's page size, as in state_schema.hpp
-
 std::unique_ptr<StateStore> open_state(const std::filesystem::path& directory) {
     return open_sqlite_state(directory.string(), test_tables);
 }

@@ -160,7 +160,7 @@ std::unique_ptr<StateStore> make_archive(const std::filesystem::path& directory)
     return store;
 }
 
-constexpr std::size_t table_root = 2'048; ///< offset in the file of the first table's root page
+constexpr std::size_t table_root = page; ///< offset in the file of the first table's root page
 
 /// Offset in the file of the root page's cell whose pointer is at `pointer`. See SQLite's file format.
 std::size_t cell_at(const std::string& file, std::size_t pointer) {
