@@ -175,11 +175,24 @@ void check_tls(const Config& config, const AsWritten& as_written) {
     }
 }
 
+/// The files are not read here: only the hosts of frontends need to have them.
+void check_public_certificate(const Config& config, const AsWritten& as_written) {
+    if (config.public_cert_file.empty() != config.public_key_file.empty())
+        throw ConfigError(
+            std::string(config.public_cert_file.empty() ? "frontend.public-cert-file"
+                                                        : "frontend.public-key-file") +
+            ": not given; allowed are public-cert-file and public-key-file together, or neither");
+    if (!config.public_cert_file.empty() && !config.public_tls)
+        throw ConfigError(as_written("frontend.public-tls") +
+                          ": allowed is yes with frontend.public-cert-file");
+}
+
 void check(const Config& config, const AsWritten& as_written, bool place_given) {
     check_replicas(config, as_written);
     if (const auto address = reachable_address(config)) require_credentials(config, *address);
     check_times(config, as_written);
     check_tls(config, as_written);
+    check_public_certificate(config, as_written);
     if (place_given) check_place(config, as_written);
 }
 
@@ -316,6 +329,8 @@ Config ConfigReader::reread(const Config& running) const {
                           " instead of " + net::to_string(running.listens_on()) + "; restart to change it");
     if ((config.tls == net::TlsFiles{}) != (running.tls == net::TlsFiles{}))
         throw ConfigError("[tls]: switched on or off; restart all processes to change it");
+    if (config.role == Role::frontend && config.public_cert_file.empty() != running.public_cert_file.empty())
+        throw ConfigError("frontend.public-cert-file: added or removed; restart to change it");
     return config;
 }
 

@@ -56,8 +56,10 @@ void set_listen(Config& config, const std::string& text) {
     config.listen = *where;
 }
 
-void set_catalog_file(Config& config, const std::string& text) {
-    config.catalog_file = text;
+/// Stores only the name. The files are read when all sources have been applied.
+template <std::filesystem::path Config::* file>
+void set_file(Config& config, const std::string& text) {
+    config.*file = text;
 }
 
 void set_log_level(Config& config, const std::string& text) {
@@ -148,14 +150,6 @@ void set_locale(Config& config, const std::string& text) {
     config.locale = text;
 }
 
-// config.cpp reads the files when all sources have been applied.
-void set_secret_file(Config& config, const std::string& text) {
-    config.secret_file = text;
-}
-void set_admin_secret_file(Config& config, const std::string& text) {
-    config.admin_secret_file = text;
-}
-
 /// Long, so that it is not set by accident.
 constexpr std::string_view unsafe_allowed = "for-measurement-only";
 
@@ -188,7 +182,7 @@ const std::array keys{
         "replica lost its disk and gets its data from the others. Without it: a directory with data is resumed, "
         "a brand-new cluster starts.", &set_first_start},
     Key{"process", "catalog-file", "FILE", "", "", {}, "the name of a CSV or JSON file of books",
-        "The first catalogue of a new shop. Without it: the seven books of the original.", &set_catalog_file},
+        "The first catalogue of a new shop. Without it: the seven books of the original.", &set_file<&Config::catalog_file>},
     Key{"process", "listen", "ADDRESS[:PORT]", "", "", {},
         "a local IP address, with or without a port, e.g. 0.0.0.0, 10.0.0.5:3211 or [::]:3211",
         "The address to listen on, when it differs from the replica line, e.g. behind NAT. Without a "
@@ -212,6 +206,11 @@ const std::array keys{
     Key{"frontend", "public-tls", "yes|no", "yes", "", {}, "yes or no",
         "Whether the public listener uses TLS, if [tls] is configured. no: behind a proxy that does.",
         &set_flag<&Config::public_tls>},
+    Key{"frontend", "public-cert-file", "FILE", "", "", {}, "the name of a PEM file",
+        "The certificate that the public listener shows to customers, of any authority. Without it: that of [tls].",
+        &set_file<&Config::public_cert_file>},
+    Key{"frontend", "public-key-file", "FILE", "", "", {}, "the name of a PEM file",
+        "The private key of that certificate, without a passphrase.", &set_file<&Config::public_key_file>},
     Key{"frontend", "allowed-origins", "ORIGINS", "", "", {},
         "* or at most 100 origins as browsers send them, SCHEME://HOST[:PORT] without a path, e.g. https://shop.example",
         "Web pages of these origins may read and buy from their scripts (CORS); *: all web pages. Without it: none.",
@@ -222,10 +221,10 @@ const std::array keys{
 
     Key{"cluster", "secret-file", "FILE", "", "", {}, "the name of a file that holds one token",
         "The token that the processes of the cluster send each other. Required as soon as other hosts can reach one of "
-        "their addresses.", &set_secret_file},
+        "their addresses.", &set_file<&Config::secret_file>},
     Key{"cluster", "admin-secret-file", "FILE", "", "", {}, "the name of a file of lines NAME: TOKEN",
         "The administrators, who may change books and stock and read every order. Required like secret-file; "
-        "without it anybody may.", &set_admin_secret_file},
+        "without it anybody may.", &set_file<&Config::admin_secret_file>},
 
     Key{"tls", "cert-file", "FILE", "", "", {}, "the name of a PEM file",
         "The certificate of this host, for its servers and as a client of the others. With the three files, everything "
@@ -391,7 +390,8 @@ std::string variable_of(const std::string& option) {
 /// http.request-ms is part of the rules by which the catalog forgets refused purchases.
 bool Key::is_reloadable() const {
     return section == "cluster" || section == "tls" || (section == "http" && name != "request-ms") ||
-           name == "replica" || name == "log-level" || name == "drain-ms";
+           name == "replica" || name == "log-level" || name == "drain-ms" || name == "public-cert-file" ||
+           name == "public-key-file";
 }
 
 std::string Key::what_is_allowed() const {

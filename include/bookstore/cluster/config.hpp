@@ -90,6 +90,9 @@ struct Config {
     bool check_ready = false;     ///< --check-ready
     bool print = false;           ///< --print-config
     std::vector<KeyInForce> keys; ///< all, in the order of etc/bookstored.conf
+    /// Settings that are accepted but should be changed, one line each: where, why, and what to write
+    /// instead.
+    std::vector<std::string> warnings;
 
     // The cluster
     std::array<std::vector<net::Endpoint>, 3> replicas; ///< by Role, in id order
@@ -116,6 +119,9 @@ struct Config {
     std::string currency = "USD";                           ///< [shop] currency
     std::string locale = "en-US";                           ///< [shop] locale
     base::Duration drain_time = base::seconds(8);           ///< [process] drain-ms
+    /// [frontend] public-cert-file and public-key-file: both or neither, also without [tls], never with
+    /// public-tls = no. A reload may name other files, but neither add nor remove the pair.
+    std::filesystem::path public_cert_file, public_key_file;
 
     const std::vector<net::Endpoint>& of(Role r) const { return replicas[static_cast<std::size_t>(r)]; }
     /// The address that others use for this process.

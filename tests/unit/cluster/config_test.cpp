@@ -411,6 +411,26 @@ TEST_CASE("the public listener has local addresses and ports of its own", "[clus
                Catch::Contains("port 3213 is that of the cluster's own listener"));
 }
 
+TEST_CASE("the public listener's certificate and key come together", "[cluster][config]") {
+    const std::string cert = "--frontend.public-cert-file=c.pem", key = "--frontend.public-key-file=k.pem";
+    CHECK_THAT(complaint_with({cert}), Catch::StartsWith("frontend.public-key-file: not given"));
+    CHECK_THAT(complaint_with({key}), Catch::StartsWith("frontend.public-cert-file: not given"));
+    CHECK_THAT(complaint_with({cert, key, "--frontend.public-tls=no"}),
+               Catch::StartsWith("--frontend.public-tls=no: allowed is yes"));
+}
+
+TEST_CASE("a reload may rename the public certificate, but not remove it", "[cluster][config]") {
+    const TemporaryFile file(one_host + "public-cert-file = a.pem\npublic-key-file = a.key\n");
+    const char* const argv[] = {"bookstored", "--instance=frontend-0", "--config", file.name().c_str()};
+    ConfigReader reader;
+    const Config running = reader.read(4, argv, {});
+    std::ofstream(file.name()) << one_host << "public-cert-file = b.pem\npublic-key-file = b.key\n";
+    CHECK(reader.reread(running).public_cert_file == "b.pem");
+    CHECK(reader.reread(running).public_key_file == "b.key");
+    std::ofstream(file.name()) << one_host;
+    CHECK_THROWS_WITH(reader.reread(running), Catch::Contains("added or removed; restart"));
+}
+
 TEST_CASE("an administrator's token must differ from the cluster's", "[cluster][config]") {
     const TemporaryFile secret("0123456789abcdef"), admin("alice: 0123456789abcdef");
     const std::string option = "--cluster.admin-secret-file=" + admin.name();
