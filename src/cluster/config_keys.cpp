@@ -280,7 +280,7 @@ const std::array keys{
         "Missing answers in a row until it counts as down. A refused connection is enough at once.",
         [](Config& c, uint64_t v) { c.health.fall = static_cast<unsigned>(v); }},
 
-    Key{"http", "header-bytes", "BYTES", "8192", "bytes", {256, mebibyte}, "",
+    Key{"http", "header-bytes", "BYTES", "32768", "bytes", {256, mebibyte}, "",
         "Largest header of a request; beyond it 431.",
         [](Config& c, uint64_t v) { c.http.header_bytes_max = v; }},
     Key{"http", "body-bytes", "BYTES", "65536", "bytes", {256, 64 * mebibyte}, "",

@@ -20,9 +20,9 @@
 namespace bookstore::http {
 
 struct Limits {
-    std::size_t header_bytes_max = 8'192; ///< 431 beyond
-    std::size_t body_bytes_max = 65'536;  ///< 413 beyond
-    std::size_t connections_max = 1'024;  ///< beyond: 503 with Retry-After, then closed
+    std::size_t header_bytes_max = 32'768; ///< 431 beyond
+    std::size_t body_bytes_max = 65'536;   ///< 413 beyond
+    std::size_t connections_max = 1'024;   ///< beyond: 503 with Retry-After, then closed
     /// On a full server a new connection replaces the client that has kept it waiting (idle, in the middle of
     /// a request, not reading) for longest, if that is longer than this.
     base::Duration evict_after = base::milliseconds(250);
