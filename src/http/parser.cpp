@@ -61,6 +61,17 @@ bool parse_query(std::string_view text, Request& request) {
     return true;
 }
 
+/// An encoded slash stays encoded: it separates no segments (RFC 3986, section 2.2).
+bool decode_path(std::string_view path, std::string& out) {
+    for (;;) {
+        const auto slash = std::min(path.find("%2F"), path.find("%2f"));
+        if (!percent_decode(path.substr(0, slash), false, out)) return false;
+        if (slash == std::string_view::npos) return true;
+        out += "%2F";
+        path.remove_prefix(slash + 3);
+    }
+}
+
 } // namespace
 
 bool percent_decode(std::string_view text, bool plus_is_space, std::string& out) {
@@ -99,10 +110,18 @@ bool parse_target(std::string_view target, Request& request) {
     const auto path = target.substr(0, target.find('?'));
     if (path.empty()) {
         request.path = "/"; // "http://host?query"
-    } else if (path.front() != '/' || !percent_decode(path, false, request.path)) {
+    } else if (path.front() != '/' || !decode_path(path, request.path)) {
         return false;
     }
-    return parse_query(target.substr(std::min(target.size(), path.size() + 1)), request);
+    if (!parse_query(target.substr(std::min(target.size(), path.size() + 1)), request)) request.query.clear();
+    return true;
+}
+
+bool has_malformed_query(const Request& request) {
+    const auto query = request.target.find('?');
+    if (!request.query.empty() || query == std::string::npos) return false;
+    std::string decoded;
+    return !percent_decode(std::string_view(request.target).substr(query), false, decoded);
 }
 
 // The fast parser
@@ -428,6 +447,8 @@ struct RequestParser::Impl {
     ParserLimits limits;
     std::optional<RequestMessage> message;
     error_code failure;
+    bool consumed = false; ///< a part of this request
+    bool is_head = false;
 };
 
 RequestParser::RequestParser(ParserLimits limits) : impl_(std::make_unique<Impl>(Impl{limits, {}, {}})) {
@@ -437,10 +458,15 @@ RequestParser::~RequestParser() = default;
 
 void RequestParser::start() {
     impl_->message.emplace(impl_->limits);
+    impl_->consumed = impl_->is_head = false;
 }
 
 ParseState RequestParser::feed(std::string_view& in) {
-    return impl_->message->feed(in, impl_->failure);
+    if (!impl_->consumed) impl_->is_head = http::is_head(in);
+    const std::size_t offered = in.size();
+    const auto state = impl_->message->feed(in, impl_->failure);
+    impl_->consumed = impl_->consumed || in.size() < offered;
+    return state;
 }
 
 Request RequestParser::take() {
@@ -461,6 +487,9 @@ bool RequestParser::is_upgrade() const {
 }
 bool RequestParser::is_http_1_0() const {
     return impl_->message->is_1_0();
+}
+bool RequestParser::is_head() const {
+    return impl_->is_head;
 }
 bool RequestParser::expects_continue() const {
     return impl_->message->expects_continue && !impl_->message->is_1_0();

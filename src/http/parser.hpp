@@ -61,6 +61,7 @@ public:
     bool keep_alive() const; ///< as the version and `Connection` say
     bool is_upgrade() const; ///< `Connection: upgrade` on HTTP/1.1
     bool is_http_1_0() const;
+    bool is_head() const; ///< also after `failed`
     bool expects_continue() const;
 
     /// After `failed`: the status to answer with, and the reason.
@@ -94,9 +95,10 @@ private:
 };
 
 /// Sets `request.path` and `request.query`, given the verb, from a target in origin form, absolute form, or
-/// "*" for OPTIONS (RFC 9112, section 3.2). False for any other target, a bad percent sequence, or an encoded
-/// NUL.
+/// "*" for OPTIONS (RFC 9112, section 3.2). False for any other target, and for a path with a bad percent
+/// sequence or an encoded NUL. A query with one of these gives no parameters; the route decides about it.
 bool parse_target(std::string_view target, Request& request);
+bool has_malformed_query(const Request& request);
 
 /// Appends `text` decoded to `out`. False on a bad sequence or a NUL.
 bool percent_decode(std::string_view text, bool plus_is_space, std::string& out);

@@ -7,6 +7,7 @@
 #include <boost/asio/detached.hpp>
 #include <openssl/crypto.h>
 
+#include "http/parser.hpp"
 #include "http/wire.hpp"
 #include <bookstore/base/log.hpp>
 #include <bookstore/http/problem.hpp>
@@ -294,6 +295,9 @@ Response Router::not_served(const Request& request) const {
 /// The response to a request that must not reach the handler.
 std::optional<Response> Router::refuse(const Entry& entry, const Request& request) const {
     const Route& route = entry.route;
+    const bool takes_any_query = !entry.parameters.empty() && entry.parameters.front() == "*";
+    if (!takes_any_query && has_malformed_query(request))
+        return problem(400, "The query holds a bad percent sequence; write a percent sign as %25.");
     if (!admits(route, request)) return bearer(request.headers) ? credential_wrong() : credential_missing();
     if (route.pattern.starts_with("/v1/")) {
         if (auto refusal = refuse_parameters(entry.parameters, request)) return refusal;

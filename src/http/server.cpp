@@ -203,11 +203,12 @@ void refuse(tcp::socket socket, ConnectionManager& manager) {
     error_code ignored;
     socket.non_blocking(true, ignored);
     std::array<char, 4'096> unread; // NOLINT(cppcoreguidelines-pro-type-member-init)
-    socket.read_some(asio::buffer(unread), ignored);
+    const std::string_view request(unread.data(), socket.read_some(asio::buffer(unread), ignored));
     std::string text;
     const Response response = full_response();
     append_response_head(text, response, Connection::close, manager.common_lines());
-    socket.write_some(asio::buffer(text.append(response.body)), ignored);
+    if (!is_head(request)) text += response.body;
+    socket.write_some(asio::buffer(text), ignored);
     socket.shutdown(tcp::socket::shutdown_send, ignored);
 }
 

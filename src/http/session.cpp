@@ -113,6 +113,9 @@ bool Session::serve_next() {
     if (in_a_row_ >= manager_->limits.pipelined_max) return yield();
     if (has_request_) return dispatch();
     if (!parsing_) {
+        // Some clients send an empty line behind a body (RFC 9112, section 2.2).
+        while (used_ < filled_ && (buffer_[used_] == '\r' || buffer_[used_] == '\n'))
+            ++used_;
         if (used_ == filled_) return receive();
         const std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
         if (const auto fast = parse_fast(unparsed, manager_->limits.body_bytes_max)) return serve_fast(*fast);
@@ -153,6 +156,7 @@ bool Session::parse() {
     if (!std::exchange(parsing_, true)) parser_.start();
     std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
     const auto state = parser_.feed(unparsed);
+    to_head_ = parser_.is_head();
     used_ = filled_ - unparsed.size();
     if (state == ParseState::done) {
         parsing_ = false;
@@ -397,6 +401,7 @@ bool Session::written() {
     out_.clear();
     if (!body_.empty()) body_ = std::string();
     sent_ = 0;
+    to_head_ = false;
     held_.reset();
     unsent_response_.reset();
     if (!std::exchange(closing_, false)) return true;
@@ -411,7 +416,8 @@ bool Session::written() {
 bool Session::write_last(const Response& response) {
     std::string text;
     append_response_head(text, response, Connection::close, manager_->common_lines(origin_));
-    text += response.body;
+    const std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
+    if (!to_head_ && !(phase_ == Phase::idle && is_head(unparsed))) text += response.body;
     error_code ec;
     stream_.write_some(asio::buffer(text), ec);
     return !is_broken(ec);

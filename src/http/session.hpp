@@ -105,7 +105,7 @@ private:
     Request request_; ///< the one being handled; kept for its memory
     ConnectionOptions options_;
     std::size_t origin_ = 0;         ///< of request_: see CommonHeaders
-    bool to_head_ = false;           ///< request_ is a HEAD
+    bool to_head_ = false;           ///< the request is a HEAD; known from its first bytes on
     bool has_request_ = false;       ///< request_ is complete and waits for its turn
     bool has_turn_ = false;          ///< the scheduler has admitted the next request
     bool overdue_ = false;           ///< it did so too late

@@ -26,6 +26,11 @@ constexpr std::string_view trimmed(std::string_view text) {
     return text.substr(first, text.find_last_not_of(" \t") + 1 - first);
 }
 
+/// Whether these first bytes of a request are those of a HEAD, whose response never has a body.
+constexpr bool is_head(std::string_view request) {
+    return request.starts_with("HEAD ");
+}
+
 /// Case-sensitive, as HTTP has it.
 Verb parse_verb(std::string_view name);
 

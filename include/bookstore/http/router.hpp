@@ -47,7 +47,7 @@ struct Route {
     Verb verb;
     /// "/v1/books/{id}": a {name} matches one non-empty segment. "/v1/books?topic&limit" also lists the query
     /// parameters: below /v1 a request with any other one, or with one given twice, gets 400. Other routes
-    /// ignore unknown parameters.
+    /// ignore unknown parameters. "/?*" also ignores a query that cannot be decoded.
     std::string pattern;
     Handler handler;
     Access access = Access::open;

@@ -269,10 +269,26 @@ TEST_CASE("the asterisk is a target of OPTIONS only", "[http][target]") {
 }
 
 TEST_CASE("a malformed target is refused", "[http][target]") {
-    const auto* target = GENERATE("", "lookup", "/a%", "/a%2", "/a%zz", "/a%00b", "/?q=%", "/?q=%0",
-                                  "/?%00=1", "/a#b", "shop.example:80", "ftp://x/");
+    const auto* target = GENERATE("", "lookup", "/a%", "/a%2", "/a%zz", "/a%00b", "/a%%2F", "/a#b",
+                                  "shop.example:80", "ftp://x/");
     CAPTURE(target);
     CHECK(refused(target));
+}
+
+TEST_CASE("a query that cannot be decoded has no parameters, and is recognised", "[http][target]") {
+    const auto* target = GENERATE("/?q=%", "/?a=1&q=%0", "/?%00=1", "/?q=50%-off");
+    CAPTURE(target);
+    auto request = parsed_target(target);
+    request.target = target;
+    CHECK(request.query.empty());
+    CHECK(has_malformed_query(request));
+    request.target = "/?&";
+    CHECK_FALSE(has_malformed_query(request));
+}
+
+TEST_CASE("an encoded slash separates no segments", "[http][target]") {
+    CHECK(parsed_target("/v1%2Fbooks%2f%31").path == "/v1%2Fbooks%2F1");
+    CHECK(parsed_target("/?topic=a%2Fb").parameter("topic") == "a/b");
 }
 
 TEST_CASE("percent-encoded text decodes to itself", "[http][target]") {
