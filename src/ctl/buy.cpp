@@ -19,8 +19,9 @@ boost::asio::awaitable<int> buy(Context& context) {
     for (const std::string& argument : context.options.arguments)
         lines.push_back(parse_line(argument));
     std::string key = purchase_key(context);
+    const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await send_purchase(context.shop, std::move(lines), std::move(key));
-    print_order(context, response);
+    print_order(context, response, decimals);
     co_return 0;
 }
 

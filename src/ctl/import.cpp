@@ -13,6 +13,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/shop/catalog_file.hpp>
 
 #include "ctl/shop_api.hpp"
@@ -26,6 +27,14 @@ using shop::CatalogFile;
 using shop::RowProblem;
 
 constexpr std::int64_t any = std::numeric_limits<std::int64_t>::max();
+
+boost::json::object to_json(const shop::Book& book) {
+    return {{"id", shop::number(book.id)},
+            {"title", book.title},
+            {"topic", book.topic},
+            {"cost", book.cost},
+            {"stock", book.stock}};
+}
 
 /// The outcome of each row.
 struct Counters {
@@ -110,11 +119,7 @@ private:
         http::ClientRequest request;
         request.verb = http::Verb::post;
         request.target = "/v1/books";
-        request.body = boost::json::serialize(boost::json::object{{"id", id},
-                                                                  {"title", book.title},
-                                                                  {"topic", book.topic},
-                                                                  {"cost", book.cost},
-                                                                  {"stock", book.stock}});
+        request.body = boost::json::serialize(to_json(book));
         const http::Response response = co_await client.send(std::move(request), Repeat::always);
         const int status = response.status;
         if (status == created) {
@@ -171,9 +176,33 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
     return pairs;
 }
 
-CatalogFile open_rows(const Options& options) {
+/// The decimals of the prices in a file.
+struct Decimals {
+    int number = 2;
+    std::string unknown; ///< why the shop could not be asked; `number` is then a guess
+};
+
+awaitable<Decimals> find_decimals(Context& context) {
+    Decimals decimals;
+    if (const auto currency = context.options.setting("currency")) {
+        if (!context.options.has("dry-run") || !base::is_currency(*currency))
+            throw UsageError("--currency=" + *currency +
+                             ": allowed is a code of ISO 4217, e.g. JPY, with --dry-run");
+        decimals.number = base::decimals_of(*currency);
+        co_return decimals;
+    }
+    try {
+        decimals.number = co_await fetch_decimals(context.shop);
+    } catch (const CommandFailed& e) {
+        decimals.unknown = e.what();
+    }
+    co_return decimals;
+}
+
+CatalogFile open_rows(const Options& options, int decimals) {
     const std::string& file = options.arguments.front();
     shop::CatalogFileOptions wanted;
+    wanted.decimals = decimals;
     wanted.encoding = options.setting("encoding").value_or("");
     wanted.columns = parse_pairs(options, "columns");
     wanted.defaults = parse_pairs(options, "defaults");
@@ -258,19 +287,30 @@ void report(Context& context, Counters counters, const CatalogFile& rows, boost:
     context.out << "\n" << std::flush;
 }
 
-int check_only(Context& context, CatalogFile& rows) {
+int check_only(Context& context, CatalogFile& rows, const Decimals& decimals) {
+    constexpr std::size_t shown_max = 5;
     Counters counters;
     std::uint64_t valid = 0;
+    std::vector<Book> shown;
+    boost::json::array first_books;
     while (auto row = rows.next()) {
-        if (row->problems.empty())
-            ++valid;
-        else
+        if (!row->problems.empty()) {
             counters.refuse(std::move(row->problems));
+        } else if (++valid <= shown_max) {
+            const shop::Book& book = row->book;
+            shown.push_back({static_cast<std::int64_t>(shop::number(book.id)), printable(book.title),
+                             printable(book.topic), book.cost, book.stock});
+            first_books.push_back(to_json(book));
+        }
     }
     if (valid + counters.refused == 0) throw CommandFailed("there is no book in it");
     const bool all_valid = counters.refused == 0;
-    report(context, std::move(counters), rows, {{"books", valid}},
-           counted(valid, "book", "books") + " could be added; nothing was sent");
+    std::string summary = shown.empty() ? "" : show_books(shown, decimals.number, context.style);
+    if (!decimals.unknown.empty())
+        summary += "no shop has named its currency, so prices have two decimals; see --currency\n";
+    report(context, std::move(counters), rows,
+           {{"books", valid}, {"decimals", decimals.number}, {"first_books", std::move(first_books)}},
+           summary + counted(valid, "book", "books") + " could be added; nothing was sent");
     return all_valid ? 0 : 1;
 }
 
@@ -309,8 +349,11 @@ awaitable<int> import_books(Context& context) {
     const auto skip = static_cast<std::uint64_t>(context.options.number("skip", 0, 0, any));
     const std::string file = context.options.arguments.front() + ": ";
     try {
-        CatalogFile rows = open_rows(context.options);
-        if (context.options.has("dry-run")) co_return check_only(context, rows);
+        const Decimals decimals = co_await find_decimals(context);
+        CatalogFile rows = open_rows(context.options, decimals.number);
+        if (context.options.has("dry-run")) co_return check_only(context, rows, decimals);
+        if (!decimals.unknown.empty())
+            throw CommandFailed(rows.next() ? decimals.unknown : "there is no book in it");
         co_return co_await send_books(context, rows, skip, clients);
     } catch (const shop::CatalogFileError& e) {
         throw CommandFailed(file + e.what());
@@ -320,7 +363,8 @@ awaitable<int> import_books(Context& context) {
 }
 
 constexpr CommandOption import_options[] = {
-    {"dry-run", "", "Only checks the file, and sends nothing."},
+    {"dry-run", "", "Only checks the file, and shows its first books."},
+    {"currency", "CODE", "For --dry-run without a shop, e.g. JPY."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},
     {"defaults", "FIELD=TEXT,...", "Values for empty fields, e.g.\ntopic=books,price=9.90,stock=1."},
     {"first-id", "N", "Numbers books without an id: N, N + 1 and so on."},
@@ -338,7 +382,8 @@ const Command import_command{
     .details =
         "FILE is CSV, as spreadsheets and tills write it, or JSON, an object for each book; - is the\n"
         "standard input. Columns are id, title, topic, stock, and price (12.50 or 12,50) or cost (1250, in\n"
-        "the smallest unit). Other columns are ignored, and listed.\n"
+        "the smallest unit). A price has the decimals of the shop's currency: 1500 is 1,500 yen. Other\n"
+        "columns are ignored, and listed.\n"
         "\n"
         "Rows that cannot be added are listed with line and reason, at most 1,000 problems of them; all\n"
         "others are added. Importing a file again adds missing books and changes nothing else: a book that\n"

@@ -11,11 +11,12 @@ boost::asio::awaitable<int> order(Context& context) {
     http::ClientRequest request;
     request.target = "/v1/orders/" + std::to_string(number);
     if (context.options.has("key")) request.headers.emplace_back("Idempotency-Key", purchase_key(context));
+    const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
     if (response.status == 404)
         throw CommandFailed("there is no order " + std::to_string(number) +
                             ", or it is somebody else's: give its --key, or --admin-secret-file");
-    print_order(context, response);
+    print_order(context, response, decimals);
     co_return 0;
 }
 

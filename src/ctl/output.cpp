@@ -147,15 +147,18 @@ std::string printable_lines(std::string_view text) {
     return safe;
 }
 
-std::string amount(std::int64_t smallest_units) {
+std::string amount(std::int64_t smallest_units, int decimals) {
     const bool negative = smallest_units < 0;
     const auto magnitude = negative ? 0 - static_cast<std::uint64_t>(smallest_units)
                                     : static_cast<std::uint64_t>(smallest_units);
-    std::string whole = std::to_string(magnitude / 100);
-    for (std::size_t i = whole.size(); i > 3; i -= 3)
-        whole.insert(i - 3, ",");
-    const std::string cents = std::to_string(magnitude % 100);
-    return (negative ? "-" : "") + whole + (cents.size() == 1 ? ".0" : ".") + cents;
+    const auto fraction = static_cast<std::size_t>(decimals);
+    std::string text = std::to_string(magnitude);
+    if (text.size() <= fraction) text.insert(0, fraction + 1 - text.size(), '0');
+    const std::size_t point = text.size() - fraction;
+    if (fraction > 0) text.insert(point, ".");
+    for (std::size_t i = point; i > 3; i -= 3)
+        text.insert(i - 3, ",");
+    return (negative ? "-" : "") + text;
 }
 
 std::string milliseconds(base::Duration duration, int decimals) {

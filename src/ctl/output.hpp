@@ -60,8 +60,8 @@ std::string printable(std::string_view text);
 /// The same, but keeps line breaks.
 std::string printable_lines(std::string_view text);
 
-/// 1234567 -> "12,345.67"
-std::string amount(std::int64_t smallest_units);
+/// 1234567 -> "12,345.67" with two `decimals`
+std::string amount(std::int64_t smallest_units, int decimals);
 /// "3.141", in milliseconds.
 std::string milliseconds(base::Duration duration, int decimals = 3);
 /// 16 hexadecimal digits.

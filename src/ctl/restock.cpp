@@ -9,8 +9,9 @@ boost::asio::awaitable<int> restock(Context& context) {
     const std::int64_t item = parse_item(context.options.arguments[0]);
     const std::int64_t delta =
         parse_integer("delta", context.options.arguments[1], -shop::amount_max, shop::amount_max);
+    const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await change_book(context, item, "delta", delta);
-    print_book(context, response);
+    print_book(context, response, decimals);
     co_return 0;
 }
 

@@ -36,7 +36,8 @@ boost::asio::awaitable<int> search(Context& context) {
     if (context.json()) {
         context.out << R"({"books":)" << boost::json::serialize(found.raw) << "}\n";
     } else {
-        context.out << show_books(found.books, context.style);
+        const int decimals = co_await fetch_decimals(context.shop);
+        context.out << show_books(found.books, decimals, context.style);
         if (!found.next.empty())
             context.out << context.style.dim("there are more; --limit=N shows them") << "\n";
     }
@@ -55,7 +56,7 @@ const Command search_command{
     .synopsis = "[TOPIC] [--query=WORDS]",
     .summary = "Lists books by topic, by words of the title, or all.",
     .details = "Lists the books of a topic (ds, gs), those whose titles contain all the words, or, without\n"
-               "either, the whole catalogue. Prices are amounts; the interface counts them in hundredths.\n",
+               "either, the whole catalogue. Prices are amounts; the interface has the smallest unit.\n",
     .options = search_options,
     .arguments_min = 0,
     .arguments_max = 1,

@@ -8,6 +8,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/base/limits.hpp>
+#include <bookstore/base/money.hpp>
 
 namespace bookstore::ctl {
 namespace {
@@ -63,6 +64,12 @@ std::string read_shortages(const json::value& problem) {
     return all;
 }
 
+int read_decimals(const json::value& shop) {
+    const std::int64_t decimals = integer(shop.as_object(), "decimals");
+    if (decimals < 0 || decimals > base::decimals_max) throw std::out_of_range("decimals are out of range");
+    return static_cast<int>(decimals);
+}
+
 /// Yellow when few copies are left, red when none.
 std::string show_stock(std::int64_t stock, const Style& style) {
     constexpr std::int64_t few = 2;
@@ -71,11 +78,11 @@ std::string show_stock(std::int64_t stock, const Style& style) {
     return stock <= few ? style.yellow(text) : text;
 }
 
-std::string show_book(const Book& book, const Style& style) {
-    return style.bold(book.title) + "\n" +                //
-           "  item   " + std::to_string(book.id) + "\n" + //
-           "  topic  " + book.topic + "\n" +              //
-           "  price  " + amount(book.cost) + "\n" +       //
+std::string show_book(const Book& book, int decimals, const Style& style) {
+    return style.bold(book.title) + "\n" +                    //
+           "  item   " + std::to_string(book.id) + "\n" +     //
+           "  topic  " + book.topic + "\n" +                  //
+           "  price  " + amount(book.cost, decimals) + "\n" + //
            "  stock  " + show_stock(book.stock, style) + "\n";
 }
 
@@ -86,17 +93,17 @@ std::string show_time(const std::string& iso8601) {
     return iso8601.substr(0, 10) + " " + iso8601.substr(11, 8) + " UTC";
 }
 
-std::string show_order(const Order& order, const Style& style) {
+std::string show_order(const Order& order, int decimals, const Style& style) {
     TextTable table({{"ITEM", Align::right},
                      {"TITLE", Align::left},
                      {"PRICE", Align::right},
                      {"COPIES", Align::right},
                      {"AMOUNT", Align::right}});
     for (const OrderLine& line : order.lines)
-        table.add({std::to_string(line.item), line.title, amount(line.cost), std::to_string(line.quantity),
-                   amount(line.cost * line.quantity)});
+        table.add({std::to_string(line.item), line.title, amount(line.cost, decimals),
+                   std::to_string(line.quantity), amount(line.cost * line.quantity, decimals)});
     table.rule();
-    table.add({"", "total", "", "", style.bold(amount(order.total))});
+    table.add({"", "total", "", "", style.bold(amount(order.total, decimals))});
     return style.bold("Order " + std::to_string(order.number)) + style.dim("  " + show_time(order.at)) +
            "  key " + order.key + "\n" + table.text(style);
 }
@@ -140,6 +147,27 @@ std::string problem_text(const http::Response& response) {
     return status;
 }
 
+boost::asio::awaitable<int> fetch_decimals(ShopClient& shop) {
+    http::ClientRequest request;
+    request.target = "/v1/shop";
+    const http::Response response = co_await shop.send(request, Repeat::always);
+    if (response.status != 404) {
+        require_success(response);
+        co_return with_json(response, read_decimals);
+    }
+    // A frontend that is not upgraded yet names its currency only in the shop's page.
+    request.target = "/";
+    const http::Response page = co_await shop.send(request, Repeat::always);
+    constexpr std::string_view attribute = "data-currency=\"";
+    const std::size_t at = page.body.find(attribute);
+    co_return base::decimals_of(at == std::string::npos ? "" : page.body.substr(at + attribute.size(), 3));
+}
+
+boost::asio::awaitable<int> shown_decimals(Context& context) {
+    if (context.json()) co_return 0;
+    co_return co_await fetch_decimals(context.shop);
+}
+
 Book parse_book(const http::Response& response) {
     return with_json(response, read_book);
 }
@@ -148,7 +176,7 @@ Page parse_page(const http::Response& response) {
     return with_json(response, read_page);
 }
 
-std::string show_books(const std::vector<Book>& books, const Style& style) {
+std::string show_books(const std::vector<Book>& books, int decimals, const Style& style) {
     if (books.empty()) return "no such books\n";
     TextTable table({{"ID", Align::right},
                      {"TITLE", Align::left},
@@ -156,14 +184,15 @@ std::string show_books(const std::vector<Book>& books, const Style& style) {
                      {"PRICE", Align::right},
                      {"STOCK", Align::right}});
     for (const Book& book : books)
-        table.add({std::to_string(book.id), book.title, book.topic, amount(book.cost),
+        table.add({std::to_string(book.id), book.title, book.topic, amount(book.cost, decimals),
                    show_stock(book.stock, style)});
     return table.text(style);
 }
 
-void print_book(Context& context, const http::Response& response) {
+void print_book(Context& context, const http::Response& response, int decimals) {
     require_success(response);
-    context.out << (context.json() ? response.body + "\n" : show_book(parse_book(response), context.style));
+    context.out << (context.json() ? response.body + "\n"
+                                   : show_book(parse_book(response), decimals, context.style));
 }
 
 boost::asio::awaitable<http::Response> change_book(Context& context, std::int64_t item, std::string member,
@@ -185,9 +214,10 @@ Order parse_order(const http::Response& response) {
     return with_json(response, read_order);
 }
 
-void print_order(Context& context, const http::Response& response) {
+void print_order(Context& context, const http::Response& response, int decimals) {
     require_success(response);
-    context.out << (context.json() ? response.body + "\n" : show_order(parse_order(response), context.style));
+    context.out << (context.json() ? response.body + "\n"
+                                   : show_order(parse_order(response), decimals, context.style));
 }
 
 std::string purchase_key(Context& context) {

@@ -42,6 +42,14 @@ auto with_json(const http::Response& response, Use use) {
 /// A string in an answer, made safe for a terminal. Throws when it is missing: call it within with_json().
 std::string string_member(const boost::json::object& from, std::string_view member);
 
+// Money
+
+/// The decimals of the shop's currency. Throws CommandFailed.
+boost::asio::awaitable<int> fetch_decimals(ShopClient& shop);
+/// The same for showing amounts; asks nothing for JSON output. Call it before a change, so that its failure
+/// cannot hide one that was made.
+boost::asio::awaitable<int> shown_decimals(Context& context);
+
 // Books
 
 struct Book {
@@ -58,10 +66,10 @@ struct Page {
 
 Book parse_book(const http::Response& response);
 Page parse_page(const http::Response& response);
-std::string show_books(const std::vector<Book>& books, const Style& style);
+std::string show_books(const std::vector<Book>& books, int decimals, const Style& style);
 /// Prints the answer to a command about one book: as text, or its JSON unchanged. Throws CommandFailed unless
 /// the status is 2xx.
-void print_book(Context& context, const http::Response& response);
+void print_book(Context& context, const http::Response& response, int decimals);
 
 /// PATCH /v1/books/{item} with one member, and a key of its own, so that a repetition counts once. Throws
 /// CommandFailed; OutcomeUnknown says how to find out.
@@ -85,7 +93,7 @@ struct Order {
 
 Order parse_order(const http::Response& response);
 /// As print_book().
-void print_order(Context& context, const http::Response& response);
+void print_order(Context& context, const http::Response& response, int decimals);
 
 /// A line of a purchase.
 struct Line {

@@ -72,6 +72,7 @@ private:
     }
 
     awaitable<Event> list(Book) {
+        decimals_ = co_await fetch_decimals(context_.shop);
         const http::Response response = co_await fetch(context_.shop, "/v1/books?limit=1000");
         books_ = parse_page(response).books;
         if (books_.empty()) co_return Event{Event::Kind::notice, "all", "the shop has no books"};
@@ -89,7 +90,8 @@ private:
     awaitable<Event> lookup(Book book) {
         const http::Response response = co_await fetch(context_.shop, "/v1/books/" + std::to_string(book.id));
         const Book found = parse_book(response);
-        co_return Event{Event::Kind::success, found.title, amount(found.cost) + ", " + in_stock(found)};
+        co_return Event{Event::Kind::success, found.title,
+                        amount(found.cost, decimals_) + ", " + in_stock(found)};
     }
 
     awaitable<Event> buy(Book book) {
@@ -101,7 +103,8 @@ private:
         require_success(response);
         const Order order = parse_order(response);
         co_return Event{Event::Kind::success, book.title,
-                        "bought for " + amount(order.total) + ", order " + std::to_string(order.number)};
+                        "bought for " + amount(order.total, decimals_) + ", order " +
+                            std::to_string(order.number)};
     }
 
     awaitable<Event> add_copies(Book book) {
@@ -116,6 +119,7 @@ private:
 
     Context& context_;
     std::vector<Book> books_; ///< as they were at the beginning; only ids, titles and topics are used
+    int decimals_ = 0;        ///< of the currency; known when there are books
     bool may_restock_ = true;
 };
 

@@ -139,11 +139,11 @@ http::Response bad_idempotency_key() {
 }
 
 /// With the client's key, or a random one.
-PurchaseRequest with_key(const http::Request& request, base::Random& random, std::vector<shop::Line> lines) {
+PurchaseRequest with_key(const http::Request& request, base::Random& random, json::OrderRequest order) {
     const auto given = request.header("Idempotency-Key");
-    if (!given) return Purchase{random.uuid(), std::move(lines)};
-    if (shop::is_idempotency_key(*given)) return Purchase{std::string(*given), std::move(lines)};
-    return bad_idempotency_key();
+    if (given && !shop::is_idempotency_key(*given)) return bad_idempotency_key();
+    return Purchase{given ? std::string(*given) : random.uuid(), std::move(order.lines),
+                    order.expected_total};
 }
 
 /// The answers that both surfaces have in common.
@@ -169,13 +169,13 @@ PurchaseRequest parse_buy(const http::Request& request, base::Random& random) {
     if (!item) return http::problem(400, "The parameter \"item\" is missing: /buy?item=N.");
     const auto number = json::parse_positive(*item);
     if (!number) return http::problem(400, "The parameter \"item\" must be a positive integer.");
-    return with_key(request, random, {shop::Line{shop::ItemId{*number}, 1}});
+    return with_key(request, random, {{shop::Line{shop::ItemId{*number}, 1}}, std::nullopt});
 }
 
 PurchaseRequest parse_order(const http::Request& request, base::Random& random) {
-    auto lines = json::parse_order_request(request.body);
-    if (!lines.value) return http::problem(400, lines.problem);
-    return with_key(request, random, std::move(*lines.value));
+    auto order = json::parse_order_request(request.body);
+    if (!order.value) return http::problem(400, order.problem);
+    return with_key(request, random, std::move(*order.value));
 }
 
 http::Response buy_response(const base::result<PurchaseAnswer>& answer) {
@@ -200,6 +200,13 @@ http::Response order_response(const base::result<PurchaseAnswer>& answer) {
     if (answer && answer->result == PurchaseAnswer::Result::out_of_stock)
         return http::problem(409, "Not enough copies in stock; nothing was taken.", "out-of-stock",
                              json::short_member(answer->shortages));
+    if (answer && answer->result == PurchaseAnswer::Result::total_changed)
+        return http::problem(
+            409,
+            "The total is " + std::to_string(answer->order.total) +
+                ", not the expected one; nothing was bought. To buy at this total, use a new "
+                "Idempotency-Key.",
+            "total-changed", json::lines_and_total(answer->order));
     return purchase_refusal(answer);
 }
 
@@ -250,10 +257,11 @@ struct ChangeResponse {
                              "id-taken");
     }
     http::Response operator()(const shop::ConditionFailed& failed) const {
-        return http::problem(412,
-                             "The book is at version " + std::to_string(failed.change_number) +
-                                 ", which If-Match does not list; nothing was changed. Read the book again.",
-                             "version-mismatch");
+        return http::problem(
+            412,
+            "The book is at version " + std::to_string(failed.change_number) +
+                ", which If-Match or If-None-Match rules out; nothing was changed. Read the book again.",
+            "version-mismatch");
     }
     http::Response operator()(const shop::KeyReused&) const {
         return http::problem(422, "This Idempotency-Key was used for another request. Use a new key.",
@@ -293,6 +301,46 @@ std::variant<shop::ChangeTerms, http::Response> parse_change_terms(const http::R
         return http::problem(400, "If-Match must be \"*\" or list entity tags in their quotes, as in ETag.",
                              "bad-if-match");
     return terms;
+}
+
+std::variant<shop::ChangeTerms, http::Response> parse_update_terms(const http::Request& request,
+                                                                   base::WallTime now) {
+    auto parsed = parse_change_terms(request, now);
+    auto* terms = std::get_if<shop::ChangeTerms>(&parsed);
+    const auto excluded = request.header("If-None-Match");
+    if (terms == nullptr || !excluded) return parsed;
+    if (*excluded != "*" && !http::parse_entity_tags(*excluded))
+        return http::problem(400,
+                             "If-None-Match must be \"*\" or list entity tags in their quotes, as in ETag.");
+    if (!terms->expected) terms->expected.emplace(); // fails, and so finds out the book's version
+    std::erase_if(*terms->expected,
+                  [&](std::uint64_t number) { return http::is_not_modified(request, entity_tag(number)); });
+    return parsed;
+}
+
+bool prepare_second_attempt(const http::Request& request, std::string_view outcome,
+                            shop::ChangeTerms& terms) {
+    const auto decoded = shop::decode_catalog_outcome(outcome);
+    const auto* failed = decoded ? std::get_if<shop::ConditionFailed>(&*decoded) : nullptr;
+    if (failed == nullptr || request.header("If-Match").value_or("*") != "*" ||
+        http::is_not_modified(request, entity_tag(failed->change_number)))
+        return false;
+    terms.expected.reset(); // versions never recur, so the condition stays true
+    return true;
+}
+
+bool fails_if_match(const http::Request& request, std::string_view tag) {
+    const auto condition = request.header("If-Match");
+    if (!condition || *condition == "*") return false;
+    const auto tags = http::parse_entity_tags(*condition);
+    const auto matches = [tag](const http::EntityTag& given) { return !given.weak && given.opaque == tag; };
+    return !tags || std::ranges::none_of(*tags, matches);
+}
+
+http::Response feature_level_response(std::uint64_t level) {
+    return http::problem_from(base::Errc::not_ready,
+                              "This request needs feature level " + std::to_string(level) +
+                                  ", which the shop does not use yet: all its replicas have to be upgraded.");
 }
 
 http::Response change_response(const shop::CatalogOutcome& outcome, std::uint64_t version) {

@@ -11,6 +11,7 @@
 #include <boost/json/parse.hpp>
 
 #include <bookstore/base/limits.hpp>
+#include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/base/time.hpp>
 
@@ -47,6 +48,16 @@ void append_line(std::string& out, const shop::SoldLine& line) {
     out += R"(,"cost":)";
     append_number(out, line.cost);
     out += '}';
+}
+
+void append_lines_and_total(std::string& out, const shop::Order& order) {
+    out += R"("lines":[)";
+    for (std::size_t i = 0; i < order.lines.size(); ++i) {
+        if (i > 0) out += ',';
+        append_line(out, order.lines[i]);
+    }
+    out += R"(],"total":)";
+    append_number(out, order.total);
 }
 
 } // namespace
@@ -142,13 +153,27 @@ std::string order(const shop::Order& order) {
     append_string(out, order.key);
     out += R"(,"at":)";
     append_string(out, base::to_iso8601(order.at));
-    out += R"(,"lines":[)";
-    for (std::size_t i = 0; i < order.lines.size(); ++i) {
-        if (i > 0) out += ',';
-        append_line(out, order.lines[i]);
-    }
-    out += R"(],"total":)";
-    append_number(out, order.total);
+    out += ',';
+    append_lines_and_total(out, order);
+    out += '}';
+    return out;
+}
+
+std::string lines_and_total(const shop::Order& order) {
+    std::string out;
+    append_lines_and_total(out, order);
+    return out;
+}
+
+std::string shop_settings(std::string_view name, std::string_view currency, std::string_view locale) {
+    std::string out = R"({"name":)";
+    append_string(out, name);
+    out += R"(,"currency":)";
+    append_string(out, currency);
+    out += R"(,"decimals":)";
+    append_number(out, base::decimals_of(currency));
+    out += R"(,"locale":)";
+    append_string(out, locale);
     out += '}';
     return out;
 }
@@ -286,13 +311,15 @@ Parsed<shop::Line> parse_line(const bj::value& value) {
 
 } // namespace
 
-Parsed<std::vector<shop::Line>> parse_order_request(std::string_view body) {
+Parsed<OrderRequest> parse_order_request(std::string_view body) {
     Memory memory;
     const auto object = parse_object(body, memory);
     if (!object.value) return {std::nullopt, object.problem};
     Reader reader(*object.value);
-    reader.only({"lines"});
+    reader.only({"lines", "expected_total"});
     reader.require("lines");
+    const auto expected_total = reader.integer("expected_total");
+    if (expected_total.value_or(0) < 0) reader.fail("\"expected_total\" must not be negative");
     if (!reader.problem().empty()) return {std::nullopt, reader.problem()};
     const bj::array* array = object.value->at("lines").if_array();
     if (array == nullptr) return {std::nullopt, "\"lines\" must be an array"};
@@ -305,7 +332,7 @@ Parsed<std::vector<shop::Line>> parse_order_request(std::string_view body) {
         lines.push_back(*line.value);
     }
     if (const auto problem = shop::problem_with(lines)) return {std::nullopt, *problem};
-    return {std::move(lines), {}};
+    return {OrderRequest{std::move(lines), expected_total}, {}};
 }
 
 Parsed<BookChange> parse_book_change(std::string_view body, bool with_order) {

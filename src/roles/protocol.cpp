@@ -4,6 +4,8 @@
 #include <chrono>
 #include <type_traits>
 
+#include <bookstore/shop/quoted_key.hpp>
+
 namespace bookstore::roles {
 namespace {
 
@@ -60,8 +62,9 @@ base::result<PurchaseAnswer> answer_repeated(const Purchase& purchase, const Pur
     // An order that is missing was lost with a majority of its group.
     if (!found || !found->order) return base::Errc::outcome_unknown;
     const shop::Order& order = *found->order;
-    const bool same =
-        order.key == purchase.key && shop::same_lines(shop::lines_asked(order.lines), purchase.lines);
+    const bool same = shop::unquoted_key(order.key) == shop::unquoted_key(purchase.key) &&
+                      shop::same_lines(shop::lines_asked(order.lines), purchase.lines) &&
+                      purchase.expected_total.value_or(order.total) == order.total;
     PurchaseAnswer answer;
     answer.result = same ? PurchaseAnswer::Result::bought : PurchaseAnswer::Result::key_reused;
     if (same) answer.order = order;
@@ -162,21 +165,27 @@ void fields(Archive& a, Purchase& purchase) {
 
 template <typename Archive>
 void fields(Archive& a, PurchaseAnswer& answer) {
-    a.choice(answer.result, PurchaseAnswer::Result::repeated);
+    a.choice(answer.result, PurchaseAnswer::Result::total_changed);
     a(answer.order);
     a.list(answer.shortages, line_bytes_min);
     a(answer.item, answer.times);
 }
 
+/// The expected totals follow the list, and only if there is one: other batches are readable at every feature
+/// level.
 template <typename Archive>
 void fields(Archive& a, Purchases& batch) {
+    static_assert(Archive::reading, "encode() writes a batch from pointers");
     a.list(batch.purchases, purchase_bytes_min, Purchases::count_max);
-    if constexpr (Archive::reading) {
-        std::size_t lines = 0;
-        for (const Purchase& purchase : batch.purchases)
-            lines += purchase.lines.size();
-        a.check(lines <= Purchases::lines_max);
-    }
+    std::size_t lines = 0;
+    for (const Purchase& purchase : batch.purchases)
+        lines += purchase.lines.size();
+    a.check(lines <= Purchases::lines_max);
+    if (a.complete()) return;
+    for (Purchase& purchase : batch.purchases)
+        a(purchase.expected_total);
+    a.check(std::ranges::any_of(batch.purchases,
+                                [](const Purchase& one) { return one.expected_total.has_value(); }));
 }
 
 template <typename Archive>
@@ -367,8 +376,19 @@ std::string encode(const std::vector<const Purchase*>& purchases) {
     out(std::uint64_t{purchases.size()});
     for (const Purchase* purchase : purchases)
         out(*purchase);
+    if (std::ranges::any_of(purchases, [](const Purchase* one) { return one->expected_total.has_value(); }))
+        for (const Purchase* purchase : purchases)
+            out(purchase->expected_total);
     return out.take();
 }
+
+std::string encode(const Purchases& batch) {
+    std::vector<const Purchase*> purchases;
+    for (const Purchase& purchase : batch.purchases)
+        purchases.push_back(&purchase);
+    return encode(purchases);
+}
+template base::result<Purchases> decode(std::string_view);
 
 #define MESSAGE(Type)                                                                                        \
     std::string encode(const Type& message) {                                                                \
@@ -387,7 +407,6 @@ MESSAGE(UnconfirmedRequest);
 MESSAGE(UnconfirmedAnswer);
 MESSAGE(Purchase);
 MESSAGE(PurchaseAnswer);
-MESSAGE(Purchases);
 MESSAGE(PurchaseAnswers);
 MESSAGE(FindOrderRequest);
 MESSAGE(FindOrderAnswer);

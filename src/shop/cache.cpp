@@ -313,6 +313,7 @@ struct AffectedTags::Visitor {
         for (const Line& line : sell.lines)
             add(line.item);
     }
+    void operator()(const SellAtTotal& sale) const { (*this)(sale.sell); }
     void operator()(const Update& update) const { add(update.item); }
     void operator()(const AddBook& added) const {
         tags.others_.push_back(new_books_tag());
@@ -325,6 +326,7 @@ struct AffectedTags::Visitor {
     void operator()(const ForgetKeys&) const {}
     void operator()(const KeyAge&) const {}
     void operator()(const HashKeys&) const {}
+    void operator()(const MatchQuotedKeys&) const {}
     void operator()(const LimitMemory&) const {}
     void operator()(const RenumberChanges&) const {} // the group's first command: there are no readers yet
     void operator()(const ContinueOrders&) const {}

@@ -15,6 +15,7 @@
 #include <boost/json/parse.hpp>
 #include <unicode/unistr.h>
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 
 #include "shop/text_records.hpp"
@@ -50,26 +51,29 @@ std::string_view without_formula(std::string_view text) {
     return text;
 }
 
-/// "12.50" -> 1250 with two `decimals`, "12.0" -> 12 with none. The decimal separator is a point or a comma.
-/// Further digits must be zeros. Three digits are refused: 1.300 could mean one thousand three hundred.
-std::optional<std::int64_t> decimal(std::string_view text, std::size_t decimals) {
-    const std::size_t point = std::min(text.find_first_of(".,"), text.size());
-    std::string digits(text.substr(0, point));
-    std::string_view fraction = text.substr(std::min(point + 1, text.size()));
-    if (digits.empty() || fraction.size() == 3 || (point < text.size() && fraction.empty()))
+/// Whether a whole number is written like a price. Only 1500.0 is not: pandas writes integers that way.
+bool looks_like_price(std::string_view whole_number) {
+    const std::size_t point = whole_number.find_first_of(".,");
+    return point != std::string_view::npos && whole_number.substr(point) != ".0";
+}
+
+/// "an amount such as 12.50 or 12,50"
+std::string allowed_price(int decimals) {
+    if (decimals == 0) return "a whole amount such as 1250";
+    const std::string fraction = "5" + std::string(static_cast<std::size_t>(decimals - 1), '0');
+    return "an amount such as 12." + fraction + " or 12," + fraction;
+}
+
+/// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value
+/// does not tell 15.00 from 15.0.
+std::optional<std::string> written_fraction(std::string_view json, const std::string& member) {
+    const std::size_t name = json.find('"' + member + '"');
+    if (name == std::string_view::npos) return std::nullopt;
+    json.remove_prefix(std::min(json.find_first_not_of(": \t\r\n", name + member.size() + 2), json.size()));
+    const std::string_view number = json.substr(0, json.find_first_not_of("0123456789.eE+-"));
+    if (number.find('.') == std::string_view::npos || number.find_first_of("eE") != std::string_view::npos)
         return std::nullopt;
-    for (std::size_t i = 0; i < std::max(decimals, fraction.size()); ++i) {
-        const char digit = i < fraction.size() ? fraction[i] : '0';
-        if (i < decimals)
-            digits += digit;
-        else if (digit != '0')
-            return std::nullopt;
-    }
-    std::int64_t value = 0;
-    const auto [end, failure] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-    if (end != digits.data() + digits.size()) return std::nullopt;
-    if (failure == std::errc::result_out_of_range) return std::numeric_limits<std::int64_t>::max();
-    return failure == std::errc{} ? std::optional(value) : std::nullopt;
+    return std::string(number);
 }
 
 /// Converts a JSON value to the text of a cell. Nothing for arrays and objects.
@@ -286,7 +290,9 @@ void CatalogFile::Reader::take_members(const TextRecord& record, BookRow& row) {
         const std::string name(member.key());
         const Field field = field_of(name);
         if (field == no_field) continue;
-        auto cell = cell_of(member.value());
+        auto cell =
+            field == cost && member.value().is_double() ? written_fraction(record.json, name) : std::nullopt;
+        if (!cell) cell = cell_of(member.value());
         if (!cell)
             row.problems.push_back(
                 {row.line, std::string(field_names[field]), name + " must be a text or a number"});
@@ -348,17 +354,18 @@ std::int64_t CatalogFile::Reader::number_in(BookRow& row, Field field) {
         return std::int64_t{0};
     };
     if (text.empty()) return refuse(" is missing");
-    const auto value = decimal(without_formula(text), field == price ? 2 : 0);
-    if (value) return *value;
-    return refuse(
-        " '" + text.substr(0, 40) +
-        (field == price
-             ? "': allowed is an amount such as 12.50 or 12,50, without currency and thousands "
-               "separator"
-             : "': allowed is a whole number, without thousands separator" +
-                   std::string(field == cost ? ", of the smallest currency unit; amounts such as 12.50 "
-                                               "need a column named price"
-                                             : "")));
+    const std::string_view written = without_formula(text);
+    const auto value = base::parse_amount(written, field == price ? options_.decimals : 0);
+    const bool may_be_price = field == cost && options_.decimals > 0;
+    if (value && !(may_be_price && looks_like_price(written))) return *value;
+    const std::string allowed = " '" + text.substr(0, 40) + "': allowed is ";
+    if (field == price)
+        return refuse(allowed + allowed_price(options_.decimals) +
+                      ", without currency and thousands separator");
+    return refuse(allowed + "a whole number, without thousands separator" +
+                  (may_be_price
+                       ? ", of the smallest currency unit; amounts such as 12.50 need a column named price"
+                       : ""));
 }
 
 /// Rows with problems also use up an id, so that later books keep theirs when the file is corrected.

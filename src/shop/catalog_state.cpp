@@ -8,6 +8,7 @@
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/shop/quoted_key.hpp>
 
 #include "shop/inventory.hpp"
 #include "shop/remembered_outcomes.hpp"
@@ -25,6 +26,7 @@ constexpr std::string_view outcomes_name = "outcomes";
 constexpr std::string_view changes_name = "changes";
 constexpr std::string_view memory_name = "memory";
 constexpr std::string_view hash_keys_name = "hash_keys";
+constexpr std::string_view quoted_keys_name = "quoted_keys";
 constexpr std::string_view age_sales_name = "age_sales";
 constexpr std::string_view age_outcomes_name = "age_outcomes";
 constexpr std::string_view age_seconds_name = "age_seconds";
@@ -61,27 +63,38 @@ std::vector<RefusedLine> refused_lines(const std::vector<Line>& lines, const Unk
     return refused;
 }
 
+std::vector<RefusedLine> refused_lines(const std::vector<Line>& /*lines*/, const TotalChanged& changed) {
+    std::vector<RefusedLine> refused;
+    for (const SoldLine& line : changed.lines)
+        refused.push_back({{line.item, line.quantity}, std::nullopt, false, line.cost});
+    return refused;
+}
+
 } // namespace
 
 struct CatalogState::Impl {
     using Kind = RememberedOutcomes::Kind;
+    using ExpectedTotal = std::optional<std::int64_t>;
 
     explicit Impl(InventoryObserver* observer) : inventory(observer) {}
 
     CatalogOutcome apply(const LoadCatalog& load);
-    CatalogOutcome apply(const Sell& sell);
+    CatalogOutcome apply(const Sell& sell, ExpectedTotal total = {});
+    CatalogOutcome apply(const SellAtTotal& sale) { return apply(sale.sell, sale.total); }
     CatalogOutcome apply(const Update& update);
     CatalogOutcome apply(const AddBook& add);
     CatalogOutcome apply(const ConfirmSales& confirm);
     CatalogOutcome apply(const ForgetKeys& forget);
     CatalogOutcome apply(const KeyAge& age);
     CatalogOutcome apply(const HashKeys& hash);
+    CatalogOutcome apply(const MatchQuotedKeys& match);
     CatalogOutcome apply(const LimitMemory& limit);
     CatalogOutcome apply(const RenumberChanges& renumber);
     CatalogOutcome apply(const ContinueOrders& orders);
 
-    CatalogOutcome sell_new(const Sell& sell);
-    CatalogOutcome sell_again(const Sell& sell, OrderNumber number);
+    std::optional<std::string> remembered_form(const std::string& key) const;
+    CatalogOutcome sell_new(const Sell& sell, ExpectedTotal total);
+    CatalogOutcome sell_again(const Sell& sell, ExpectedTotal total, OrderNumber number);
     CatalogOutcome refuse(const Sell& sell, const auto& refusal);
     CatalogOutcome change_once(const ChangeTerms& terms, std::uint64_t request, auto make_change);
     CatalogOutcome update_book(const Update& update);
@@ -100,6 +113,7 @@ struct CatalogState::Impl {
     std::uint64_t parts = 0; ///< loaded parts of the first catalogue
     bool open = false;
     bool waiting = false;         ///< open, but waits for ContinueOrders
+    bool quoted_keys = false;     ///< MatchQuotedKeys was applied
     std::uint64_t memory_max = 0; ///< 0: never set
     bool shop_changed = false;    ///< rows of the table `shop` changed since take_changes()
     base::RowHasher request_hasher;
@@ -123,20 +137,36 @@ CatalogOutcome CatalogState::Impl::apply(const LoadCatalog& load) {
     return Done{};
 }
 
-CatalogOutcome CatalogState::Impl::apply(const Sell& sell) {
-    if (!open || waiting) return NotReady{};
-    if (!is_idempotency_key(sell.key) || problem_with(sell.lines)) return InvalidCommand{};
-    if (const auto number = sales.find(sell.key)) return sell_again(sell, *number);
-    auto remembered = outcomes.find(sell.key);
-    if (!remembered) return sell_new(sell);
-    if (!same_lines(remembered->lines, sell.lines)) return KeyReused{};
-    // Another attempt may be as recent as this one, so keep the refusal as long as a new one.
-    outcomes.renew_refusal(sell.key);
-    shop_changed = true;
-    return std::move(remembered->outcome);
+/// The other form of `key`, if only that one is remembered.
+std::optional<std::string> CatalogState::Impl::remembered_form(const std::string& key) const {
+    if (!quoted_keys) return std::nullopt;
+    const auto is_remembered = [this](std::string_view form) {
+        return sales.find(form) || outcomes.find(form);
+    };
+    auto other = other_form(key);
+    return other && is_remembered(*other) && !is_remembered(key) ? std::move(other) : std::nullopt;
 }
 
-CatalogOutcome CatalogState::Impl::sell_again(const Sell& sell, OrderNumber number) {
+CatalogOutcome CatalogState::Impl::apply(const Sell& sell, ExpectedTotal total) {
+    if (!open || waiting) return NotReady{};
+    if (!is_idempotency_key(sell.key) || problem_with(sell.lines)) return InvalidCommand{};
+    const auto other = remembered_form(sell.key);
+    const std::string& key = other ? *other : sell.key;
+    // Sold would let the caller record the order under its own form of the key.
+    if (const auto number = sales.find(key))
+        return other ? AlreadySold{*number} : sell_again(sell, total, *number);
+    auto remembered = outcomes.find(key);
+    if (!remembered) return sell_new(sell, total);
+    if (!same_lines(remembered->lines, sell.lines)) return KeyReused{};
+    const auto* changed = std::get_if<TotalChanged>(&remembered->outcome);
+    if (changed != nullptr && (!total || total == total_of(changed->lines))) return KeyReused{};
+    // Another attempt may be as recent as this one, so keep the refusal as long as a new one.
+    outcomes.renew_refusal(key);
+    shop_changed = true;
+    return with_titles(std::move(remembered->outcome));
+}
+
+CatalogOutcome CatalogState::Impl::sell_again(const Sell& sell, ExpectedTotal total, OrderNumber number) {
     if (MUTANT("takes-copies-again"))
         for (const Line& line : sell.lines)
             if (const Book* book = inventory.find(line.item); book != nullptr && book->stock >= line.quantity)
@@ -144,10 +174,11 @@ CatalogOutcome CatalogState::Impl::sell_again(const Sell& sell, OrderNumber numb
     auto sale = sales.unconfirmed(number);
     if (!sale) return AlreadySold{number};
     if (sale->key != sell.key || !same_lines(lines_asked(sale->lines), sell.lines)) return KeyReused{};
+    if (total && total != sale->total) return KeyReused{};
     return Sold{number, std::move(sale->lines), sale->total, sale->at};
 }
 
-CatalogOutcome CatalogState::Impl::sell_new(const Sell& sell) {
+CatalogOutcome CatalogState::Impl::sell_new(const Sell& sell, ExpectedTotal total) {
     OutOfStock refusal;
     Sold sold{{}, {}, 0, sell.at};
     sold.lines.reserve(sell.lines.size());
@@ -158,10 +189,11 @@ CatalogOutcome CatalogState::Impl::sell_new(const Sell& sell) {
         sold.lines.push_back({line.item, book->title, line.quantity, book->cost});
     }
     if (!refusal.items.empty()) return refuse(sell, refusal);
+    sold.total = total_of(sold.lines);
+    if (total && total != sold.total) return refuse(sell, TotalChanged{std::move(sold.lines)});
     if (sales.bytes() >= limit()) return MemoryFull{};
     for (const Line& line : sell.lines)
         inventory.sell(line.item, line.quantity);
-    sold.total = total_of(sold.lines);
     sold.number = sales.add(sell.key, sold);
     shop_changed = true;
     return sold;
@@ -180,8 +212,9 @@ CatalogOutcome CatalogState::Impl::change_once(const ChangeTerms& terms, std::ui
     if (!open) return NotReady{};
     if (terms.key.empty()) return make_change();
     if (!is_idempotency_key(terms.key)) return InvalidCommand{};
-    if (sales.find(terms.key)) return KeyReused{};
-    if (auto remembered = outcomes.find(terms.key)) {
+    const std::string key = remembered_form(terms.key).value_or(terms.key);
+    if (sales.find(key)) return KeyReused{};
+    if (auto remembered = outcomes.find(key)) {
         if (remembered->request != request) return KeyReused{};
         if (MUTANT("changes-again")) make_change();
         return with_titles(std::move(remembered->outcome));
@@ -197,7 +230,7 @@ CatalogOutcome CatalogState::Impl::change_once(const ChangeTerms& terms, std::ui
     return outcome;
 }
 
-/// Remembered changes have no title and topic, because those never change.
+/// Remembered outcomes have no title and topic, because those never change.
 CatalogOutcome CatalogState::Impl::with_titles(CatalogOutcome outcome) const {
     const auto complete = [this](Book& book) {
         const Book* current = inventory.find(book.id);
@@ -207,6 +240,9 @@ CatalogOutcome CatalogState::Impl::with_titles(CatalogOutcome outcome) const {
     };
     if (auto* updated = std::get_if<Updated>(&outcome)) complete(updated->book);
     if (auto* refused = std::get_if<UpdateRefused>(&outcome)) complete(refused->book);
+    if (auto* changed = std::get_if<TotalChanged>(&outcome))
+        for (SoldLine& line : changed->lines)
+            if (const Book* book = inventory.find(line.item)) line.title = book->title;
     return outcome;
 }
 
@@ -280,6 +316,11 @@ CatalogOutcome CatalogState::Impl::apply(const HashKeys& /*hash*/) {
     return Done{};
 }
 
+CatalogOutcome CatalogState::Impl::apply(const MatchQuotedKeys& /*match*/) {
+    quoted_keys = shop_changed = true;
+    return Done{};
+}
+
 CatalogOutcome CatalogState::Impl::apply(const LimitMemory& limit) {
     if (limit.bytes == 0 || limit.bytes > std::numeric_limits<std::int64_t>::max()) return InvalidCommand{};
     memory_max = limit.bytes;
@@ -331,6 +372,8 @@ void CatalogState::Impl::load_shop_row(const base::Row& row) {
         memory_max = in.number();
     else if (name == hash_keys_name)
         in.integer(1, 1), outcomes.hash_keys();
+    else if (name == quoted_keys_name)
+        quoted_keys = in.integer(1, 1) == 1;
     else if (name == age_sales_name)
         age().sales = OrderNumber{at_most(order_number_max)};
     else if (name == age_outcomes_name)
@@ -349,6 +392,7 @@ void CatalogState::Impl::visit_shop_rows(auto visit) const {
     if (inventory.last_change() > 0) visit(changes_name, static_cast<std::int64_t>(inventory.last_change()));
     if (memory_max != 0) visit(memory_name, static_cast<std::int64_t>(memory_max));
     if (outcomes.hashes_keys()) visit(hash_keys_name, std::int64_t{1});
+    if (quoted_keys) visit(quoted_keys_name, std::int64_t{1});
     if (key_age) {
         visit(age_sales_name, static_cast<std::int64_t>(number(key_age->sales)));
         visit(age_outcomes_name, static_cast<std::int64_t>(key_age->outcomes));
@@ -519,6 +563,10 @@ std::optional<KeyAge> CatalogState::key_age() const {
 
 bool CatalogState::hashes_keys() const {
     return impl_->outcomes.hashes_keys();
+}
+
+bool CatalogState::matches_quoted_keys() const {
+    return impl_->quoted_keys;
 }
 
 bool CatalogState::crowded_by_refusals() const {

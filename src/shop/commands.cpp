@@ -18,8 +18,8 @@ namespace {
 template <typename Variant>
 using Kinds = std::array<std::uint8_t, std::variant_size_v<Variant>>;
 
-constexpr Kinds<CatalogCommand> catalog_command_kinds{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11};
-constexpr Kinds<CatalogOutcome> catalog_outcome_kinds{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13};
+constexpr Kinds<CatalogCommand> catalog_command_kinds{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13};
+constexpr Kinds<CatalogOutcome> catalog_outcome_kinds{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14};
 constexpr Kinds<OrderCommand> order_command_kinds{1};
 constexpr Kinds<OrderOutcome> order_outcome_kinds{1, 2};
 
@@ -44,6 +44,7 @@ struct Fields {
         code(load.part, load.last, load.books, load.waits_for_order_number);
     }
     static void of(auto& code, Is<Sell> auto& sell) { code(sell.key, sell.lines, sell.at); }
+    static void of(auto& code, Is<SellAtTotal> auto& sale) { code(sale.sell, sale.total); }
     static void of(auto& code, Is<Update> auto& update) {
         code(update.item);
         code.optionals(update.delta, update.cost, update.terms.expected);
@@ -70,6 +71,7 @@ struct Fields {
     static void of(auto& code, Is<AlreadySold> auto& sold) { code(sold.number); }
     static void of(auto& code, Is<OutOfStock> auto& refusal) { code(refusal.items); }
     static void of(auto& code, Is<UnknownItem> auto& unknown) { code(unknown.item); }
+    static void of(auto& code, Is<TotalChanged> auto& changed) { code(changed.lines); }
     static void of(auto& code, Is<Updated> auto& updated) { code(updated.book); }
     static void of(auto& code, Is<UpdateRefused> auto& refused) { code(refused.book); }
     static void of(auto& code, Is<ConditionFailed> auto& failed) { code(failed.change_number); }

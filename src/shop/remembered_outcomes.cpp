@@ -51,13 +51,18 @@ RememberedOutcomes::Remembered RememberedOutcomes::recall(Kind kind, const Recor
     INVARIANT(lines.has_value());
     OutOfStock out_of_stock;
     std::optional<UnknownItem> unknown;
+    TotalChanged changed;
     for (const RefusedLine& refused : *lines) {
         remembered.lines.push_back(refused.line);
         if (refused.unknown) unknown = UnknownItem{refused.line.item};
         if (refused.left) out_of_stock.items.push_back({refused.line.item, *refused.left});
+        if (refused.cost)
+            changed.lines.push_back({refused.line.item, "", refused.line.quantity, *refused.cost});
     }
     if (unknown)
         remembered.outcome = *unknown;
+    else if (!changed.lines.empty())
+        remembered.outcome = std::move(changed);
     else
         remembered.outcome = std::move(out_of_stock);
     return remembered;

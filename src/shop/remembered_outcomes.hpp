@@ -25,7 +25,7 @@ public:
     struct Remembered {
         std::vector<Line> lines;                ///< requested; empty for a change
         std::optional<std::uint64_t> request{}; ///< RememberedChange::request; only for a change
-        CatalogOutcome outcome;
+        CatalogOutcome outcome;                 ///< without titles and topics
     };
 
     std::optional<Remembered> find(std::string_view key) const;

@@ -82,6 +82,8 @@ RefusedLine scan_refused(Scanner& in) {
     RefusedLine refused{in.line()};
     if (in.skip(", unknown")) {
         refused.unknown = true;
+    } else if (in.skip(" @ ")) {
+        refused.cost = in.integer<std::int64_t>();
     } else if (in.skip(", ")) {
         refused.left = in.integer<std::int64_t>();
         in.expect(" left");
@@ -165,6 +167,7 @@ std::string to_text(const std::vector<RefusedLine>& lines) {
         if (!text.empty()) text += '\n';
         append_line(text, refused.line.item, refused.line.quantity);
         if (refused.unknown) text += ", unknown";
+        if (refused.cost) append(text += " @ ", *refused.cost);
         if (!refused.left) continue;
         text += ", ";
         append(text, *refused.left);
@@ -221,7 +224,12 @@ std::optional<std::vector<SoldLine>> parse_sold_lines(std::string_view text) {
 }
 
 std::optional<std::vector<RefusedLine>> parse_refused_lines(std::string_view text) {
-    return parse_lines(text, scan_refused);
+    auto lines = parse_lines(text, scan_refused);
+    if (!lines) return std::nullopt;
+    const auto fits = [priced = lines->front().cost.has_value()](const RefusedLine& line) {
+        return line.cost.has_value() == priced && line.cost.value_or(0) >= 0 && line.cost <= amount_max;
+    };
+    return std::ranges::all_of(*lines, fits) ? std::move(lines) : std::nullopt;
 }
 
 std::optional<RememberedChange> parse_change(std::string_view text) {

@@ -96,7 +96,8 @@ private:
 // escaping:
 //     sold       "<item> x <quantity> @ <cost> <title>"
 //     refused    "<item> x <quantity>", then ", <stock> left" for an item with insufficient stock, or
-//                ", unknown" for an item that does not exist
+//                ", unknown" for an item that does not exist; or in each line " @ <cost>" when the total had
+//                changed
 // A change has one line, "request <hash>: ", then
 //     made       "<item> x <stock> @ <cost>, version <change number>"
 //     refused    the same with ", refused", or "<item> unknown", or "id taken"
@@ -112,6 +113,7 @@ struct RefusedLine {
     Line line;
     std::optional<std::int64_t> left = {}; ///< the stock, if it was insufficient
     bool unknown = false;                  ///< the item did not exist
+    std::optional<std::int64_t> cost = {}; ///< of one copy, if the total was not the expected one
 };
 
 /// Outcome of a change that had an idempotency key.

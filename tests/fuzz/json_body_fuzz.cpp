@@ -22,7 +22,7 @@ void book(std::string_view body) {
 void order(std::string_view body) {
     const auto parsed = json::parse_order_request(body);
     INVARIANT(parsed.value.has_value() != !parsed.problem.empty());
-    if (parsed.value) INVARIANT(!shop::problem_with(*parsed.value));
+    if (parsed.value) INVARIANT(!shop::problem_with(parsed.value->lines));
 }
 
 void change(std::string_view body, bool with_order) {

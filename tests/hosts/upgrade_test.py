@@ -34,7 +34,7 @@ class Upgrade(unittest.TestCase):
                 run(HOSTS, 'copy', newer, host, '/root/newer')
         self.assertEqual([1, 1], feature_levels())
         self.assertEqual(0, subprocess.run([HOSTS.with_name('drill'), 'upgrade'], check=False).returncode)
-        wait_until(lambda: feature_levels() == [4, 4], 'the new feature level')
+        wait_until(lambda: feature_levels() == [5, 5], 'the new feature level')
 
         on(3, 'apt-get install -y --allow-downgrades ./bookstored_*.deb')
         refusal = 'its group uses feature level 4, and this process supports 1'

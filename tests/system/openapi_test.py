@@ -44,6 +44,7 @@ REFUSALS = [
     ('getWebFile', 304, {'If-None-Match': '*'}),
     ('getWebFile', 404, dict(file='none')),
     ('getBook', 304, {'If-None-Match': '*'}),
+    ('getBook', 412, {'If-Match': '"999999"'}),
     ('getBook', 404, dict(id=99_999)),
     ('changeBook', 404, dict(id=99_999)),
     ('changeBook', 409, dict(id=2, body={'delta': -1})),
@@ -208,7 +209,8 @@ class OpenApi(unittest.TestCase):
     def try_operation(self, operation, role):
         refused = {status for name, status, _ in REFUSALS if name == operation.name} if operation.name in ('getBackup', 'readBackup', 'addMember', 'removeMember') else set()
         self.assertTrue((status := self.ask(operation.name, role).status) < 300 or status in refused)
-        self.assertEqual(400, self.ask(operation.name, role, more='%zz').status)
+        is_page = operation.name in ('getShop', 'getConsole', 'getWebFile')
+        self.assertEqual(200 if is_page else 400, self.ask(operation.name, role, more='%zz').status)
         if operation.path.startswith('/v1/'):
             unknown = self.ask(operation.name, role, more='page=2')
             named = {p['name'] for p in operation.parameters if p['in'] == 'query'}

@@ -27,6 +27,11 @@ std::string order(const shop::Order& order);
 /// `"short": [{"item": 1, "stock": 0}]`, a member for http::problem().
 std::string short_member(const std::vector<shop::Shortage>& shortages);
 
+/// `"lines": [...], "total": 400`, the last members of an order.
+std::string lines_and_total(const shop::Order& order);
+/// GET /v1/shop.
+std::string shop_settings(std::string_view name, std::string_view currency, std::string_view locale);
+
 /// A value from a client, or the problem with it, for the client. An integer may be written as 5, 5.0 or 5e0.
 template <typename T>
 struct Parsed {
@@ -34,8 +39,13 @@ struct Parsed {
     std::string problem;
 };
 
-/// {"lines": [{"item": 1, "quantity": 1}, ...]}; quantity may be left out (1).
-Parsed<std::vector<shop::Line>> parse_order_request(std::string_view body);
+struct OrderRequest {
+    std::vector<shop::Line> lines;
+    std::optional<std::int64_t> expected_total;
+};
+/// {"lines": [{"item": 1, "quantity": 1}, ...], "expected_total": int}; quantity (1) and expected_total may
+/// be left out.
+Parsed<OrderRequest> parse_order_request(std::string_view body);
 
 struct BookChange {
     std::optional<std::int64_t> delta;

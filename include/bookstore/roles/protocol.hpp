@@ -116,6 +116,9 @@ struct NewLeader {
 struct Purchase {
     std::string key;
     std::vector<shop::Line> lines;
+    /// Buys only at this total. Both groups need the feature level of shop::SellAtTotal. Encoded only as part
+    /// of Purchases.
+    std::optional<std::int64_t> expected_total = {};
 };
 /// The outcome of a purchase. An unknown outcome is an error instead.
 struct PurchaseAnswer {
@@ -128,9 +131,10 @@ struct PurchaseAnswer {
         /// answer_repeated(). The order server does not read it here: a disk read would delay the whole
         /// batch.
         repeated,
+        total_changed,
     };
     Result result = Result::bought;
-    shop::Order order;                     ///< bought; repeated: the number only
+    shop::Order order;                     ///< bought; repeated: the number; total_changed: lines and total
     std::vector<shop::Shortage> shortages; ///< out_of_stock
     std::uint64_t item = 0;                ///< unknown_item
     TierTimes times{};

@@ -43,6 +43,7 @@ struct CatalogFileOptions {
     /// Numbers books without an id, beginning here and continuing after the highest id so far. If not set,
     /// each book needs an id.
     std::optional<std::uint64_t> first_id;
+    int decimals = 2; ///< of the shop's currency
 };
 
 struct RowProblem {

@@ -40,7 +40,7 @@ public:
 ///   sold_keys(number, hash)
 ///       XXH3 of the idempotency key of each remembered sale, confirmed or not
 ///   outcomes(number, key, at, kind, outcome)
-///       refusal   of a purchase: out of stock, or an unknown item; e.g. "3 x 2, 1 left"
+///       refusal   of a purchase: out of stock, an unknown item or another total; e.g. "3 x 2, 1 left"
 ///       change    of a book, made with an idempotency key; e.g. "request 8129: 3 x 7 @ 300, version 42"
 ///       In rows added after HashKeys, `key` is "hash " and the XXH3 of the key, and `at` of a refusal is
 ///       rounded down to the hour.
@@ -52,6 +52,7 @@ public:
 ///       changes   last change number
 ///       memory    limit for remembered outcomes in bytes
 ///       hash_keys 1 after HashKeys
+///       quoted_keys 1 after MatchQuotedKeys
 ///       age_sales, age_outcomes, age_seconds   the last KeyAge
 class CatalogState final : public base::StateMachine {
 public:
@@ -102,6 +103,7 @@ public:
     std::uint64_t sales_bytes() const;     ///< at memory_max(), new purchases are refused
     std::optional<KeyAge> key_age() const; ///< the last one that was applied
     bool hashes_keys() const;              ///< HashKeys was applied
+    bool matches_quoted_keys() const;      ///< MatchQuotedKeys was applied
     /// Refusals use more than half of their memory.
     bool crowded_by_refusals() const;
     /// A command that forgets at most `limit` outcomes of each kind, the oldest, numbered up to `until`. The

@@ -21,7 +21,8 @@ namespace bookstore::shop {
 ///   2: the catalog can be asked for its topics
 ///   3: the command KeyAge
 ///   4: the command HashKeys
-inline constexpr std::uint64_t feature_level = 4;
+///   5: the commands SellAtTotal and MatchQuotedKeys; purchases with an expected total
+inline constexpr std::uint64_t feature_level = 5;
 
 // ---- Commands of the catalog group ----
 
@@ -44,6 +45,16 @@ struct Sell {
     base::WallTime at{};
 
     bool operator==(const Sell&) const = default;
+};
+
+/// Sells only if the lines cost exactly `total`.
+struct SellAtTotal {
+    static constexpr std::uint64_t feature_level = 5;
+
+    Sell sell;
+    std::int64_t total = 0;
+
+    bool operator==(const SellAtTotal&) const = default;
 };
 
 /// Idempotency key and precondition of a change to a book.
@@ -113,6 +124,14 @@ struct HashKeys {
     bool operator==(const HashKeys&) const = default;
 };
 
+/// From now on, an idempotency key in quotes and the same key without them are one key. A key is remembered
+/// as it was first sent.
+struct MatchQuotedKeys {
+    static constexpr std::uint64_t feature_level = 5;
+
+    bool operator==(const MatchQuotedKeys&) const = default;
+};
+
 /// Limits the memory for remembered outcomes. See CatalogState::memory_max().
 struct LimitMemory {
     std::uint64_t bytes = 0;
@@ -138,8 +157,9 @@ struct ContinueOrders {
     bool operator==(const ContinueOrders&) const = default;
 };
 
-using CatalogCommand = std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory,
-                                    RenumberChanges, ContinueOrders, KeyAge, HashKeys>;
+using CatalogCommand =
+    std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory, RenumberChanges,
+                 ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys>;
 
 // ---- Commands of the order group ----
 
@@ -175,7 +195,8 @@ struct Sold {
 
     bool operator==(const Sold&) const = default;
 };
-/// The key was used for a sale whose order is recorded. The caller has to compare key and lines.
+/// The key was used for a sale whose order is recorded, or that has the key in its other form. The caller has
+/// to compare key, lines and total with the order.
 struct AlreadySold {
     OrderNumber number{};
 
@@ -199,6 +220,13 @@ struct UnknownItem {
     ItemId item{};
 
     bool operator==(const UnknownItem&) const = default;
+};
+/// Nothing was taken: the lines cost another total than SellAtTotal named. Remembered like OutOfStock,
+/// because the price may change back before a late attempt arrives.
+struct TotalChanged {
+    std::vector<SoldLine> lines; ///< with the prices at that time
+
+    bool operator==(const TotalChanged&) const = default;
 };
 /// The book after the change.
 struct Updated {
@@ -233,7 +261,7 @@ struct ConditionFailed {
 
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
-                 InvalidCommand, NotReady, MemoryFull, ConditionFailed>;
+                 InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged>;
 using OrderOutcome = std::variant<Done, InvalidCommand>;
 
 // ---- Encoding ----

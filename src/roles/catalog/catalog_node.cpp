@@ -179,17 +179,19 @@ awaitable<http::Response> CatalogNode::update(http::Request request) {
     const auto change = json::parse_book_change(request.body, true);
     if (!change.value) co_return http::problem(400, change.problem);
 
-    auto parsed = parse_change_terms(request, context_.scheduler.wall_now());
+    auto parsed = parse_update_terms(request, context_.scheduler.wall_now());
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
     auto& terms = std::get<shop::ChangeTerms>(parsed);
     const bool has_key = !terms.key.empty();
-    const std::string command = encode(shop::CatalogCommand{
-        shop::Update{shop::ItemId{*number}, change.value->delta, change.value->cost, std::move(terms)}});
     base::result<replication::CommandResult> applied = Errc::not_leader;
-    if (change.value->order == 0)
-        applied = co_await replica_.propose(command, request.deadline); // forwarded already
-    else
-        applied = co_await replica_.propose_anywhere(command, request.deadline);
+    do {
+        const std::string command = encode(shop::CatalogCommand{
+            shop::Update{shop::ItemId{*number}, change.value->delta, change.value->cost, terms}});
+        if (change.value->order == 0)
+            applied = co_await replica_.propose(command, request.deadline); // forwarded already
+        else
+            applied = co_await replica_.propose_anywhere(command, request.deadline);
+    } while (applied && prepare_second_attempt(request, applied->outcome, terms));
     const std::string shortage = replica_.status().shortage;
     if (!applied && applied.error() == Errc::overloaded && !shortage.empty())
         co_return disk_full_response(shortage);

@@ -58,7 +58,8 @@ private:
     // Changes to the catalogue, proposed to its leader.
     awaitable<http::Response> change_book(http::Request request); ///< PATCH /v1/books/{id}
     awaitable<http::Response> add_book(http::Request request);    ///< POST /v1/books
-    awaitable<http::Response> propose(shop::CatalogCommand command, bool has_key, base::TimePoint deadline);
+    awaitable<http::Response> propose(shop::CatalogCommand command, bool has_key,
+                                      const http::Request& request);
 
     NodeContext context_;
     frontend::FrontendMetrics metrics_;
@@ -110,6 +111,11 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/invalidate", [this](Request r) { return frontend::invalidate(cache_, r); },
          Access::cluster},
         // /v1.
+        {Verb::get, "/v1/shop",
+         [&config = context_.config](Request) {
+             return http::json_response(
+                 json::shop_settings(config.shop_name, config.currency, config.locale));
+         }},
         {Verb::get, "/v1/books?topic&q&limit&after", read(&parse_books)},
         {Verb::get, "/v1/books/{id}", read(&parse_book)},
         {Verb::get, "/v1/topics?limit&after", read(&parse_topics)},
@@ -136,8 +142,10 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/openapi.json",
          [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
     };
-    for (http::Route& route : frontend::web_routes(context_.config))
+    for (http::Route& route : frontend::web_routes(context_.config)) {
+        route.pattern += "?*"; // other sites add parameters to their links
         routes.push_back(std::move(route));
+    }
     if (context_.config.get_buy) routes.push_back({Verb::get, "/buy", buy, Access::open, false});
     return routes;
 }
@@ -203,14 +211,14 @@ awaitable<http::Response> FrontendNode::change_book(http::Request request) {
     if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
     const auto change = json::parse_book_change(request.body, false);
     if (!change.value) co_return http::problem(400, change.problem);
-    auto parsed = parse_change_terms(request, context_.scheduler.wall_now());
+    auto parsed = parse_update_terms(request, context_.scheduler.wall_now());
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
     auto& terms = std::get<shop::ChangeTerms>(parsed);
     const bool has_key = !terms.key.empty();
     // Named: GCC 12 destroys a temporary that is converted in a co_await expression twice.
     shop::CatalogCommand command =
         shop::Update{shop::ItemId{*item}, change.value->delta, change.value->cost, std::move(terms)};
-    co_return co_await propose(std::move(command), has_key, request.deadline);
+    co_return co_await propose(std::move(command), has_key, request);
 }
 
 awaitable<http::Response> FrontendNode::add_book(http::Request request) {
@@ -224,15 +232,19 @@ awaitable<http::Response> FrontendNode::add_book(http::Request request) {
         co_return http::problem(412, "If-Match names versions of a book; a new book has none.");
     const bool has_key = !terms.key.empty();
     shop::CatalogCommand command = shop::AddBook{std::move(*book.value), std::move(terms)};
-    co_return co_await propose(std::move(command), has_key, request.deadline);
+    co_return co_await propose(std::move(command), has_key, request);
 }
 
 /// Without a key, a change is repeated only when it certainly had no effect.
 awaitable<http::Response> FrontendNode::propose(shop::CatalogCommand command, bool has_key,
-                                                base::TimePoint deadline) {
+                                                const http::Request& request) {
     const auto repeat = has_key ? cluster::Repeat::always : cluster::Repeat::if_refused;
-    const auto applied =
-        co_await propose_to(catalog_, catalog_group_methods, shop::encode(command), deadline, repeat);
+    auto applied =
+        co_await propose_to(catalog_, catalog_group_methods, shop::encode(command), request.deadline, repeat);
+    auto* update = std::get_if<shop::Update>(&command);
+    if (applied && update != nullptr && prepare_second_attempt(request, applied->outcome, update->terms))
+        applied = co_await propose_to(catalog_, catalog_group_methods, shop::encode(command),
+                                      request.deadline, repeat);
     if (!applied) {
         const std::string full = applied.error() == base::Errc::overloaded ? selector_.full_disks() : "";
         co_return full.empty() ? change_failure(applied.error(), has_key) : disk_full_response(full);

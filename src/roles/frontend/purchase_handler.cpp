@@ -1,5 +1,6 @@
 #include "roles/frontend/purchase_handler.hpp"
 
+#include <algorithm>
 #include <variant>
 
 #include <prometheus/counter.h>
@@ -8,6 +9,7 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/shop/quoted_key.hpp>
 
 #include "roles/frontend/event_feed.hpp"
 
@@ -31,7 +33,11 @@ public:
                     request.deadline, purchase_retries),
           responder_(std::move(responder)) {}
 
-    void start() { dispatch(attempts_.try_next(handler_.batcher_.open_batch())); }
+    void start() {
+        if (has_feature_level()) return dispatch(attempts_.try_next(handler_.batcher_.open_batch()));
+        const auto waiting = [self = shared_from_this()] { return wait_for_feature_level(self); };
+        net::spawn(handler_.context_.executor, "purchase", waiting);
+    }
 
     void on_response(const Answer& answer) override {
         if (answer) {
@@ -49,6 +55,35 @@ public:
     }
 
 private:
+    bool has_feature_level() const {
+        const auto has = [this](cluster::Role role) {
+            return handler_.selector_.feature_level(role) >= shop::SellAtTotal::feature_level;
+        };
+        return !purchase.expected_total || (has(cluster::Role::catalog) && has(cluster::Role::order));
+    }
+    /// A new shop raises its level at once, but only the next heartbeat tells of it.
+    static awaitable<void> wait_for_feature_level(std::shared_ptr<PurchaseAttempt> self) {
+        constexpr base::Duration poll_interval = base::milliseconds(50);
+        const NodeContext& context = self->handler_.context_;
+        const auto until =
+            self->began_ + std::min(2 * context.config.health.interval, (self->deadline_ - self->began_) / 2);
+        while (!self->has_feature_level() && context.scheduler.now() < until)
+            co_await net::sleep_until(context.scheduler, context.scheduler.now() + poll_interval);
+        if (self->has_feature_level())
+            self->start();
+        else
+            self->refuse_for_feature_level();
+    }
+    void refuse_for_feature_level() {
+        const ReplicaSelector& selector = handler_.selector_;
+        if (selector.up(cluster::Role::catalog) == 0 || selector.up(cluster::Role::order) == 0)
+            return complete(base::Errc::not_ready); // the level is not known
+        handler_.metrics_.purchase_refused();
+        --handler_.in_flight_;
+        std::move(responder_)
+            .send(feature_level_response(shop::SellAtTotal::feature_level)
+                      .with("Idempotency-Key", purchase.key));
+    }
     void dispatch(const std::optional<ReplicaAttempts::Attempt>& attempt) {
         if (attempt) return send(*attempt);
         const auto waiting = [self = shared_from_this()] { return wait_for_replica(self); };
@@ -107,8 +142,10 @@ void PurchaseHandler::start(ToResponse to_response, PurchaseRequest parsed, cons
     if (auto* refusal = std::get_if<http::Response>(&parsed))
         return std::move(responder).send(std::move(*refusal));
     auto& purchase = std::get<Purchase>(parsed);
-    if (in_flight_ >= in_flight_max)
+    if (in_flight_ >= in_flight_max) {
+        metrics_.purchase_refused();
         return std::move(responder).send(response(to_response, base::Errc::overloaded, purchase.key));
+    }
     ++in_flight_;
     std::make_shared<PurchaseAttempt>(*this, std::move(purchase), to_response, request, std::move(responder))
         ->start();
@@ -158,7 +195,7 @@ awaitable<base::result<FindOrderAnswer>> PurchaseHandler::ask_for_order(FindOrde
 /// on the public listener.
 bool PurchaseHandler::may_read(const shop::Order& order, const http::Request& request) const {
     const auto key = request.header("Idempotency-Key");
-    return (key && http::same_secret(*key, order.key)) ||
+    return (key && http::same_secret(shop::unquoted_key(*key), shop::unquoted_key(order.key))) ||
            (!request.is_public &&
             http::administrator(context_.config.credentials, request.headers).has_value());
 }

@@ -32,9 +32,13 @@ http::Response to_response(const shop::CachedResponse& answer, std::string sourc
     return response;
 }
 
-/// 304 instead of a book that the client has already.
+/// 304 instead of a book that the client has already, 412 instead of a version that it does not want.
 http::Response unless_known(http::Response response, const http::Request& request) {
     const auto tag = response.header("ETag");
+    if (tag && fails_if_match(request, *tag))
+        return http::problem(412,
+                             "The book's ETag is " + std::string(*tag) + ", which If-Match does not list.",
+                             "version-mismatch");
     if (!tag || !http::is_not_modified(request, *tag)) return response;
     response.status = 304;
     response.body.clear();
@@ -71,9 +75,7 @@ awaitable<http::Response> ReadHandler::answer(ReadRequest parsed, http::Request 
         }
         if (query.feature_level() > 1 &&
             query.feature_level() > selector_.feature_level(cluster::Role::catalog))
-            co_return http::problem_from(Errc::not_ready, "The catalog group does not use feature level " +
-                                                              std::to_string(query.feature_level()) +
-                                                              " yet.");
+            co_return feature_level_response(query.feature_level());
         if (const auto* cached = cache_.find(key)) {
             auto response = to_response(*cached, cache_source);
             if (response.body.size() < http::large_body_bytes) cache_.name_target(key, request.target);

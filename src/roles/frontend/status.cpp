@@ -44,8 +44,15 @@ constexpr std::array<CacheCounter, 7> cache_table{{
 const std::vector<double> purchase_times{0.0005, 0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.015, 0.02,
                                          0.03,   0.05,  0.075, 0.1,   0.2,   0.5,    1,    3};
 
-constexpr std::array<std::string_view, 5> outcomes{"bought", "out_of_stock", "unknown_item", "key_reused",
-                                                   "failed"};
+constexpr std::array<std::string_view, 6> outcomes{"bought",     "out_of_stock",  "unknown_item",
+                                                   "key_reused", "total_changed", "failed"};
+
+/// The index into `outcomes`, which has no place for `repeated`: a frontend has resolved that by now.
+std::size_t outcome_of(const base::result<PurchaseAnswer>& answer) {
+    if (!answer) return outcomes.size() - 1;
+    if (answer->result == PurchaseAnswer::Result::total_changed) return outcomes.size() - 2;
+    return static_cast<std::size_t>(answer->result);
+}
 
 } // namespace
 
@@ -81,9 +88,12 @@ void FrontendMetrics::cache(const shop::CacheStats& stats) {
 }
 
 void FrontendMetrics::purchase_finished(const base::result<PurchaseAnswer>& answer, base::Duration took) {
-    const auto outcome = answer ? static_cast<std::size_t>(answer->result) : purchases_.size() - 1;
-    purchases_.at(outcome)->Increment();
+    purchases_.at(outcome_of(answer))->Increment();
     purchase_seconds_.Observe(std::chrono::duration<double>(took).count());
+}
+
+void FrontendMetrics::purchase_refused() {
+    purchases_.back()->Increment();
 }
 
 namespace {

@@ -27,6 +27,8 @@ public:
     /// Updates the cache's counters. Not called for every hit, but at least at every renewal of the lease.
     void cache(const shop::CacheStats& stats);
     void purchase_finished(const base::result<PurchaseAnswer>& answer, base::Duration took);
+    /// Counts a purchase that was not even begun as failed.
+    void purchase_refused();
 
     /// Purchases by how they ended, and how long they took: a member of GET /v1/status.
     boost::json::object purchases() const;
@@ -39,7 +41,7 @@ public:
 
 private:
     std::array<prometheus::Counter*, 7> cache_;
-    std::array<prometheus::Counter*, 5> purchases_;
+    std::array<prometheus::Counter*, 6> purchases_;
     prometheus::Histogram& purchase_seconds_;
     prometheus::Gauge& entries_;
     prometheus::Gauge& bytes_;

@@ -129,6 +129,9 @@ awaitable<http::Response>
 OrderNode::purchase(PurchaseRequest parsed, http::Request request,
                     http::Response (*to_response)(const base::result<PurchaseAnswer>&)) {
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
+    // Only frontends know the feature level of the catalog group.
+    if (std::get<Purchase>(parsed).expected_total)
+        co_return http::problem(400, "Only frontends take \"expected_total\"; send the purchase to one.");
     const auto answer =
         co_await serving_->orders.purchase(std::get<Purchase>(std::move(parsed)), request.deadline);
     TierTimes below; // the route adds the time of this tier

@@ -22,6 +22,12 @@ bool is_valid(const Purchase& purchase) {
     return shop::is_idempotency_key(purchase.key) && !shop::problem_with(purchase.lines);
 }
 
+shop::CatalogCommand command_for(const Purchase& purchase, base::WallTime at) {
+    shop::Sell sell{purchase.key, purchase.lines, at};
+    if (purchase.expected_total) return shop::SellAtTotal{std::move(sell), *purchase.expected_total};
+    return sell;
+}
+
 PurchaseAnswer answer_of(PurchaseAnswer::Result result) {
     PurchaseAnswer answer;
     answer.result = result;
@@ -46,6 +52,12 @@ struct NotSold {
         answer.item = shop::number(unknown.item);
         return answer;
     }
+    Answer operator()(const shop::TotalChanged& changed) const {
+        PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::total_changed);
+        answer.order.lines = changed.lines;
+        answer.order.total = shop::total_of(changed.lines);
+        return answer;
+    }
     Answer operator()(const shop::AlreadySold& before) const {
         PurchaseAnswer answer = answer_of(PurchaseAnswer::Result::repeated);
         answer.order.number = before.number;
@@ -58,11 +70,11 @@ struct NotSold {
 };
 
 /// Results of purchases, as the metric names them.
-constexpr std::array<std::string_view, 7> results{"bought",   "out_of_stock", "unknown_item", "key_reused",
-                                                  "repeated", "unknown",      "refused"};
+constexpr std::array<std::string_view, 8> results{"bought",   "out_of_stock",  "unknown_item", "key_reused",
+                                                  "repeated", "total_changed", "unknown",      "refused"};
 
 std::size_t result_of(const Answer& answer) {
-    if (!answer) return base::outcome_is_unknown(answer.error()) ? 5 : 6;
+    if (!answer) return base::outcome_is_unknown(answer.error()) ? 6 : 7;
     return static_cast<std::size_t>(answer->result);
 }
 
@@ -81,7 +93,7 @@ PurchaseExecutor::PurchaseExecutor(base::Scheduler& scheduler, PurchaseBackends&
                                    base::Metrics& metrics)
     : scheduler_(scheduler), backends_(backends) {
     for (std::size_t i = 0; i < results.size(); ++i)
-        finished_[i] = &metrics.counter("bookstored_purchases_total",
+        finished_[i] = &metrics.counter("bookstored_purchases_executed_total",
                                         "Purchases executed by this replica, by how they ended",
                                         {{"result", std::string(results[i])}});
 }
@@ -119,11 +131,11 @@ void PurchaseExecutor::admit(Batch& batch) const {
 }
 
 awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
-    std::vector<shop::Sell> sales;
+    std::vector<shop::CatalogCommand> sales;
     sales.reserve(batch.admitted.size());
     const base::WallTime at = scheduler_.wall_now();
     for (const std::size_t i : batch.admitted)
-        sales.push_back({batch.purchases[i].key, batch.purchases[i].lines, at});
+        sales.push_back(command_for(batch.purchases[i], at));
     auto sale = co_await backends_.sell(std::move(sales), deadline);
     if (!sale) {
         for (const std::size_t i : batch.admitted)
@@ -242,11 +254,11 @@ awaitable<void> OrderService::drain(base::TimePoint deadline) {
         co_await net::sleep_until(scheduler_, scheduler_.now() + poll_interval);
 }
 
-awaitable<base::result<SaleOutcomes>> OrderService::sell(std::vector<shop::Sell> sales,
+awaitable<base::result<SaleOutcomes>> OrderService::sell(std::vector<shop::CatalogCommand> sales,
                                                          base::TimePoint deadline) {
     replication::PackedStrings commands;
-    for (shop::Sell& sale : sales)
-        commands.add(encode(shop::CatalogCommand{std::move(sale)}));
+    for (const shop::CatalogCommand& sale : sales)
+        commands.add(encode(sale));
     const auto applied = co_await propose_all_to(catalog_, catalog_group_methods, std::move(commands),
                                                  deadline, cluster::Repeat::always);
     if (!applied) co_return applied.error();

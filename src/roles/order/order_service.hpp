@@ -65,8 +65,8 @@ using Records = std::shared_ptr<const std::vector<shop::RecordOrder>>;
 class PurchaseBackends {
 public:
     virtual ~PurchaseBackends() = default;
-    /// Gives one outcome for each sale, in order, or fails for all.
-    virtual boost::asio::awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::Sell> sales,
+    /// Gives one outcome for each Sell or SellAtTotal, in order, or fails for all.
+    virtual boost::asio::awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::CatalogCommand> sales,
                                                                     base::TimePoint deadline) = 0;
     /// Records all orders or fails.
     virtual boost::asio::awaitable<base::result<void>> record(Records records, base::TimePoint deadline) = 0;
@@ -98,7 +98,7 @@ private:
 
     base::Scheduler& scheduler_;
     PurchaseBackends& backends_;
-    std::array<prometheus::Counter*, 7> finished_; ///< by result
+    std::array<prometheus::Counter*, 8> finished_; ///< by result
     ConcurrencyLimit limit_{in_flight_max};
     std::size_t in_flight_ = 0;
 };
@@ -125,7 +125,7 @@ public:
     boost::asio::awaitable<void> drain(base::TimePoint deadline);
 
 private:
-    boost::asio::awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::Sell> sales,
+    boost::asio::awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::CatalogCommand> sales,
                                                             base::TimePoint deadline) override;
     boost::asio::awaitable<base::result<void>> record(Records records, base::TimePoint deadline) override;
 

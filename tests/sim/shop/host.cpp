@@ -223,7 +223,7 @@ Host::Host(SimulationContext& context, cluster::Config config, HostClock its_clo
 void Host::start() {
     const bool upgraded = life_ > 0 || config_.id % 2 == 0;
     config_.feature_level_max =
-        upgraded ? shop::feature_level : shop::feature_level - 1 - context_.random.below(2);
+        upgraded ? shop::feature_level : shop::feature_level - 1 - context_.random.below(3);
     ++life_;
     context_.network.set_power(id_, true);
     process_ = std::make_unique<Process>(context_, config_, clock, disk, id_);

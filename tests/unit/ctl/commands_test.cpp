@@ -129,6 +129,18 @@ TEST_CASE("restock and price change one thing each, with the credential", "[ctl]
     CHECK(requests[2].body == R"({"cost":1205})");
 }
 
+TEST_CASE("amounts have the decimals of the shop's currency", "[ctl][commands]") {
+    FakeShop yen(answers(200, xen), 0), dinar(answers(200, xen), 3);
+    CHECK_THAT(at(yen.address(), {"lookup", "3"}).out, Catch::Contains("price  123,456\n"));
+    CHECK_THAT(at(dinar.address(), {"restock", "3", "1"}).out, Catch::Contains("price  123.456\n"));
+    CHECK(at(yen.address(), {"price", "3", "15.00"}).status == 2);
+    CHECK(at(yen.address(), {"price", "3", "1500"}).status == 0);
+    CHECK(yen.requests().back().body == R"({"cost":1500})");
+    CHECK(at(dinar.address(), {"price", "3", "2.50"}).status == 2);
+    CHECK(at(dinar.address(), {"price", "3", "2.500"}).status == 0);
+    CHECK(dinar.requests().back().body == R"({"cost":2500})");
+}
+
 TEST_CASE("invalid amounts and numbers of copies are refused", "[ctl][commands]") {
     FakeShop shop(answers(200, rpcs));
     for (const char* cost : {"-0.50", "1.+5", "1.-5", "-1.50", "+1", "0x10", "1e2", "2,50", "2.5", ".50",
@@ -136,8 +148,7 @@ TEST_CASE("invalid amounts and numbers of copies are refused", "[ctl][commands]"
         INFO(cost);
         const Ran ran = at(shop.address(), {"price", "7", cost});
         CHECK(ran.status == 2);
-        CHECK_THAT(ran.err,
-                   Catch::Contains("from 0 to 10000000000, e.g. 250, or an amount with two decimals"));
+        CHECK_THAT(ran.err, Catch::Contains("from 0 to 10000000000, e.g. 250, or an amount with 2 decimals"));
     }
     for (const char* copies : {"+-5", "--5", "1.5", "0x5", "5x2", "10000000001", ""})
         CHECK(at(shop.address(), {"restock", "7", copies}).status == 2);

@@ -25,7 +25,8 @@ class FakeShop {
 public:
     using Handler = std::function<http::Response(const http::Request& request)>;
 
-    explicit FakeShop(Handler handler) : handler_(std::move(handler)) {
+    /// `decimals`: of its currency. Requests for them are not recorded.
+    explicit FakeShop(Handler handler, int decimals = 2) : handler_(std::move(handler)), decimals_(decimals) {
         where_ = server_.listen({"127.0.0.1", 0});
         thread_ = std::thread([this] { loop_.run(); });
     }
@@ -52,7 +53,11 @@ private:
 
     std::vector<http::Route> routes() {
         const auto handler = [this](http::Request request) { return answer(std::move(request)); };
-        return {{http::Verb::get, "/v1/books?topic&q&limit&after", handler},
+        const auto shop = [this](const http::Request&) {
+            return http::json_response("{\"decimals\":" + std::to_string(decimals_) + "}");
+        };
+        return {{http::Verb::get, "/v1/shop", shop},
+                {http::Verb::get, "/v1/books?topic&q&limit&after", handler},
                 {http::Verb::post, "/v1/books", handler},
                 {http::Verb::get, "/v1/books/{id}", handler},
                 {http::Verb::patch, "/v1/books/{id}", handler},
@@ -66,6 +71,7 @@ private:
     }
 
     Handler handler_;
+    int decimals_;
     mutable std::mutex mutex_;
     std::vector<http::Request> requests_;
     boost::asio::io_context loop_{1};

@@ -115,9 +115,22 @@ TEST_CASE("a dry run lists what is wrong and sends nothing", "[ctl][import]") {
     CHECK_THAT(ran.out, Catch::StartsWith("line 3: id must be a positive number\nline 4: "));
     CHECK_THAT(ran.out, Catch::EndsWith("line 1002: id must be a positive number\nand 500 more problems\n"
                                         "ignored columns: author\n"
+                                        "ID  TITLE  TOPIC  PRICE  STOCK\n"
+                                        " 1  a      t       0.01      5\n"
                                         "1 book could be added; nothing was sent, 1500 rows refused\n"));
     CHECK(ran.status == 1);
     CHECK(shop.requests().empty());
+}
+
+TEST_CASE("a dry run without a shop says which decimals it has used", "[ctl][import]") {
+    const ctl::TempFile file(".csv", "id,title,topic,price,stock\n1,a,t,1500,5\n");
+    CHECK_THAT(ctl::at(ctl::nowhere, {"import", file.path(), "--dry-run"}).out,
+               Contains("1,500.00 ") && Contains("see --currency"));
+    CHECK_THAT(ctl::at(ctl::nowhere, {"import", file.path(), "--dry-run", "--currency=JPY"}).out,
+               Contains("1,500 ") && !Contains("see --currency"));
+    CHECK(ctl::at(ctl::nowhere, {"import", file.path(), "--dry-run", "--currency=YEN"}).status == 2);
+    CHECK(ctl::at(ctl::nowhere, {"import", file.path(), "--currency=JPY"}).status == 2);
+    CHECK_THAT(ctl::at(ctl::nowhere, {"import", file.path()}).err, Contains("no frontend answered"));
 }
 
 TEST_CASE("a file without a book is no success", "[ctl][import]") {

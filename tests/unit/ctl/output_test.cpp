@@ -82,14 +82,18 @@ TEST_CASE("characters count as the columns that they take", "[ctl][table]") {
 }
 
 TEST_CASE("amounts have two decimals and are grouped", "[ctl][table]") {
-    CHECK(amount(0) == "0.00");
-    CHECK(amount(5) == "0.05");
-    CHECK(amount(200) == "2.00");
-    CHECK(amount(99'999) == "999.99");
-    CHECK(amount(100'000) == "1,000.00");
-    CHECK(amount(123'456'789'012) == "1,234,567,890.12");
-    CHECK(amount(-150) == "-1.50");
-    CHECK(amount(INT64_MIN) == "-92,233,720,368,547,758.08");
+    CHECK(amount(0, 2) == "0.00");
+    CHECK(amount(5, 2) == "0.05");
+    CHECK(amount(200, 2) == "2.00");
+    CHECK(amount(99'999, 2) == "999.99");
+    CHECK(amount(100'000, 2) == "1,000.00");
+    CHECK(amount(123'456'789'012, 2) == "1,234,567,890.12");
+    CHECK(amount(1'500, 0) == "1,500");
+    CHECK(amount(0, 0) == "0");
+    CHECK(amount(50, 3) == "0.050");
+    CHECK(amount(1'234'567, 3) == "1,234.567");
+    CHECK(amount(-150, 2) == "-1.50");
+    CHECK(amount(INT64_MIN, 2) == "-92,233,720,368,547,758.08");
 }
 
 } // namespace

@@ -62,7 +62,8 @@ TEST_CASE("an order request is read, a quantity left out is one", "[roles][json]
     const auto parsed =
         json::parse_order_request(R"( {"lines": [{"item": 1}, {"item": 2, "quantity": 3}]} )");
     REQUIRE(parsed.value);
-    CHECK(*parsed.value == std::vector<shop::Line>{{shop::ItemId{1}, 1}, {shop::ItemId{2}, 3}});
+    CHECK_FALSE(parsed.value->expected_total);
+    CHECK(parsed.value->lines == std::vector<shop::Line>{{shop::ItemId{1}, 1}, {shop::ItemId{2}, 3}});
 }
 
 TEST_CASE("the error of an invalid order request says why", "[roles][json]") {
@@ -82,6 +83,10 @@ TEST_CASE("the error of an invalid order request says why", "[roles][json]") {
                   "must be an integer");
     check_refused(json::parse_order_request(R"({"lines": [{"item": 1, "quantitty": 2}]})"), "\"quantitty\"");
     check_refused(json::parse_order_request(R"({"lines": [{"item": 1}], "key": "x"})"), "only \"lines\"");
+    for (const std::string total : {"-1", "1.5", "null", "\"200\""})
+        check_refused(
+            json::parse_order_request(R"({"lines": [{"item": 1}], "expected_total": )" + total + "}"),
+            "\"expected_total\" must");
 }
 
 TEST_CASE("a number without a fraction is an integer, however it is written", "[roles][json]") {
@@ -96,7 +101,7 @@ TEST_CASE("a number without a fraction is an integer, however it is written", "[
     }
     for (const auto* written : {"5.5", "1e-2", "1e300", "9007199254740993.0", "-1e19", "\"5.0\"", "true"})
         check_refused(cost(written), "\"cost\" must be an integer");
-    CHECK(json::parse_order_request(R"({"lines": [{"item": 1.0, "quantity": 2.0}]})").value ==
+    CHECK(json::parse_order_request(R"({"lines": [{"item": 1.0, "quantity": 2.0}]})").value->lines ==
           std::vector<shop::Line>{{shop::ItemId{1}, 2}});
     CHECK(json::parse_book(R"({"id": 7.0, "title": "a", "topic": "b", "cost": 1.0, "stock": 5.0})")
               .value->stock == 5);

@@ -39,6 +39,7 @@ std::vector<std::string> samples() {
         encode(Purchase{"k", {{shop::ItemId{1}, 1}, {shop::ItemId{2}, 1'000'000}}}),
         encode(PurchaseAnswer{PurchaseAnswer::Result::out_of_stock, {}, {{shop::ItemId{4}, 0}}, 0}),
         encode(Purchases{{{"k", {{shop::ItemId{1}, 1}}}, {"l", {}}}}),
+        encode(PurchaseAnswer{PurchaseAnswer::Result::total_changed, an_order(), {}, 0}),
         encode(PurchaseAnswers{
             {PurchaseAnswer{PurchaseAnswer::Result::bought, an_order(), {}, 0}, base::Errc::overloaded}}),
         encode(FindOrderRequest{300}),
@@ -73,6 +74,18 @@ unsigned accepted_by(std::string_view bytes) {
 template <typename Message>
 Message through(const Message& message) {
     return decode<Message>(encode(message)).value();
+}
+
+TEST_CASE("expected totals follow the purchases of a batch, only if there are any", "[roles][protocol]") {
+    Purchases batch{{{"k", {{shop::ItemId{3}, 1}}}, {"l", {}}}};
+    const std::string plain("\x02\x01k\x01\x03\x02\x01l\0", 9);
+    CHECK(encode(batch) == plain);
+    batch.purchases[1].expected_total = 5;
+    CHECK(encode(batch) == plain + std::string("\0\x01\x0a", 3));
+    const auto read = decode<Purchases>(encode(batch)).value();
+    CHECK_FALSE(read.purchases[0].expected_total);
+    CHECK(read.purchases[1].expected_total == 5);
+    CHECK_FALSE(decode<Purchases>(plain + std::string(2, '\0')).has_value());
 }
 
 } // namespace

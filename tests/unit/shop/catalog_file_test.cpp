@@ -190,6 +190,27 @@ TEST_CASE("a price is an amount with up to two decimals", "[shop][catalog_file]"
         CHECK(read.books.at(0).cost == cost);
 }
 
+TEST_CASE("a price has the decimals of the shop's currency", "[shop][catalog_file]") {
+    const auto read = [](int decimals, const std::string& column, const std::string& cell) {
+        CatalogFileOptions options;
+        options.decimals = decimals;
+        return contents("id;title;topic;" + column + ";stock\n1;Sails;sea;" + cell + ";5\n", options);
+    };
+    CHECK(read(0, "price", "1500").books.at(0).cost == 1'500);
+    CHECK(read(0, "cost", "1500.00").books.at(0).cost == 1'500);
+    CHECK(read(3, "price", "1.250").books.at(0).cost == 1'250);
+    CHECK_THAT(read(0, "price", "1,500").problems.at(0), Contains("a whole amount such as 1250"));
+    CHECK_THAT(read(3, "price", "1.2505").problems.at(0), Contains("such as 12.500"));
+}
+
+TEST_CASE("a price in the column of smallest units is refused", "[shop][catalog_file]") {
+    const std::string file =
+        GENERATE(header + "1,Sails,sea,15.00,5\n", header + "1,Sails,sea,\"15,0\",5\n",
+                 header + "1,Sails,sea,15.5,5\n",
+                 R"({"id": 1, "title": "Sails", "topic": "sea", "Cost" : 15.00, "stock": 5})"s);
+    CHECK_THAT(contents(file).problems.at(0), Contains("need a column named price"));
+}
+
 TEST_CASE("an unusable header is refused", "[shop][catalog_file]") {
     const auto [first, problem] = GENERATE(table<std::string, const char*>({
         {"id,titel,topic,cost,stock", "line 1: no column is named title; it names 'id', 'titel'"},

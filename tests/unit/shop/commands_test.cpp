@@ -35,6 +35,8 @@ const std::vector<CatalogCommand> catalog_commands{
     ForgetKeys{OrderNumber{17}, 0, id_max},
     KeyAge{OrderNumber{7}, 3, 86'400},
     HashKeys{},
+    SellAtTotal{{"key", {{ItemId{1}, 2}}, base::WallTime{9}}, int_max},
+    MatchQuotedKeys{},
     LimitMemory{id_max},
     RenumberChanges{17, id_max},
     ContinueOrders{OrderNumber{100'000}},
@@ -55,6 +57,7 @@ const std::vector<CatalogOutcome> catalog_outcomes{
     NotReady{},
     MemoryFull{},
     ConditionFailed{id_max},
+    TotalChanged{two_lines},
 };
 
 const std::vector<OrderCommand> order_commands{
@@ -93,6 +96,11 @@ TEST_CASE("the encoding in existing logs does not change", "[shop][codec]") {
     CHECK(encode(CatalogCommand{ForgetKeys{OrderNumber{7}, 5, 6}}) == std::string("\x06\x07\x05\x06"));
     CHECK(encode(CatalogCommand{KeyAge{OrderNumber{7}, 5, 6}}) == std::string("\x0a\x07\x05\x06"));
     CHECK(encode(CatalogCommand{HashKeys{}}) == std::string("\x0b"));
+    CHECK(encode(CatalogCommand{SellAtTotal{{"k", {{ItemId{3}, 1}}, base::WallTime{1}}, 5}}) ==
+          std::string("\x0c\x01k\x01\x03\x02\x02\x0a"));
+    CHECK(encode(CatalogCommand{MatchQuotedKeys{}}) == std::string("\x0d"));
+    CHECK(encode(CatalogOutcome{TotalChanged{{{ItemId{3}, "T", 1, 5}}}}) ==
+          std::string("\x0e\x01\x03\x01T\x02\x0a"));
     CHECK(encode(CatalogOutcome{NotReady{}}) == std::string("\x0b"));
     CHECK(encode(OrderCommand{
               RecordOrder{{OrderNumber{9}, "k", base::WallTime{1}, {{ItemId{3}, "T", 1, 5}}, 5}}}) ==
@@ -124,9 +132,9 @@ TEST_CASE("damaged bytes are refused or decode to a valid value", "[shop][codec]
 
 TEST_CASE("unknown kinds are refused", "[shop][codec]") {
     CHECK_FALSE(decode_catalog_command(std::string(1, '\0')).has_value());
-    CHECK_FALSE(decode_catalog_command("\x0c").has_value());
+    CHECK_FALSE(decode_catalog_command("\x0e").has_value());
     CHECK_FALSE(decode_catalog_outcome(std::string(1, '\0')).has_value());
-    CHECK_FALSE(decode_catalog_outcome("\x0e").has_value());
+    CHECK_FALSE(decode_catalog_outcome("\x0f").has_value());
     CHECK_FALSE(decode_order_command("\x02").has_value());
     CHECK_FALSE(decode_order_outcome("\x03").has_value());
 }

@@ -95,14 +95,14 @@ protected:
         const shop::CatalogCommand confirmed = shop::ConfirmSales{book_.recorded({}, 100)};
         catalog_.apply(confirmed);
     }
-    awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::Sell> sales,
+    awaitable<base::result<SaleOutcomes>> sell(std::vector<shop::CatalogCommand> sales,
                                                base::TimePoint deadline) override {
         ++sells_;
         co_await net::sleep_until(scheduler_, scheduler_.now() + milliseconds(2));
         if (sell_failure_) co_return *sell_failure_;
         SaleOutcomes answers{{}, milliseconds(1)};
-        for (shop::Sell& sale : sales)
-            answers.outcomes.push_back(catalog_.apply(shop::CatalogCommand(std::move(sale))));
+        for (const shop::CatalogCommand& sale : sales)
+            answers.outcomes.push_back(catalog_.apply(sale));
         if (!lose_sale_) co_return answers;
         co_await net::sleep_until(scheduler_, deadline);
         co_return Errc::timed_out;
