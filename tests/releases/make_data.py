@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+"""Lets the programs of a release write the data that tests/system/releases_test.py opens. See README.md.
+
+Usage: SHOP_BIN=FOLDER-OF-THE-PROGRAMS tests/releases/make_data.py COMMIT
+"""
+import importlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tarfile
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'system'))
+http, releases, shops = (importlib.import_module(f'support.{name}') for name in ('http', 'releases', 'shop'))
+
+BOOKS = [{'id': 1, 'title': 'RPCs for Dummies', 'topic': 'ds', 'cost': 200, 'stock': 100},
+         {'id': 2, 'title': 'Die Blechtrommel: "Größe" @ 3 x 2', 'topic': 'Romane', 'cost': 1250, 'stock': 3},
+         {'id': 3, 'title': '吾輩は猫である', 'topic': '小説', 'cost': 0, 'stock': 5},
+         {'id': 70000, 'title': 'Never sold', 'topic': 'ds', 'cost': 10_000_000_000, 'stock': 0}]
+HOURS_OF_RETENTION = 24
+
+
+class Story:
+    """Drives one shop, and remembers what its buyers were told."""
+
+    def __init__(self, shop: Any, folder: Path) -> None:
+        self.shop, self.folder = shop, folder
+        self.purchases: list[dict[str, Any]] = []
+        self.changes: list[dict[str, Any]] = []
+        # A command that forgets keys appears only after hours, so the processes get a clock that can jump.
+        self.clock = shop.folder / 'clock'
+        self.clock.write_text('+0h')
+        library = next(Path('/usr/lib').glob('*/faketime/libfaketimeMT.so.1'))
+        self.environment = {**os.environ, 'LD_PRELOAD': str(library), 'FAKETIME_TIMESTAMP_FILE': str(self.clock),
+                            'FAKETIME_NO_CACHE': '1'}
+
+    def ctl(self, *arguments: object) -> None:
+        subprocess.run([shops.BIN / 'bookstorectl', f'--config={self.shop.config}', *map(str, arguments)], check=True)
+
+    def start(self, *processes: Any) -> None:
+        for process in processes:
+            process.start(environment=self.environment)
+
+    def wait_whole(self) -> None:
+        shops.whole(self.shop)
+        for role in ('catalog', 'order'):
+            shops.wait_until(lambda: self.shop.voters(role))
+
+    def buy(self, key: str, *lines: tuple[int, int], status: int = 201) -> None:
+        def decided() -> Any:
+            answer = self.shop.order(*lines, key=key)
+            return answer if answer.status != 503 else None
+        answer = shops.wait_until(decided)
+        assert answer.status == status, answer.text
+        self.purchases.append({'key': key, 'lines': lines, 'status': status, 'answer': answer.json()})
+
+    def change(self, method: str, target: str, body: dict[str, Any], status: int) -> None:
+        key = f'change-{len(self.changes)}'
+        answer = http.request(self.shop.frontend().address, method, target, body, {'Idempotency-Key': key})
+        assert answer.status == status, answer.text
+        self.changes.append({'key': key, 'method': method, 'target': target, 'body': body, 'status': status,
+                             'answer': answer.json()})
+
+    def recover_catalog(self) -> None:
+        """Unlike a restore, this keeps the log."""
+        others = [self.shop['catalog', 1], self.shop.frontend()]
+        self.shop.wait_agreement()
+        for process in (*others, self.shop['catalog', 0]):
+            process.kill()
+        for process in others:
+            shutil.rmtree(process.data)
+        self.ctl('recover', self.shop['catalog', 0].data, '--others-are-gone', '--yes')
+        self.start(self.shop['catalog', 0], *others)
+        self.wait_whole()
+
+    def let_keys_expire(self) -> None:
+        self.ctl('audit', '--wait=120')
+        forget = 7 if self.folder.name == 'c3dabca' else 6
+        for days in range(1, 100):
+            self.clock.with_suffix('.new').write_text(f'+{days * (HOURS_OF_RETENTION + 1)}h')
+            self.clock.with_suffix('.new').replace(self.clock)
+            with suppress(AssertionError):
+                shops.wait_until(lambda: forget in self.kinds('catalog'), seconds=5)
+                break
+        self.wait_whole()
+
+    def kinds(self, role: str) -> set[int]:
+        return {command[0] for command in releases.commands(self.shop[role, 0].data / role)}
+
+    def sell_unanswered(self, replica: Any, key: str) -> None:
+        """`replica` has lost the rest of its group: the catalog sells, but no order is committed."""
+        with suppress(OSError):
+            http.request(replica.address, 'POST', '/v1/orders', {'lines': [{'item': 1, 'quantity': 1}]},
+                         {'Idempotency-Key': key}, timeout=1)
+        assert any(key.encode() in command for command in releases.commands(self.shop['catalog', 0].data / 'catalog'))
+
+    def split_orders(self) -> tuple[Any, list[Any]]:
+        leader = self.shop.wait_leader('order')
+        return leader, [process for process in self.shop.of('order') if process is not leader]
+
+    def leave_conflicting_tail(self) -> Any:
+        """Returns the former leader. Its log ends with an order that the group has given another number."""
+        leader, followers = self.split_orders()
+        for process in followers:
+            process.kill()
+        self.sell_unanswered(leader, 'uncommitted')
+        leader.kill()
+        assert b'uncommitted' in releases.commands(leader.data / 'order')[-1]
+        self.start(*followers)
+        self.buy('overtakes', (1, 2))
+        self.buy('uncommitted', (1, 1))
+        return leader
+
+    def state(self, role: str) -> dict[str, Any]:
+        """Of the replicas that run, once they agree."""
+        def agreed() -> Any:
+            beats = [process.get('/heartbeat').json() for process in self.shop.of(role) if process.running()]
+            states = [{'version': beat['version'], 'digest': beat['digest']} for beat in beats]
+            return states[0] if all(state == states[0] for state in states) else None
+        return dict(shops.wait_until(agreed))
+
+    def shown(self) -> dict[str, Any]:
+        replica = next(process for process in self.shop.of('order') if process.running())
+        shops.wait_until(lambda: '0' == (headers := self.shop['catalog', 0].get('/resync').headers).get(
+            'Bookstore-Unsettled', headers.get('Bookstore-Unconfirmed')))
+        return {'order': self.state('order'), 'catalog': self.state('catalog'), 'books': releases.books_of(self.shop),
+                'orders': releases.orders_of(replica), 'purchases': list(self.purchases), 'changes': list(self.changes)}
+
+    def save(self, name: str, shown: dict[str, Any]) -> None:
+        (self.folder / f'{name}.json').write_text(json.dumps(shown, indent=1, ensure_ascii=False) + '\n')
+
+    def pack(self, name: str) -> None:
+        with tarfile.open(self.folder / f'{name}.tar.xz', 'w:xz') as archive:
+            for process in self.shop.processes.values():
+                archive.add(process.data, process.name)
+
+
+def use_every_command(story: Story) -> None:
+    story.start(*story.shop.processes.values())
+    story.wait_whole()
+    story.buy('forgotten', (1, 1))
+    story.recover_catalog()
+    story.let_keys_expire()
+    story.purchases[0]['forgotten'] = True
+    story.buy('two-lines', (3, 2), (2, 1))
+    story.buy('"in-quotes"', (1, 3))
+    story.buy('k' * 255, (2, 2))
+    story.buy('sold-out', (1, 1), (2, 1), (70000, 4), status=409)
+    story.buy('unknown', (2, 9), (70001, 1), (70002, 1), status=404)
+    story.change('PATCH', '/v1/books/2', {'delta': 10}, 200)
+    story.change('PATCH', '/v1/books/1', {'cost': 249, 'delta': -6}, 200)
+    story.change('PATCH', '/v1/books/3', {'delta': -4, 'cost': 1}, 409)
+    story.change('POST', '/v1/books', {'title': 'Added later', 'topic': 'gs', 'cost': 5, 'stock': 7}, 201)
+    story.change('POST', '/v1/books', {'id': 4, 'title': 'With an id', 'topic': 'gs', 'cost': 6, 'stock': 8}, 201)
+    story.change('POST', '/v1/books', {'id': 4, 'title': 'Id taken', 'topic': 'gs', 'cost': 6, 'stock': 8}, 409)
+    story.buy('new-price', (1, 1), (70001, 2))
+
+
+def make_backup_and_killed_shop(story: Story) -> None:
+    use_every_command(story)
+    story.save('backup', story.shown())
+    story.ctl('backup', story.folder / 'backup.shop')
+
+    behind = story.leave_conflicting_tail()
+    shown = story.shown()
+    leader, followers = story.split_orders()
+    follower = next(process for process in followers if process.running())
+    leader.signal(signal.SIGSTOP)
+    shown['order'] = {key: value for key, value in follower.get('/heartbeat').json().items() if key in shown['order']}
+    story.sell_unanswered(follower, 'no-order-yet')
+    for process in story.shop.of('order'):
+        process.kill()
+    shown.update(catalog=story.state('catalog'), books=releases.books_of(story.shop), behind=behind.name)
+    for process in story.shop.processes.values():
+        process.kill()
+    assert story.kinds('catalog') == releases.COMMANDS[story.folder.name]['catalog'], story.kinds('catalog')
+    story.save('killed', shown)
+    story.pack('killed')
+
+
+def make_stopped_shop(story: Story) -> None:
+    """Restored from the backup, so its logs begin behind a snapshot."""
+    story.purchases = releases.shown(story.folder.name, 'backup')['purchases']
+    for role in ('catalog', 'order'):
+        story.ctl('restore', story.folder / 'backup.shop', story.shop[role, 0].data, f'--role={role}')
+    story.start(*story.shop.processes.values())
+    story.wait_whole()
+    story.buy('after-the-restore', (4, 3))
+    shown = story.shown()
+    for process in reversed(story.shop.processes.values()):
+        process.stop()
+    story.save('stopped', shown)
+    story.pack('stopped')
+
+
+def main() -> None:
+    if len(sys.argv) != 2 or sys.argv[1] not in releases.COMMANDS:
+        sys.exit(f'{__doc__}\nCOMMIT is one of COMMANDS in tests/system/support/releases.py.')
+    folder = releases.RELEASES / sys.argv[1]
+    folder.mkdir()
+    settings = shops.STEADY + releases.SETTINGS[folder.name]
+    for make in (make_backup_and_killed_shop, make_stopped_shop):
+        with shops.Shop(catalogs=2, orders=3, frontends=1, books=BOOKS, settings=settings) as shop:
+            make(Story(shop, folder))
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,94 @@
+"""The data that releases have written (tests/releases), and a reader of their logs that checks nothing."""
+import json
+import struct
+import tarfile
+from dataclasses import dataclass
+from pathlib import Path
+
+from .shop import TOP
+
+RELEASES = TOP / 'tests' / 'releases'
+# The first byte of each kind of command.
+COMMANDS = {'c3dabca': {'catalog': {1, 2, 3, 4, 5, 7}, 'order': {1, 2}},
+            'ce5ceac': {'catalog': set(range(1, 12)), 'order': {1}}}
+# The log has a command that limits the memory only if that limit is not the default.
+SETTINGS = {'c3dabca': '', 'ce5ceac': '[shop]\nremembered-mb = 64\n'}
+
+
+def unpack(release, name, folder):
+    """Writes the data directories of a shop into `folder`, and returns what that shop showed."""
+    with tarfile.open(RELEASES / release / f'{name}.tar.xz') as archive:
+        archive.extraction_filter = getattr(tarfile, 'data_filter', None)
+        archive.extractall(folder)
+    return shown(release, name)
+
+
+def shown(release, name):
+    return json.loads((RELEASES / release / f'{name}.json').read_text())
+
+
+@dataclass
+class Record:
+    file: Path
+    begin: int
+    end: int
+    entries: list       # of (index, term, commands)
+
+
+class Reader:
+    def __init__(self, data):
+        self.data, self.at = data, 0
+
+    def take(self, count):
+        self.at += count
+        return self.data[self.at - count:self.at]
+
+    def varint(self):
+        value = shift = 0
+        while (byte := self.take(1)[0]) >= 0x80:
+            value, shift = value | (byte & 0x7f) << shift, shift + 7
+        return value | byte << shift
+
+    def string(self):
+        return self.take(self.varint())
+
+
+def entries_in(body, first, count):
+    """See src/storage/log_record.cpp."""
+    parts = body.take(1)[0]
+    if parts & 1:
+        body.take(40)
+        body.string()
+    body.take((16 if parts & 2 else 0) + (8 if parts & 4 else 0))
+    for index in range(first, first + count):
+        term, kind, payload = body.varint(), body.take(1)[0], Reader(body.string())
+        yield index, term, [payload.string() for _ in range(payload.varint())] if kind == 1 else []
+
+
+def records(group_folder):
+    found = []
+    for file in sorted((group_folder / 'log').glob('*.log')):
+        data, at = file.read_bytes(), 32
+        while data.startswith(b'BKL1', at):
+            size, _, _, first, count = struct.unpack_from('<I4Q', data, at + 4)
+            end = at + (56 + size) // 8 * 8 + 8
+            found.append(Record(file, at, end, list(entries_in(Reader(data[at + 56:end]), first, count))))
+            at = end
+    return found
+
+
+def commands(group_folder):
+    """All that were ever appended to this log."""
+    return [command for record in records(group_folder) for _, _, batch in record.entries for command in batch]
+
+
+def books_of(shop):
+    return shop.get('/v1/books').json()['books']
+
+
+def orders_of(replica):
+    found, after = [], 0
+    while after is not None:
+        page = replica.get(f'/v1/orders?after={after}').json()
+        found, after = found + page['orders'], page['next']
+    return found
