@@ -1,0 +1,73 @@
+// The bytes of every command and outcome of ce5ceac. No two members of a value are equal, so that a change of
+// their order shows.
+#include "support/pinned_bytes.hpp"
+
+#include <bookstore/shop/commands.hpp>
+
+namespace bookstore::shop {
+namespace {
+
+constexpr base::WallTime pinned_time{1'800'000'000'123};
+
+Book pinned_book() {
+    return {ItemId{300}, "Größe", "ds", 1250, 7, 41};
+}
+
+std::vector<SoldLine> pinned_lines() {
+    return {{ItemId{300}, "Größe", 2, 1250}, {ItemId{1}, "R", 3, 0}};
+}
+
+TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
+    const auto pin = [](const CatalogCommand& command, std::string_view hex) {
+        test::check_pinned(command, decode_catalog_command, hex);
+    };
+    pin(LoadCatalog{2, true, {pinned_book()}, false}, "01020101ac02074772c3b6c39f65026473c4130e2900");
+    pin(LoadCatalog{0, false, {}, true}, "0100000001");
+    pin(Sell{"key", {{ItemId{300}, 2}, {ItemId{1}, 3}}, pinned_time}, "02036b657902ac02040106f6c1e285e368");
+    pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
+    pin(Update{ItemId{300}, std::nullopt, 1250}, "03ac0202c41300");
+    pin(Update{ItemId{300}, 5, 1250, {"key", pinned_time, std::vector<std::uint64_t>{41, 42}}},
+        "03ac02070ac41302292a036b6579f6c1e285e368");
+    pin(AddBook{pinned_book()}, "04ac02074772c3b6c39f65026473c4130e2900");
+    pin(AddBook{pinned_book(), {"key", pinned_time}},
+        "04ac02074772c3b6c39f65026473c4130e29036b6579f6c1e285e368");
+    pin(ConfirmSales{{{OrderNumber{1}, OrderNumber{9}}, {OrderNumber{11}, OrderNumber{100'000}}}},
+        "050201090ba08d06");
+    pin(ForgetKeys{OrderNumber{200}, 3, 4}, "06c8010304");
+    pin(LimitMemory{1u << 30}, "078080808004");
+    pin(RenumberChanges{41, 1'800'000'000'000'000}, "08298080e2c4f2a29903");
+    pin(ContinueOrders{OrderNumber{100'000}}, "09a08d06");
+    pin(KeyAge{OrderNumber{200}, 3, 86'400}, "0ac8010380a305");
+    pin(HashKeys{}, "0b");
+}
+
+TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
+    const auto pin = [](const CatalogOutcome& outcome, std::string_view hex) {
+        test::check_pinned(outcome, decode_catalog_outcome, hex);
+    };
+    pin(Done{}, "01");
+    pin(Sold{OrderNumber{200}, pinned_lines(), 2500, pinned_time},
+        "02c80102ac02074772c3b6c39f6504c41301015206008827f6c1e285e368");
+    pin(AlreadySold{OrderNumber{200}}, "03c801");
+    pin(OutOfStock{{{ItemId{300}, 1}, {ItemId{4}, 0}}}, "0402ac02020400");
+    pin(UnknownItem{ItemId{300}}, "05ac02");
+    pin(KeyReused{}, "06");
+    pin(Updated{pinned_book()}, "07ac02074772c3b6c39f65026473c4130e29");
+    pin(UpdateRefused{pinned_book()}, "08ac02074772c3b6c39f65026473c4130e29");
+    pin(IdTaken{}, "09");
+    pin(InvalidCommand{}, "0a");
+    pin(NotReady{}, "0b");
+    pin(MemoryFull{}, "0c");
+    pin(ConditionFailed{41}, "0d29");
+}
+
+TEST_CASE("commands and outcomes of the order group keep their bytes", "[shop][pinned]") {
+    const OrderCommand record = RecordOrder{{OrderNumber{200}, "key", pinned_time, pinned_lines(), 2500}};
+    test::check_pinned(record, decode_order_command,
+                       "01c801036b6579f6c1e285e36802ac02074772c3b6c39f6504c41301015206008827");
+    test::check_pinned(OrderOutcome{Done{}}, decode_order_outcome, "01");
+    test::check_pinned(OrderOutcome{InvalidCommand{}}, decode_order_outcome, "02");
+}
+
+} // namespace
+} // namespace bookstore::shop
