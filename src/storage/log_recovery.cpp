@@ -74,7 +74,8 @@ bool is_interrupted(const Segment& segment, std::uint64_t at, std::size_t used,
 
 class LogReader {
 public:
-    explicit LogReader(std::filesystem::path folder) : folder_(std::move(folder)) {}
+    LogReader(std::filesystem::path folder, VerifyHeader verify_header)
+        : folder_(std::move(folder)), verify_header_(verify_header) {}
 
     RecoveredLog read();
 
@@ -93,6 +94,7 @@ private:
     void check_nothing_missing() const;
 
     std::filesystem::path folder_;
+    VerifyHeader verify_header_;
     RecoveredLog log_;
     std::deque<LogEntry> entries_;   ///< the last ones, as far as they are known
     std::optional<Segment> current_; ///< the last one with records
@@ -130,7 +132,7 @@ std::vector<std::uint64_t> LogReader::skip_obsolete(const std::vector<std::uint6
 
 Segment LogReader::open(std::uint64_t number) const {
     const File file(segment_path(folder_, number), File::Mode::read);
-    const auto original_bytes = static_cast<std::size_t>(verify_segment_header(file, number));
+    const auto original_bytes = static_cast<std::size_t>(verify_header_(file, number));
     return {number, original_bytes, file.path(), file.read_at(0, static_cast<std::size_t>(file.size()))};
 }
 
@@ -311,8 +313,8 @@ void note_entries(std::deque<SegmentInfo>& segments, const LogWrite& write) {
         segment.last_index = 0;
 }
 
-RecoveredLog read_log(const std::filesystem::path& folder) {
-    return LogReader(folder).read();
+RecoveredLog read_log(const std::filesystem::path& folder, VerifyHeader verify_header) {
+    return LogReader(folder, verify_header).read();
 }
 
 bool contains_entries(const std::filesystem::path& folder) try {

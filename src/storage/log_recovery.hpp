@@ -78,8 +78,12 @@ struct RecoveredLog {
     std::optional<InterruptedWrite> interrupted;
 };
 
+/// As verify_segment_header(): returns the offset from which the unused space of a segment holds zeros.
+using VerifyHeader = std::uint64_t (*)(const File& file, std::uint64_t number);
+
 /// Changes nothing. Failures as LogStore::load().
-RecoveredLog read_log(const std::filesystem::path& folder);
+RecoveredLog read_log(const std::filesystem::path& folder,
+                      VerifyHeader verify_header = &verify_segment_header);
 
 /// Whether a corrupt log has ever held entries, as far as its segments can be read. If not, its replica had
 /// no more than an identity.

@@ -75,7 +75,7 @@ std::string encode_segment_header(std::uint64_t number, std::uint64_t original_b
     return out.take();
 }
 
-std::uint64_t verify_segment_header(const File& file, std::uint64_t number) {
+SegmentHeader read_segment_header(const File& file, std::uint64_t number) {
     const auto damaged = [&](const std::string& what) {
         throw CorruptionError(file.path().string() + ": damaged: " + what);
     };
@@ -88,7 +88,8 @@ std::uint64_t verify_segment_header(const File& file, std::uint64_t number) {
     const auto original_bytes = in.u64();
     if (!has_magic || in.u64() != base::hash64(header.substr(0, hashed_bytes)) || in.failed())
         damaged("at offset 0 there is no header of a segment");
-    if (header[segment_magic.size()] != segment_format)
+    const char format = header[segment_magic.size()];
+    if (format != segment_format && format != first_segment_format)
         throw std::runtime_error(file.path().string() +
                                  ": a newer program wrote this log; it is not damaged: run the program that "
                                  "wrote it");
@@ -96,7 +97,17 @@ std::uint64_t verify_segment_header(const File& file, std::uint64_t number) {
     if (const auto bytes = file.size(); bytes < original_bytes)
         damaged("cut short: it was created with " + std::to_string(original_bytes) + " bytes and has " +
                 std::to_string(bytes));
-    return original_bytes;
+    return {format, original_bytes};
+}
+
+std::uint64_t verify_segment_header(const File& file, std::uint64_t number) {
+    const SegmentHeader header = read_segment_header(file, number);
+    if (header.format == first_segment_format)
+        throw std::runtime_error(file.path().string() +
+                                 ": the first release wrote this log; it is not damaged: convert the data "
+                                 "directories of all processes with `bookstorectl upgrade --to=FILE DIR...`, "
+                                 "and restore FILE");
+    return header.original_bytes;
 }
 
 void create_segment(const std::filesystem::path& folder, std::uint64_t number, std::size_t bytes, Env& env) {

@@ -35,6 +35,7 @@ namespace bookstore::storage {
 
 inline constexpr std::size_t segment_header_bytes = 32;
 inline constexpr char segment_format = '2';
+inline constexpr char first_segment_format = '1'; ///< only `bookstorectl upgrade` reads it
 inline constexpr char unwritten = '\xf7'; ///< occurs in no UTF-8 text and is not what erased flash reads as
 
 std::filesystem::path segment_path(const std::filesystem::path& folder, std::uint64_t number);
@@ -42,8 +43,15 @@ std::filesystem::path segment_path(const std::filesystem::path& folder, std::uin
 std::vector<std::uint64_t> list_segments(const std::filesystem::path& folder);
 
 std::string encode_segment_header(std::uint64_t number, std::uint64_t original_bytes);
-/// Returns the original size. Throws CorruptionError when the header is not that of segment `number` or the
-/// file has become shorter; std::runtime_error when a newer program wrote it.
+
+struct SegmentHeader {
+    char format = segment_format;
+    std::uint64_t original_bytes = 0;
+};
+/// Throws CorruptionError when the header is not that of segment `number` or the file has become shorter;
+/// std::runtime_error when a newer program wrote it.
+SegmentHeader read_segment_header(const File& file, std::uint64_t number);
+/// Returns the original size. Throws as read_segment_header(), and std::runtime_error for an older format.
 std::uint64_t verify_segment_header(const File& file, std::uint64_t number);
 
 /// Creates a preallocated segment, durably. Removes it again after a failure.
