@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -81,12 +82,14 @@ struct Context {
     base::Random& random;
     Interruption& interruption;
     std::ostream& out;
+    std::ostream& err; ///< for warnings and hints, which are not part of the result
     Style style;
     bool interactive; ///< `out` is a terminal
 
     bool json() const { return options.output == Output::json; }
     /// True when progress may be shown in place on a terminal.
     bool live() const { return interactive && !json(); }
+    void warn(std::string_view text) const { err << "bookstorectl: warning: " << printable(text) << "\n"; }
 };
 
 struct CommandOption {
@@ -106,12 +109,20 @@ struct Command {
     boost::asio::awaitable<int> (*run)(Context& context);
 };
 
-std::span<const Command> all_commands();
+struct CommandGroup {
+    std::string_view title; ///< in the help, behind "Commands "
+    std::vector<const Command*> commands;
+};
+
+/// All commands, in the order of the help.
+std::span<const CommandGroup> command_groups();
+/// Throws UsageError.
+const Command& find_command(const std::string& name);
 
 // Each in its own file.
 extern const Command search_command, lookup_command, buy_command, order_command, restock_command,
     price_command, status_command, simulate_command, audit_command, check_history_command, torture_command,
     member_command, bench_command, verify_command, import_command, recover_command, backup_command,
-    restore_command, init_command, demo_command, doctor_command;
+    restore_command, init_command, demo_command, doctor_command, upgrade_command;
 
 } // namespace bookstore::ctl

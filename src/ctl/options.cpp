@@ -41,8 +41,18 @@ constexpr CommandOption general_options[] = {
      "Uses TLS, and trusts servers with a certificate of this\nauthority. Default: the configuration's."},
     {"cert", "FILE", "Your certificate, if the shop requires one."},
     {"key", "FILE", "Its private key. Without it, the key is in --cert, too."},
-    {"help", "", "Shows this help, or that of a command."},
+    {"help", "", "Shows this help, or that of a command. Also -h."},
     {"version", "", "Shows the version."},
+};
+
+/// An option that a release had. It is accepted, and ignored with a warning.
+struct ObsoleteOption {
+    std::string_view command;
+    CommandOption option; ///< its help names the replacement
+};
+
+constexpr ObsoleteOption obsolete_options[] = {
+    {"import", {"format", "NAME", "import recognises CSV and JSON by the contents of the file"}},
 };
 
 // Help
@@ -72,16 +82,19 @@ void append_options(std::string& out, std::span<const CommandOption> options) {
 
 std::string general_help() {
     std::string out = "Usage: bookstorectl [OPTION]... COMMAND [ARGUMENT]...\n"
-                      "The client of the bookshop, and its administrator's tool.\n\nCommands\n";
+                      "The client of the bookshop, and its administrator's tool.\n";
     constexpr std::size_t column = 34;
-    for (const Command& command : all_commands())
-        append_entry(out, std::string(command.name) + " " + std::string(command.synopsis), command.summary,
-                     column);
+    for (const CommandGroup& group : command_groups()) {
+        out += "\nCommands " + std::string(group.title) + "\n";
+        for (const Command* command : group.commands)
+            append_entry(out, std::string(command->name) + " " + std::string(command->synopsis),
+                         command->summary, column);
+    }
     append_options(out, general_options);
     out += "\nExit status: 0 done; 1 refused or failed: out of stock, not found, no frontend\n"
            "answered, a check found something wrong, or the output could not be written; 2 bad\n"
            "usage; 3 a check was not conclusive.\n"
-           "`bookstorectl COMMAND --help` describes a command. See also bookstorectl(1).\n";
+           "`bookstorectl help COMMAND` describes a command. See also bookstorectl(1).\n";
     return out;
 }
 
@@ -108,9 +121,12 @@ std::vector<po::option> split_command_line(int argc, const char* const* argv) {
     po::options_description known;
     for (const CommandOption& option : general_options)
         add_option(known, option);
-    for (const Command& command : all_commands())
-        for (const CommandOption& option : command.options)
-            add_option(known, option);
+    for (const CommandGroup& group : command_groups())
+        for (const Command* command : group.commands)
+            for (const CommandOption& option : command->options)
+                add_option(known, option);
+    for (const ObsoleteOption& obsolete : obsolete_options)
+        add_option(known, obsolete.option);
     try {
         return cluster::parse_command_line(known, argc, argv);
     } catch (const po::error& e) {
@@ -118,13 +134,19 @@ std::vector<po::option> split_command_line(int argc, const char* const* argv) {
     }
 }
 
-const Command& find_command(const std::string& name) {
-    std::string names;
-    for (const Command& command : all_commands()) {
-        if (command.name == name) return command;
-        names += (names.empty() ? "" : ", ") + std::string(command.name);
+/// Rewrites the usual other ways to ask for help and the version: `help [COMMAND]`, -h, -?, `version`, -V.
+/// `literal`: the number of arguments behind "--", which are never options.
+void translate_questions(Options& options, std::size_t literal) {
+    std::vector<std::string>& arguments = options.arguments;
+    for (std::size_t i = arguments.size() - std::min(literal, arguments.size()); i-- > 0;) {
+        if (arguments[i] != "-h" && arguments[i] != "-?" && arguments[i] != "-V") continue;
+        options.settings.emplace(arguments[i] == "-V" ? "version" : "help", "");
+        arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(i));
     }
-    throw UsageError("'" + name + "': not a command; allowed are " + names);
+    while (!arguments.empty() && (arguments.front() == "help" || arguments.front() == "version")) {
+        options.settings.emplace(arguments.front(), "");
+        arguments.erase(arguments.begin());
+    }
 }
 
 void check_arguments(const Command& command, const Options& options) {
@@ -162,6 +184,13 @@ std::optional<std::string> take(Settings& settings, std::string_view name) {
     std::string value = std::move(found->second);
     settings.erase(found);
     return value;
+}
+
+void drop_obsolete_options(Options& options) {
+    for (const auto& [command, option] : obsolete_options)
+        if (command == options.command && take(options.settings, option.name))
+            options.warnings.push_back("--" + std::string(option.name) +
+                                       " is obsolete and ignored: " + std::string(option.help));
 }
 
 /// Sets endpoints, config and shop. Returns false when nobody has named a frontend.
@@ -253,6 +282,10 @@ Options parse_options(int argc, const char* const* argv, const std::vector<std::
         else if (!options.settings.emplace(option.string_key, value).second)
             throw UsageError("--" + option.string_key + "=" + value + ": given twice; allowed is once");
     }
+    const std::vector<std::string_view> words(argv, argv + argc);
+    const auto dashes = std::ranges::find(words, "--");
+    translate_questions(options,
+                        dashes == words.end() ? 0 : static_cast<std::size_t>(words.end() - dashes) - 1);
     if (!options.arguments.empty()) {
         options.command = options.arguments.front();
         options.arguments.erase(options.arguments.begin());
@@ -266,6 +299,7 @@ Options parse_options(int argc, const char* const* argv, const std::vector<std::
     } catch (const cluster::ConfigError& e) {
         throw UsageError(e.what());
     }
+    drop_obsolete_options(options);
     check_arguments(*command, options);
     return options;
 }
@@ -312,7 +346,13 @@ std::int64_t parse_integer(std::string_view what, const std::string& text, std::
 }
 
 std::int64_t parse_item(const std::string& text) {
-    return parse_integer("item", text, 1, shop::item_number_max);
+    try {
+        return parse_integer("item", text, 1, shop::item_number_max);
+    } catch (const UsageError& e) {
+        if (text.find_first_not_of("0123456789+-") == std::string::npos) throw;
+        throw UsageError(std::string(e.what()) +
+                         "; `bookstorectl search --query=WORDS` finds it by its title");
+    }
 }
 
 std::int64_t parse_cost(const std::string& text) {

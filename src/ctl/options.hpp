@@ -25,7 +25,7 @@ public:
     using std::runtime_error::runtime_error;
 };
 
-/// --help or --version was given: the text to print.
+/// The user has asked for help or the version: the text to print.
 struct Answered {
     std::string text;
 };
@@ -36,6 +36,7 @@ struct Options {
     std::string command;
     std::vector<std::string> arguments;
     std::map<std::string, std::string, std::less<>> settings; ///< the command's own options, as given
+    std::vector<std::string> warnings;                        ///< about obsolete options
 
     std::vector<net::Endpoint> endpoints; ///< never empty
     std::filesystem::path config;         ///< empty: neither given nor the source of the endpoints

@@ -16,15 +16,32 @@
 
 namespace bookstore::ctl {
 
-std::span<const Command> all_commands() {
-    // Built on first use, because the commands are constants of other files.
-    static const std::array commands{search_command,   lookup_command, buy_command,           order_command,
-                                     restock_command,  price_command,  status_command,        doctor_command,
-                                     simulate_command, audit_command,  check_history_command, torture_command,
-                                     member_command,   bench_command,  verify_command,        import_command,
-                                     recover_command,  backup_command, restore_command,       init_command,
-                                     demo_command};
-    return commands;
+std::span<const CommandGroup> command_groups() {
+    static const std::array groups{
+        CommandGroup{"to find and buy books",
+                     {&search_command, &lookup_command, &buy_command, &order_command}},
+        CommandGroup{"to keep the catalogue", {&import_command, &restock_command, &price_command}},
+        CommandGroup{"to set up and watch a shop",
+                     {&init_command, &status_command, &doctor_command, &audit_command, &member_command}},
+        CommandGroup{
+            "to protect its data",
+            {&backup_command, &verify_command, &restore_command, &recover_command, &upgrade_command}},
+        CommandGroup{
+            "to try and test it",
+            {&demo_command, &simulate_command, &bench_command, &torture_command, &check_history_command}},
+    };
+    return groups;
+}
+
+const Command& find_command(const std::string& name) {
+    std::string names;
+    for (const CommandGroup& group : command_groups()) {
+        for (const Command* command : group.commands) {
+            if (command->name == name) return *command;
+            names += std::string(command->name) + ", ";
+        }
+    }
+    throw UsageError("'" + name + "': not a command; allowed are " + names + "help");
 }
 
 namespace {
@@ -56,9 +73,11 @@ int execute(const Options& options, const Terminal& terminal, bool colours) {
     ShopClient shop(http, *scheduler, options.endpoints, options.timeout, options.admin_secret);
     base::Random random = base::Random::from_kernel();
     Interruption interruption(loop, *scheduler);
-    Context context{options,      shop,         http,           *scheduler,          random,
-                    interruption, terminal.out, Style(colours), terminal.interactive};
-    const Command& command = *std::ranges::find(all_commands(), options.command, &Command::name);
+    Context context{options,      shop,         http,         *scheduler,     random,
+                    interruption, terminal.out, terminal.err, Style(colours), terminal.interactive};
+    for (const std::string& warning : options.warnings)
+        context.warn(warning);
+    const Command& command = find_command(options.command);
     int status = 1;
     std::exception_ptr failure;
     boost::asio::co_spawn(loop, command.run(context), [&](std::exception_ptr thrown, int returned) {

@@ -19,6 +19,13 @@ std::string page_target(const Options& options, std::int64_t wanted, const std::
     return target;
 }
 
+/// The argument is a topic, but people take it for a word of the title.
+void hint_at_query(Context& context) {
+    if (context.options.arguments.empty() || context.options.has("query")) return;
+    context.err << "No book has the topic '" << printable(context.options.arguments.front())
+                << "'; upper and lower case differ. To search the titles, use --query=WORDS.\n";
+}
+
 boost::asio::awaitable<int> search(Context& context) {
     const std::int64_t limit = context.options.number("limit", 100, 1, 1'000'000);
     Page found;
@@ -41,6 +48,7 @@ boost::asio::awaitable<int> search(Context& context) {
         if (!found.next.empty())
             context.out << context.style.dim("there are more; --limit=N shows them") << "\n";
     }
+    if (found.books.empty()) hint_at_query(context);
     co_return 0;
 }
 

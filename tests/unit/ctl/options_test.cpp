@@ -91,9 +91,9 @@ TEST_CASE("secrets are sent only to addresses that the user has named", "[ctl][o
 TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({}) == "no command is given; see bookstorectl --help");
     CHECK(complaint({"sell"}) ==
-          "'sell': not a command; allowed are search, lookup, buy, order, restock, price, "
-          "status, doctor, simulate, audit, check-history, torture, member, bench, verify, import, recover, "
-          "backup, restore, init, demo");
+          "'sell': not a command; allowed are search, lookup, buy, order, import, restock, price, init, "
+          "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
+          "torture, check-history, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");
     CHECK(complaint({"lookup", "1", "2"}) == "'2': one argument too many; usage: bookstorectl lookup ITEM");
     CHECK(complaint({"lookup", "1", "--limit=5"}) ==
@@ -141,6 +141,46 @@ TEST_CASE("help is general, or a command's", "[ctl][options]") {
     CHECK_THAT(answer({"buy", "--help"}),
                Catch::StartsWith("Usage: bookstorectl buy ITEM[xN]... [--key=K]\n") &&
                    Catch::Contains("  --key=K"));
+    CHECK_THAT(answer({"--help"}), Catch::Contains("\nCommands to find and buy books\n  search ") &&
+                                       Catch::Contains("\nCommands to protect its data\n  backup "));
+
+    using Words = std::vector<std::string>;
+    for (const Words& words :
+         {Words{"help"}, {"-h"}, {"-?"}, {"help", "help"}, {"help", "--config=/nonexistent"}})
+        CHECK(answer(words) == answer({"--help"}));
+    for (const Words& words :
+         {Words{"help", "backup"}, {"backup", "-h"}, {"-h", "backup"}, {"backup", "file", "-h"}})
+        CHECK(answer(words) == answer({"backup", "--help"}));
+    for (const Words& words : {Words{"version"}, {"-V"}})
+        CHECK(answer(words) == answer({"--version"}));
+    CHECK_THAT(complaint({"help", "sell"}), Catch::StartsWith("'sell': not a command"));
+    CHECK(parse({"search", "help"}).arguments == Words{"help"});
+    CHECK(parse({"search", "--", "-h"}).arguments == Words{"-h"});
+    CHECK(parse({"search", "--query=-h"}).setting("query") == "-h");
+}
+
+TEST_CASE("an option of an earlier release is accepted with a warning", "[ctl][options]") {
+    const TempFile books(".txt", "id,title,topic,cost,stock\n1,RPCs,ds,200,5\n");
+    const Ran ran = at(nowhere, {"import", books.path(), "--format", "csv", "--dry-run"});
+    CHECK(ran.status == 0);
+    CHECK(ran.err ==
+          "bookstorectl: warning: --format is obsolete and ignored: import recognises CSV and JSON "
+          "by the contents of the file\n");
+    CHECK_THAT(complaint({"lookup", "1", "--format=csv"}),
+               Catch::StartsWith("--format: not an option of lookup"));
+}
+
+TEST_CASE("words of a title in the place of a topic or an item get a hint at --query", "[ctl][options]") {
+    FakeShop shop([](const http::Request&) { return http::json_response(R"({"books":[],"next":null})"); });
+    for (const std::vector<std::string>& words : {std::vector<std::string>{"search", "dummies"},
+                                                  {"search", "dummies", "--output=json"},
+                                                  {"search", "for", "dummies"},
+                                                  {"lookup", "dummies"},
+                                                  {"buy", "dummies"}})
+        CHECK_THAT(at(shop.address(), words).err, Catch::Contains("--query=WORDS"));
+    CHECK(at(shop.address(), {"search", "--query=dummies"}).err.empty());
+    CHECK(at(shop.address(), {"search"}).err.empty());
+    CHECK_THAT(at(shop.address(), {"lookup", "0"}).err, !Catch::Contains("--query"));
 }
 
 TEST_CASE("whole numbers, with a sign if need be", "[ctl][options]") {

@@ -1,0 +1,308 @@
+"""The data directories and backups that releases have written (tests/releases) open with every book, order and key."""
+import fcntl
+import gzip
+import itertools
+import json
+import os
+import random
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from support import http, releases
+from support.releases import RELEASES, books_of, orders_of
+from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, wait_until
+
+GROUPS = ('catalog', 'order')
+OLD_BACKUP = RELEASES / 'c3dabca' / 'backup.shop'
+UNANSWERED = 'no-order-yet'     # the last sale of the killed shops
+
+
+def contents(folder, *ignored):
+    return {path: path.is_file() and (path.read_bytes(), path.stat().st_mtime_ns)
+            for path in folder.rglob('*') if path.name not in ignored}
+
+
+def overwrite(file, at, data):
+    with open(file, 'r+b') as opened:
+        opened.seek(at)
+        opened.write(data)
+
+
+def without_version(books):
+    return [{name: value for name, value in book.items() if name != 'version'} for book in books]
+
+
+def decided(send):
+    return wait_until(lambda: (answer := send()).status != 503 and answer, what='an answer')
+
+
+class ReleaseTest(unittest.TestCase):
+    def run_ctl(self, *arguments):
+        return subprocess.run([BIN / 'bookstorectl', *map(str, arguments)], capture_output=True, text=True,
+                              timeout=3 * TIMEOUT_S, stdin=subprocess.DEVNULL)
+
+    def ctl(self, *arguments, status=0):
+        done = self.run_ctl(*arguments)
+        self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        return done.stderr if status else done.stdout
+
+    def restored(self, file, settings=''):
+        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, settings=UNHURRIED + settings))
+        for role in GROUPS:
+            self.ctl(f'--config={shop.config}', 'restore', file, shop[role, 0].data, f'--role={role}')
+        shop.start()
+        return shop
+
+    def check_shop(self, shop, shown, later_keys=()):
+        """`shop` has what the old one has shown, answers its requests as it did, and sells."""
+        self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
+        orders = orders_of(shop['order', 0])
+        self.assertEqual(shown['orders'], orders[:len(shown['orders'])])
+        self.assertEqual(list(later_keys), [order['key'] for order in orders[len(shown['orders']):]])
+        for purchase in shown['purchases']:
+            answer = decided(lambda: shop.order(*purchase['lines'], key=purchase['key']))
+            self.assertEqual(purchase['status'], answer.status, purchase)
+            if answer.status == 201:
+                self.assertEqual(purchase['answer'], answer.json())
+            self.assertEqual(purchase['answer'].get('short'), answer.json().get('short'))
+            self.assertEqual(422, decided(lambda: shop.order((4, 1), key=purchase['key'])).status, purchase)
+        for key, order in zip(later_keys, orders[len(shown['orders']):]):
+            self.assertEqual(order, shop.bought((1, 1), key=key))
+        self.assertEqual(without_version(shown['books']), without_version(books_of(shop)))
+        self.assertGreater(shop.bought((1, 1))['order'], orders[-1]['order'])
+
+
+class Ce5ceac(ReleaseTest):
+    """Its data opens as it is."""
+
+    def unpacked(self, name):
+        shop = self.enterContext(Shop(catalogs=2, orders=3, frontends=1,
+                                      settings=UNHURRIED + releases.SETTINGS['ce5ceac']))
+        return shop, releases.unpack('ce5ceac', name, shop.folder)
+
+    def check_digests(self, shop, shown):
+        """One group at a time: together they would record the order of the last sale."""
+        for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
+            for process in processes:
+                process.start()
+            for process in shop.of(role):
+                wait_until(process.ready, what=f'{process.name} being ready')
+                wait_until(lambda: process.get('/heartbeat').json()['version'] > shown[role]['version'])
+                self.assertEqual(shown[role]['digest'], process.get('/heartbeat').json()['digest'], process.name)
+            for process in processes:
+                process.kill()
+
+    def check_shop(self, shop, shown, later_keys=()):
+        for change in shown['changes']:
+            answer = decided(lambda: http.request(shop.frontend().address, change['method'], change['target'],
+                                                  change['body'], {'Idempotency-Key': change['key']}))
+            self.assertEqual(change['status'], answer.status, change)
+            if answer.status < 300:
+                self.assertEqual(change['answer'], answer.json())
+        self.assertEqual([book['version'] for book in shown['books']], [book['version'] for book in books_of(shop)])
+        remembered = [purchase for purchase in shown['purchases'] if not purchase.get('forgotten')]
+        super().check_shop(shop, {**shown, 'purchases': remembered}, later_keys)
+
+    def test_a_killed_shop_continues(self):
+        shop, shown = self.unpacked('killed')
+        self.check_digests(shop, shown)
+        shop.start()
+        self.check_shop(shop, shown, [UNANSWERED])
+
+    def test_every_kind_of_command_in_its_logs_has_the_same_effect(self):
+        shop, shown = self.unpacked('killed')
+        for role in GROUPS:
+            kinds = {command[0] for command in releases.commands(shop[role, 0].data / role)}
+            self.assertEqual(releases.COMMANDS['ce5ceac'][role], kinds)
+        for file in list(shop.folder.rglob('state.db*')):
+            file.unlink()
+        self.check_digests(shop, shown)
+
+    def test_a_stopped_shop_continues(self):
+        shop, shown = self.unpacked('stopped')
+        for role in GROUPS:
+            self.assertIn(shown[role]['digest'], self.ctl('verify', shop[role, 0].data))
+        shop.start()
+        self.check_shop(shop, shown)
+
+    def test_a_backup_is_restored(self):
+        file, shown = RELEASES / 'ce5ceac' / 'backup.shop', releases.shown('ce5ceac', 'backup')
+        self.assertIn('sound', self.ctl('verify', file))
+        self.check_shop(self.restored(file), shown)
+
+
+class C3dabca(ReleaseTest):
+    """`bookstorectl upgrade` converts its data."""
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix='bookstored test?')))
+        self.old, self.file = self.folder / 'old', self.folder / 'new' / 'shop.backup'
+        self.file.parent.mkdir()
+        self.shown = releases.unpack('c3dabca', 'killed', self.old)
+        self.behind = self.old / self.shown['behind']   # its log ends with an entry that the others have replaced
+        self.current = [folder for folder in sorted(self.old.glob('order-*')) if folder != self.behind]
+        self.catalogs = [self.old / name for name in ('catalog-0', 'catalog-1', 'frontend-0')]
+
+    def run_upgrade(self, *arguments):
+        self.file.unlink(missing_ok=True)
+        done = self.run_ctl('--output=json', 'upgrade', f'--to={self.file}', *arguments)
+        self.assertIn(done.returncode, (0, 1), done.stderr)
+        self.assertEqual([] if done.returncode else [self.file], list(self.file.parent.iterdir()))
+        return done
+
+    def check_states(self, done, shown):
+        self.assertEqual(0, done.returncode, done.stderr)
+        for role in GROUPS:
+            self.assertEqual(shown[role], {name: json.loads(done.stdout)[role][name] for name in shown[role]})
+
+    def upgrade(self, *sources, shown=None):
+        """Finds both groups at the versions and digests that the old shop has shown. Returns the warnings."""
+        done = self.run_upgrade(*sources)
+        self.check_states(done, shown or self.shown)
+        return done.stderr
+
+    def refusal(self, *sources):
+        done = self.run_upgrade(*sources)
+        self.assertEqual(1, done.returncode, done.stdout)
+        return done.stderr
+
+    def stopped_shop(self):
+        return self.folder / 'stopped', releases.unpack('c3dabca', 'stopped', self.folder / 'stopped')
+
+    def test_a_backup(self):
+        shown = releases.shown('c3dabca', 'backup')
+        self.assertEqual('', self.upgrade(OLD_BACKUP, shown=shown))
+        self.check_shop(self.restored(self.file), shown)
+
+    def test_a_killed_shop(self):
+        before = contents(self.old)
+        self.assertEqual('', self.upgrade(*self.old.iterdir()))
+        self.assertTrue(before == contents(self.old))
+        self.check_shop(self.restored(self.file), self.shown, [UNANSWERED])
+
+    def test_a_stopped_shop_whose_logs_begin_behind_a_snapshot(self):
+        folder, shown = self.stopped_shop()
+        self.assertEqual('', self.upgrade(folder, shown=shown))
+        self.check_shop(self.restored(self.file), shown)
+
+    def test_every_kind_of_command_in_its_logs_has_the_same_effect(self):
+        for role, folder in (('catalog', self.catalogs[0]), ('order', self.current[0])):
+            kinds = {command[0] for command in releases.commands(folder / role)}
+            self.assertEqual(releases.COMMANDS['c3dabca'][role], kinds)
+        for file in list(self.old.rglob('state.db*')):
+            file.unlink()
+        self.assertIn('state.db: is not used', self.upgrade(self.old))
+
+    def test_any_majority_has_every_order(self):
+        orders = [self.behind, *self.current]
+        for catalogs, pair in zip(itertools.combinations(self.catalogs, 2), itertools.combinations(orders, 2)):
+            with self.subTest(pair):
+                self.upgrade(*catalogs, *(folder / 'order' for folder in pair))
+
+    def test_a_minority_is_refused_unless_forced(self):
+        self.assertIn('no usable replica of the order group', self.refusal('--force', *self.catalogs))
+        self.assertIn('1 of the 3 voters of the catalog group', self.refusal(self.catalogs[0], *self.current))
+        twice = shutil.copytree(self.current[0], self.folder / 'copy')
+        self.assertIn('1 of the 3 voters of the order group', self.refusal(*self.catalogs, self.current[0], twice))
+        self.assertIn('--force', self.refusal(*self.catalogs, self.behind))
+        forced = self.run_upgrade('--force', *self.catalogs, self.behind)
+        self.assertIn('warning: the order group lacks the orders of 1 sales', forced.stderr)
+        self.assertEqual(len(self.shown['orders']) + 1, json.loads(forced.stdout)['orders'])
+
+    def test_a_torn_last_record_is_dropped(self):
+        last = releases.records(self.behind / 'order')[-1]
+        overwrite(last.file, last.end - 20, bytes(20))
+        self.assertEqual('', self.upgrade(*self.catalogs, self.behind, self.current[0]))
+
+    def test_a_replica_with_a_damaged_log_does_not_count(self):
+        for folder in self.current:
+            middle = releases.records(folder / 'order')[5]
+            overwrite(middle.file, middle.begin + 57, b'damage')
+            if folder == self.current[0]:
+                self.assertIn('this replica does not count', self.upgrade(self.old))
+        said = self.refusal(self.old)
+        self.assertIn('no majority', said)
+        self.assertIn('does not match its checksum', said)
+
+    def test_the_state_comes_from_any_replica_whose_state_is_sound(self):
+        folder, shown = self.stopped_shop()
+        states = sorted(folder.glob('order-*/order/state.db'), reverse=True)
+        for state in states:
+            self.assertEqual(states.index(state), self.upgrade(folder, shown=shown).count('do not add up'))
+            state.write_bytes(state.read_bytes().replace(b'two-lines', b'two-lives'))
+        self.assertIn('has a usable state.db', self.refusal('--force', folder))
+
+    def test_a_snapshot_that_was_being_installed_counts(self):
+        folder, shown = self.stopped_shop()
+        for state in list(folder.glob('order-*/order/state.db')):
+            state.rename(state.with_name('state.db.next'))
+            state.write_text('replaced')
+        self.assertEqual('', self.upgrade(folder, shown=shown))
+
+    def test_directories_of_different_shops_are_refused(self):
+        other, _ = self.stopped_shop()
+        self.assertIn('different shops', self.refusal('--force', self.old, other / 'order-1'))
+        self.assertIn('stock and orders disagree', self.refusal(*self.catalogs, *other.glob('order-*')))
+        self.assertIn('stock and orders disagree', self.refusal(*other.glob('catalog-*'), *self.current))
+
+    def test_a_running_shop_is_refused(self):
+        descriptor = os.open(self.behind / 'order', os.O_RDONLY)
+        self.addCleanup(os.close, descriptor)
+        fcntl.flock(descriptor, fcntl.LOCK_EX)      # as a process does
+        self.assertIn('a process uses it', self.refusal('--force', self.old))
+
+    def test_other_sources_are_refused_with_the_cause(self):
+        releases.unpack('ce5ceac', 'stopped', self.folder / 'today')
+        (self.folder / 'packed').write_bytes(gzip.compress(OLD_BACKUP.read_bytes()))
+        self.assertIn('no upgrade', self.refusal(self.folder / 'today'))
+        self.assertIn('no upgrade', self.refusal(RELEASES / 'ce5ceac' / 'backup.shop'))
+        self.assertIn('unpack it', self.refusal(self.folder / 'packed'))
+        self.assertIn('No such file', self.refusal(self.old, self.folder / 'missing'))
+        self.assertIn('one backup, or data directories', self.refusal(self.old, OLD_BACKUP))
+
+    def test_no_file_is_overwritten(self):
+        self.file.write_text('precious')
+        self.assertIn('exists', self.ctl('upgrade', f'--to={self.file}', self.old, status=1))
+        self.assertEqual('precious', self.file.read_text())
+        self.assertIn('--to is missing', self.ctl('upgrade', self.old, status=2))
+        self.assertIn('--to=-', self.ctl('upgrade', '--to=-', self.old, status=2))
+
+    def test_damage_is_refused_or_changes_nothing(self):
+        seed = int(os.environ.get('SEED', random.randrange(1 << 32)))
+        rng = random.Random(seed)
+        backup = Path(shutil.copy(OLD_BACKUP, self.folder))
+        states = [file for file in sorted(self.old.glob('*/*/state.db*')) if not file.name.endswith('-shm')]
+        files = [backup] * 10 + states + sorted(self.old.glob('*/*/log/0000000001.log'))
+        for _ in range(int(os.environ.get('DAMAGES', 40))):
+            file = rng.choice(files)
+            whole = file.read_bytes()
+            at = rng.randrange(max(1, len(whole.rstrip(b'\0'))))
+            patch = rng.choice([rng.randbytes(1), rng.randbytes(30), bytes(512), None])
+            file.write_bytes(whole[:at] + (patch + whole[at + len(patch):] if patch else b''))
+            with self.subTest(f'SEED={seed}', file=file, at=at, patch=patch):
+                if file != backup:
+                    self.upgrade(self.old)      # the other replicas make up for it
+                elif (done := self.run_upgrade(backup)).returncode == 0:
+                    self.check_states(done, releases.shown('c3dabca', 'backup'))
+            file.write_bytes(whole)
+
+    def test_programs_name_the_command_and_change_nothing(self):
+        shop = self.enterContext(Shop(catalogs=2, orders=3, frontends=1))
+        releases.unpack('c3dabca', 'killed', shop.folder)
+        for process in (shop['catalog', 0], shop['order', 1], shop.frontend()):
+            before = contents(process.data, 'lock')
+            process.start()
+            self.assertEqual(1, process.popen.wait(TIMEOUT_S))
+            verify = self.ctl('verify', process.data, status=1)
+            recover = self.ctl(f'--config={shop.config}', 'recover', process.data, '--yes', status=1)
+            for text in (process.log_tail(), verify, recover):
+                self.assertIn('bookstorectl upgrade --to=FILE', text)
+                self.assertNotIn('newer', text)
+            self.assertTrue(before == contents(process.data, 'lock'))
+
+
+if __name__ == '__main__':
+    unittest.main()
