@@ -22,15 +22,16 @@ usage() {
     exit 2
 }
 
-# replicas FILE: "role id host:port" for each process of the cluster, in the file's order.
+# replicas FILE: "role id host:port" for each process of the cluster, in the file's order. Like bookstored, it ignores
+# quotes, a byte order mark and invisible characters.
 replicas() {
-    awk '
+    LC_ALL=C tr -d "\"'\200-\377" <"$1" | tr '\r' '\n' | awk '
         { sub(/#.*/, "") }
         /^[ \t]*\[/ { gsub(/[][ \t]/, ""); role = $0; next }
         /^[ \t]*replica[ \t]*=/ && (role == "catalog" || role == "order" || role == "frontend") {
-            sub(/^[^=]*=/, ""); gsub(/[ \t\r]/, "")
+            sub(/^[^=]*=/, ""); gsub(/[ \t]/, "")
             for (i = 1; i <= split($0, several, ","); i++) print role, n[role]++, several[i]
-        }' "$1"
+        }'
 }
 
 need_cluster() {

@@ -8,10 +8,12 @@
 
 #include <boost/algorithm/string/join.hpp>
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/cluster/secret_file.hpp>
 
 #include "cluster/config_keys.hpp"
 #include "cluster/config_sources.hpp"
+#include "cluster/config_text.hpp"
 
 namespace bookstore::cluster {
 namespace {
@@ -56,6 +58,28 @@ void warn_about_unknown(std::vector<std::string> variables) {
     }
     base::log::warning("ignoring environment variables that name no key of the configuration",
                        {{"variables", boost::join(variables, ", ")}});
+}
+
+/// The code of ISO 4217 for a common abbreviation that is none, or a few examples.
+std::string_view currency_meant(std::string_view code) {
+    static const std::map<std::string_view, std::string_view> codes{
+        {"NIS", "ILS"}, {"NTD", "TWD"}, {"RMB", "CNY"}, {"SFR", "CHF"},
+        {"STG", "GBP"}, {"UKP", "GBP"}, {"WON", "KRW"}, {"YEN", "JPY"}};
+    const auto found = codes.find(code);
+    return found == codes.end() ? "a code such as USD, EUR or GBP" : found->second;
+}
+
+std::vector<std::string> warnings_about(const Config& config, const InForce& in_force) {
+    std::vector<std::string> warnings;
+    for (const Key& key : retired_keys())
+        if (const auto found = in_force.find(&key); found != in_force.end())
+            warnings.push_back(found->second.as_written + ": ignored; " + std::string(key.help));
+    if (!base::is_currency(config.currency))
+        warnings.push_back(as_written(in_force, "shop.currency") +
+                           ": not a currency of ISO 4217, so prices have " +
+                           std::to_string(base::decimals_of(config.currency)) + " decimals; write " +
+                           std::string(currency_meant(config.currency)));
+    return warnings;
 }
 
 std::filesystem::path default_data_dir(const Config& config) {
@@ -297,6 +321,7 @@ Config ConfigReader::read(int argc, const char* const* argv, const std::vector<s
     }
     load_secrets(config, written);
     check(config, written, place_given);
+    config.warnings = warnings_about(config, in_force);
     if (!given("data-dir") && place_given) config.data_dir = default_data_dir(config);
 
     for (const Key& key : all_keys()) {
@@ -348,7 +373,7 @@ void print(const Config& config, std::ostream& out) {
             const std::string& value = key.values[i];
             // A key without a value is not set: as a comment, so that the output can be used as a file again.
             const std::string line = (value.empty() ? "# " : "") + key.key.substr(dot + 1) + " = " +
-                                     (value.empty() ? "(none)" : value);
+                                     (value.empty() ? "(none)" : quoted_if_needed(value));
             out << line << std::string(line.size() < origin_column ? origin_column - line.size() : 1, ' ')
                 << " # " << key.from[i] << '\n';
         }

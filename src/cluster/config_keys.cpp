@@ -9,6 +9,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include <boost/algorithm/string/case_conv.hpp>
+
 #include <bookstore/base/text.hpp>
 
 namespace bookstore::cluster {
@@ -135,10 +137,12 @@ void set_shop_name(Config& config, const std::string& text) {
     config.shop_name = *name;
 }
 
+/// Codes that ISO 4217 does not have get a warning (config.cpp).
 void set_currency(Config& config, const std::string& text) {
+    const std::string code = boost::to_upper_copy(text, std::locale::classic());
     const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
-    if (text.size() != 3 || !std::ranges::all_of(text, is_capital)) throw std::invalid_argument(text);
-    config.currency = text;
+    if (code.size() != 3 || !std::ranges::all_of(code, is_capital)) throw std::invalid_argument(text);
+    config.currency = code;
 }
 
 /// Browsers check the rest: a tag that they do not know is English.
@@ -336,7 +340,7 @@ const std::array keys{
 
     Key{"shop", "name", "NAME", "Bookshop", "", {}, "a name of at most 100 bytes",
         "The name of the shop on its web page.", &set_shop_name},
-    Key{"shop", "currency", "CODE", "USD", "", {}, "a code of ISO 4217, three capital letters, e.g. EUR",
+    Key{"shop", "currency", "CODE", "USD", "", {}, "a code of ISO 4217, three letters, e.g. EUR",
         "The currency of all prices on the web page. Costs are in its smallest unit.", &set_currency},
     Key{"shop", "locale", "TAG", "en-US", "", {}, "a language tag of BCP 47, e.g. en-GB, de-DE or fr",
         "The language of the shop's web page, and how it writes prices and dates.", &set_locale},
@@ -346,6 +350,12 @@ const std::array keys{
     Key{"unsafe", "no-invalidation", "WORDS", "", "", {}, unsafe_allowed,
         "Unsafe. Given as \"for-measurement-only\", writes invalidate nothing: reads are stale.",
         &set_no_invalidation},
+};
+
+const std::array retired{
+    Key{"frontend", "threads", "N", "", "", {}, "",
+        "a frontend has one thread; to use more cores, run several frontends on a host and give them one "
+        "frontend.public address", SetText{}},
 };
 // clang-format on
 
@@ -404,6 +414,10 @@ std::string Key::what_is_allowed() const {
 
 std::span<const Key> all_keys() {
     return keys;
+}
+
+std::span<const Key> retired_keys() {
+    return retired;
 }
 
 void store(const Key& key, const std::vector<std::string>& values, Config& config) {
@@ -471,7 +485,7 @@ std::string_view title_of(std::string_view section) {
 std::string help_text() {
     std::string out = "Usage: bookstored --role=ROLE --id=N --config=FILE [OPTION]...\n"
                       "The replicated stock and order service of a bookshop.\n\n"
-                      "Every option but the first seven may also stand in the configuration file and\n"
+                      "Every option but the first eight may also stand in the configuration file and\n"
                       "in the environment: --http.idle-ms=5000 is\n\n"
                       "    [http]\n"
                       "    idle-ms = 5000                  in the file, and\n"
@@ -483,6 +497,8 @@ std::string help_text() {
     append_entry(out, "check-config", "Checks the configuration and ends.");
     append_entry(out, "check-ready", "Asks the running process whether it can serve, and ends: 0 if it can.");
     append_entry(out, "print-config", "Shows what is in force and where each value comes from, and ends.");
+    append_entry(out, "reload=PID",
+                 "Makes that running process reload, and ends: 0 if it has applied the configuration.");
     append_entry(out, "help", "Shows this and ends.");
     append_entry(out, "version", "Shows the version and ends.");
     for (const Key& key : all_keys()) {

@@ -42,6 +42,7 @@ struct Key {
     /// "a whole number from 10 to 3600000 (ms)"
     std::string what_is_allowed() const;
     bool is_list() const { return std::holds_alternative<SetList>(set); }
+    bool is_path() const { return placeholder == "FILE" || placeholder == "DIR"; }
     /// Whether SIGHUP applies a new value.
     bool is_reloadable() const;
 };
@@ -51,6 +52,9 @@ std::string variable_of(const std::string& option);
 
 /// In the order of etc/bookstored.conf; the keys of a section stand together.
 std::span<const Key> all_keys();
+
+/// Keys of earlier releases. They are accepted and have no effect; Key::help says what replaces them.
+std::span<const Key> retired_keys();
 
 /// Parses `values` (one, unless it is a list) and stores it. Throws std::invalid_argument when it is not
 /// allowed.

@@ -16,6 +16,8 @@
 #include <boost/program_options/parsers.hpp>
 #include <boost/program_options/value_semantic.hpp>
 
+#include "cluster/config_text.hpp"
+
 namespace bookstore::cluster {
 namespace {
 
@@ -25,20 +27,35 @@ constexpr std::string_view environment_prefix = "BOOKSTORED_";
 
 template <typename Name>
 const Key* find_key(std::string_view wanted, Name name) {
-    const auto keys = all_keys();
-    const auto found =
-        std::find_if(keys.begin(), keys.end(), [&](const Key& key) { return name(key) == wanted; });
-    return found == keys.end() ? nullptr : &*found;
+    for (const auto keys : {all_keys(), retired_keys()})
+        for (const Key& key : keys)
+            if (name(key) == wanted) return &key;
+    return nullptr;
+}
+
+/// `text` without quotes and invisible characters, unless a file has them in its name: a replica must not
+/// lose its data directory.
+std::string file_named(const std::string& text) {
+    const std::string_view plain = unquoted(text);
+    std::error_code ignored;
+    return plain != text && std::filesystem::exists(text, ignored) ? text : std::string(plain);
 }
 
 /// A list may be written as several settings, as one with commas, or both.
 std::vector<std::string> values_of(const Key& key, const std::string& text) {
-    if (!key.is_list()) return {text};
+    if (key.is_path()) return {file_named(text)};
+    const std::string plain(unquoted(text));
+    if (!key.is_list()) return {plain};
     std::vector<std::string> values;
-    boost::split(values, text, boost::is_any_of(","));
+    boost::split(values, plain, boost::is_any_of(","));
     for (std::string& value : values)
-        boost::trim(value);
+        value = std::string(unquoted(value));
     return values;
+}
+
+/// A value for a message. Only paths and the name of the shop may have more than ASCII.
+std::string shown(const Key& key, const std::string& value) {
+    return spelled_out(value, key.is_path() || key.name == "name" ? Spell::invisible : Spell::all_but_ascii);
 }
 
 /// Adds to a list; anything else may be given once by each source.
@@ -66,33 +83,17 @@ std::string read_whole(const std::filesystem::path& file) {
     std::ifstream stream(file, std::ios::binary);
     std::ostringstream text;
     if (!stream || (stream.peek() != std::ifstream::traits_type::eof() && !(text << stream.rdbuf())))
-        throw ConfigError("--config=" + file.string() + ": cannot be read; allowed is a readable file");
+        throw ConfigError("--config=" + spelled_out(file.string(), Spell::invisible) +
+                          ": cannot be read; allowed is a readable file");
     return text.str();
 }
 
-/// The numbers of the lines that hold a `key = value`, in order. Boost's parser keeps no line numbers, but it
-/// gives exactly one option for each of these lines. Throws ConfigError for a line that the parser would
-/// refuse: the parser's own message about a line that contains "%invalid_line%" never ends.
-std::vector<std::size_t> lines_with_values(const std::filesystem::path& file, const std::string& text) {
-    std::vector<std::size_t> numbers;
-    std::istringstream stream(text);
-    std::string line;
-    for (std::size_t number = 1; std::getline(stream, line); ++number) {
-        line.erase(std::min(line.find('#'), line.size()));
-        boost::trim_if(line, boost::is_any_of(" \t\r\n"));
-        if (line.empty() || (line.front() == '[' && line.back() == ']')) continue;
-        if (line.find('=') == std::string::npos)
-            throw ConfigError(file.string() + ":" + std::to_string(number) + ": '" + line +
-                              "' is not a setting; allowed is INI: [section], key = value, # comment");
-        numbers.push_back(number);
+std::vector<std::string_view> lines_of_file(const std::filesystem::path& file, const std::string& content) {
+    try {
+        return lines_of(content);
+    } catch (const std::invalid_argument& e) {
+        throw ConfigError(file.string() + ": " + e.what());
     }
-    return numbers;
-}
-
-std::vector<po::option> parse_ini(const std::string& text) {
-    std::istringstream stream(text);
-    const po::options_description none; // names are looked up in the table of keys afterwards
-    return po::parse_config_file(stream, none, /*allow_unregistered=*/true).options;
 }
 
 [[noreturn]] void unknown_in_file(const std::string& where, const std::string& name) {
@@ -103,9 +104,9 @@ std::vector<po::option> parse_ini(const std::string& text) {
         if (sections.empty() || sections.back() != key.section) sections.emplace_back(key.section);
     }
     if (names.empty())
-        throw ConfigError(where + ": unknown key " + name + "; allowed are the sections " +
+        throw ConfigError(where + ": unknown key " + spelled_out(name) + "; allowed are the sections " +
                           boost::join(sections, ", "));
-    throw ConfigError(where + ": unknown key " + name + "; allowed in [" + section +
+    throw ConfigError(where + ": unknown key " + spelled_out(name) + "; allowed in [" + section +
                       "]: " + boost::join(names, ", "));
 }
 
@@ -153,8 +154,9 @@ constexpr Flag flags[] = {{"help", &CommandLine::help},
 
 std::vector<po::option> parse_arguments(int argc, const char* const* argv) {
     po::options_description described;
-    for (const Key& key : all_keys())
-        described.add_options()(key.option().c_str(), po::value<std::vector<std::string>>());
+    for (const auto keys : {all_keys(), retired_keys()})
+        for (const Key& key : keys)
+            described.add_options()(key.option().c_str(), po::value<std::vector<std::string>>());
     described.add_options()("config", po::value<std::vector<std::string>>());
     described.add_options()("instance", po::value<std::vector<std::string>>());
     for (const Flag& flag : flags)
@@ -168,7 +170,7 @@ std::vector<po::option> parse_arguments(int argc, const char* const* argv) {
 
 /// --instance=catalog-0 is --role=catalog --id=0: what a unit file's %i can be.
 void add_instance(Settings& settings, const std::string& value) {
-    const std::string as_written = "--instance=" + value;
+    const std::string as_written = "--instance=" + spelled_out(value);
     const std::size_t dash = value.rfind('-');
     if (dash == std::string::npos)
         throw ConfigError(as_written + ": allowed is ROLE-N, e.g. catalog-0, order-1 or frontend-0");
@@ -190,24 +192,35 @@ std::vector<po::option> parse_command_line(const po::options_description& known,
                        .run()
                        .options;
     for (const po::option& option : options) {
-        if (option.unregistered) throw po::error("'" + option.original_tokens.front() + "': unknown option");
+        if (option.unregistered)
+            throw po::error("'" + spelled_out(option.original_tokens.front()) + "': unknown option");
     }
     return options;
 }
 
 Settings settings_of_file(const std::filesystem::path& file) {
-    const std::string text = read_whole(file);
-    const std::vector<std::size_t> lines = lines_with_values(file, text);
-    const std::vector<po::option> options = parse_ini(text);
+    const std::string content = read_whole(file);
     Settings settings;
-    for (std::size_t i = 0; i < options.size(); ++i) {
-        const std::string& name = options[i].string_key;
-        const std::string from =
-            file.string() + (lines.size() == options.size() ? ":" + std::to_string(lines[i]) : "");
+    std::string section; // with its dot
+    std::size_t number = 0;
+    for (const std::string_view line : lines_of_file(file, content)) {
+        const std::string from = file.string() + ":" + std::to_string(++number);
+        const std::string_view text = trimmed(line.substr(0, line.find('#')));
+        if (text.empty()) continue;
+        if (text.front() == '[' && text.back() == ']') {
+            section = trimmed(text.substr(1, text.size() - 2));
+            if (!section.ends_with('.')) section += '.';
+            continue;
+        }
+        if (text.find('=') == std::string_view::npos)
+            throw ConfigError(from + ": '" + spelled_out(text) +
+                              "' is not a setting; allowed is INI: [section], key = value, # comment");
+        const std::size_t equals = line.find('=');
+        const std::string name = section + std::string(trimmed(line.substr(0, equals)));
         const Key* key = find_key(name, std::mem_fn(&Key::in_file));
         if (key == nullptr) unknown_in_file(from, name);
-        const std::string value = options[i].value.empty() ? "" : options[i].value.front();
-        add(settings, *key, value, from, from + ": " + name + " = " + value);
+        const std::string value = boost::trim_copy(std::string(before_comment(line.substr(equals + 1))));
+        add(settings, *key, value, from, from + ": " + name + " = " + shown(*key, value));
     }
     return settings;
 }
@@ -215,20 +228,20 @@ Settings settings_of_file(const std::filesystem::path& file) {
 Environment settings_of_environment(const std::vector<std::string>& environment) {
     Environment result;
     for (const std::string& entry : environment) {
-        if (!entry.starts_with(environment_prefix)) continue;
         const std::size_t equals = std::min(entry.find('='), entry.size());
-        const std::string name = entry.substr(0, equals);
+        const std::string name(trimmed(std::string_view(entry).substr(0, equals)));
+        if (!name.starts_with(environment_prefix)) continue;
         const std::string value = equals < entry.size() ? entry.substr(equals + 1) : "";
         if (name == "BOOKSTORED_CONFIG") {
-            result.file = value;
+            result.file = file_named(value);
             continue;
         }
         const Key* key = find_key(name, std::mem_fn(&Key::variable));
         if (key == nullptr) {
-            result.unknown.push_back(name + suggestion_for(name));
+            result.unknown.push_back(spelled_out(name) + suggestion_for(name));
             continue;
         }
-        add(result.settings, *key, value, "environment", entry);
+        add(result.settings, *key, value, "environment", name + "=" + shown(*key, value));
     }
     return result;
 }
@@ -239,7 +252,7 @@ CommandLine settings_of_command_line(int argc, const char* const* argv) {
         const std::string value = option.value.empty() ? "" : option.value.front();
         const std::string& name = option.string_key;
         if (option.position_key != -1)
-            throw ConfigError("'" + value + "': not an option; allowed is what --help lists");
+            throw ConfigError("'" + spelled_out(value) + "': not an option; allowed is what --help lists");
         const auto* flag =
             std::find_if(std::begin(flags), std::end(flags), [&](const Flag& f) { return f.name == name; });
         if (flag != std::end(flags)) {
@@ -249,12 +262,12 @@ CommandLine settings_of_command_line(int argc, const char* const* argv) {
                 throw ConfigError("--config=" + value + ": given before as --config=" + result.file +
                                   "; allowed is once");
             if (value.empty()) throw ConfigError("--config=: allowed is the name of a file");
-            result.file = value;
+            result.file = file_named(value);
         } else if (name == "instance") {
-            add_instance(result.settings, value);
+            add_instance(result.settings, std::string(unquoted(value)));
         } else {
             const Key* key = find_key(name, std::mem_fn(&Key::option));
-            add(result.settings, *key, value, "command line", "--" + name + "=" + value);
+            add(result.settings, *key, value, "command line", "--" + name + "=" + shown(*key, value));
         }
     }
     return result;

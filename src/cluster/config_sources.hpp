@@ -17,7 +17,7 @@ struct Setting {
 };
 using Settings = std::vector<Setting>; ///< a key at most once
 
-/// Throws ConfigError: unreadable, not INI, an unknown key, a key given twice.
+/// Throws ConfigError: unreadable, UTF-16, not INI, an unknown key, a key given twice.
 Settings settings_of_file(const std::filesystem::path& file);
 
 struct Environment {

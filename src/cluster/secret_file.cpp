@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <system_error>
 
-#include <boost/algorithm/string/trim.hpp>
+#include "cluster/config_text.hpp"
 
 namespace bookstore::cluster {
 namespace {
@@ -67,11 +67,11 @@ Administrator parse_entry(std::string_view line) {
     Administrator entry{"admin", ""};
     const auto colon = line.find(':');
     if (colon != std::string_view::npos) {
-        entry.name = boost::trim_copy(std::string(line.substr(0, colon)));
+        entry.name = trimmed(line.substr(0, colon));
         if (entry.name.empty()) throw std::invalid_argument("there is no name before the colon");
         line.remove_prefix(colon + 1);
     }
-    entry.token = boost::trim_copy(std::string(line));
+    entry.token = unquoted(line);
     check(entry);
     return entry;
 }
@@ -81,12 +81,11 @@ Administrator parse_entry(std::string_view line) {
 std::vector<Administrator> read_administrators(const std::filesystem::path& file) {
     const std::string content = read_private_file(file);
     std::vector<Administrator> entries;
-    std::string_view rest = content;
-    for (std::size_t number = 1; !rest.empty(); ++number) {
-        std::string_view line = rest.substr(0, rest.find('\n'));
-        rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-        line = line.substr(0, line.find('#'));
-        if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
+    std::size_t number = 0;
+    for (std::string_view line : lines_of(content)) {
+        ++number;
+        line = trimmed(line.substr(0, line.find('#')));
+        if (line.empty()) continue;
         try {
             entries.push_back(parse_entry(line));
             const auto earlier = std::span(entries).first(entries.size() - 1);

@@ -71,7 +71,7 @@ stock() {
 
 # write_header FILE CREDENTIAL: the header with the first token of a secret file, for send_as.
 write_header() {
-    (umask 077 && sed -n 's/[[:space:]]*#.*//; s/^.*:[[:space:]]*//; /[^[:space:]]/{ s/^/Authorization: Bearer /p; q; }' "$1" >"$work/$2")
+    (umask 077 && LC_ALL=C sed -n 's/#.*//; s/^.*://; s|[^-A-Za-z0-9._~+/=]||g; /./{ s/^/Authorization: Bearer /p; q; }' "$1" >"$work/$2")
 }
 
 begin() {

@@ -36,7 +36,7 @@ TEST_CASE("a wrong line of a secret file is named, and its token is not", "[clus
     CHECK_THAT(complaint_about("bob: " + std::string(513, 'x')),
                StartsWith("line 1: the token is longer than 512"));
     for (const std::string& wrong : {"bob " + first, "bob: " + first + " " + second, first + "\"",
-                                     "bob: a: " + first, "\xef\xbb\xbf" + first, first + "\xc3\xa4"}) {
+                                     "bob: a: " + first, first + "\u200b" + first, first + "\xc3\xa4"}) {
         INFO(wrong);
         CHECK_THAT(complaint_about(wrong), StartsWith("line 1: allowed in a token are letters, digits and"));
     }
@@ -49,6 +49,17 @@ TEST_CASE("a wrong line of a secret file is named, and its token is not", "[clus
     CHECK_THAT(complaint_about("# nothing\n\n"), StartsWith("it holds no token"));
     CHECK_THAT(complaint_about(""), StartsWith("it holds no token"));
     CHECK(complaint_about(std::string(65'537, '\n')) == "it is longer than 65536 bytes");
+}
+
+TEST_CASE("a secret file may come from Notepad, PowerShell or a chat", "[cluster][config]") {
+    for (const std::string& content :
+         {"\ufeff" + first + "\r\n", "\ufeff# ours\r\n" + first, first + "\u00a0\n", "\"" + first + "\" \r\n",
+          "alice:\u00a0“" + first + "”\u200b"}) {
+        INFO(content);
+        CHECK(read_secret(TemporaryFile(content).name()) == first);
+    }
+    CHECK(read_administrators(TemporaryFile("\ufeffalice: " + first).name()).at(0).name == "alice");
+    CHECK_THAT(complaint_about("\xff\xfe" + first), Catch::Contains("UTF-16") && !Catch::Contains(first));
 }
 
 TEST_CASE("a hundred administrators are enough", "[cluster][config]") {
