@@ -63,7 +63,7 @@ def make_packages(command, folder):
         for package in re.findall(r'(?m)^/packages/.*\.deb$', made.stdout):
             shutil.copy(f'{TOP}/build/release-{RELEASE}{package}', folder)
     else:
-        made = run(*command.replace(' packages', f' {folder}').split(), cwd=TOP, timeout=7200)
+        made = run(*(str(folder) if word == 'packages' else word for word in command.split()), cwd=TOP, timeout=7200)
     assert made.returncode == 0, made.stdout + made.stderr
     return sorted(Path(folder).glob('*.deb'))
 

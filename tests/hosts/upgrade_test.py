@@ -14,8 +14,9 @@ FORMER = '015b212'
 def packages_of(commit, folder):
     """In `folder`."""
     with tempfile.TemporaryDirectory() as checkout:
-        for command in (f'git clone -q {TOP} {checkout}', f'git -C {checkout} checkout -q {commit}', f'{checkout}/scripts/package {folder}'):
-            done = run(*command.split(), timeout=7200)
+        for command in (('git', 'clone', '-q', TOP, checkout), ('git', '-C', checkout, 'checkout', '-q', commit),
+                        (f'{checkout}/scripts/package', folder)):
+            done = run(*command, timeout=7200)
             assert done.returncode == 0, done.stdout + done.stderr
     return sorted(Path(folder).glob('*.deb'))
 

@@ -2,17 +2,17 @@
 what clients saw."""
 import os
 import re
-import shutil
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
+from support.paths import odd_folder
 from support.shop import BIN, TIMEOUT_S, SANITIZERS_SAY, TOP, free_ports
 
 FAULT = TOP / 'scripts' / 'fault'
 # The host is this one; a unit is a process of the local cluster.
-SSH = '#!/bin/sh\nshift\nPATH=$(dirname "$0"):$PATH exec sh -c "$*"\n'
+SSH = '#!/bin/sh\nshift\nexec sh -c "$*"\n'
 SYSTEMCTL = '''#!/bin/sh
 echo "$*" >>"$(dirname "$0")/asked"
 . "$SHOP_TOP/scripts/lib/cluster.sh"
@@ -27,8 +27,7 @@ esac
 
 class DrillsTest(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(tempfile.mkdtemp(prefix='bookstored-fault-'))
-        self.addCleanup(shutil.rmtree, self.folder)
+        self.folder = odd_folder(self)
         self.environment = {**{k: v for k, v in os.environ.items() if not k.startswith('FAULT_')}, 'SHOP_BIN': str(BIN),
                             'SHOP_RUN': str(self.folder / 'run'), 'SHOP_TOP': str(TOP), 'TMPDIR': str(self.folder), 'FAULT_BOUND': str(TIMEOUT_S)}
         port = iter(free_ports(5))
@@ -77,10 +76,10 @@ class DrillsTest(unittest.TestCase):
     def test_through_ssh_and_systemctl(self):
         tools = self.folder / 'tools'
         tools.mkdir()
-        for name, text in (('ssh', SSH), ('systemctl', SYSTEMCTL)):
+        for name, text in (('fake-ssh', SSH), ('systemctl', SYSTEMCTL)):
             (tools / name).write_text(text)
             (tools / name).chmod(0o755)
-        said = self.run_script(FAULT / 'crash', FAULT_HOSTS='ssh', FAULT_SSH=str(tools / 'ssh'),
+        said = self.run_script(FAULT / 'crash', FAULT_HOSTS='ssh', FAULT_SSH='fake-ssh', PATH=f'{tools}:{os.environ["PATH"]}',
                                FAULT_CONFIG=str(self.folder / 'run' / 'cluster.conf'))
         self.assertIn('crash: OK', said)
         asked = (tools / 'asked').read_text().splitlines()

@@ -23,11 +23,11 @@ STOCK = 1_000_000
 ITEMS = (1, 2, 3)
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'all', 'cost': 100, 'stock': STOCK} for i in ITEMS]
 
-NGINX = '''pid {folder}/pid; error_log {folder}/error.log;
+NGINX = '''pid "{folder}/pid"; error_log "{folder}/error.log";
 events {{ }}
 http {{
-  access_log off; client_body_temp_path {folder}/body; proxy_temp_path {folder}/proxy;
-  fastcgi_temp_path {folder}/fastcgi; uwsgi_temp_path {folder}/uwsgi; scgi_temp_path {folder}/scgi;
+  access_log off; client_body_temp_path "{folder}/body"; proxy_temp_path "{folder}/proxy";
+  fastcgi_temp_path "{folder}/fastcgi"; uwsgi_temp_path "{folder}/uwsgi"; scgi_temp_path "{folder}/scgi";
   server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://{shop}; }} }}
 }}
 '''

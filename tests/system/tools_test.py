@@ -1,6 +1,7 @@
 """bookstorectl, the scripts, the units and the manual pages, as a user meets them."""
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -8,6 +9,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
+from support.paths import odd_folder, odd_link
 from support.shop import BIN, TIMEOUT_S, STEADY, TOP, Shop
 
 
@@ -103,21 +105,23 @@ class Bookstorectl(unittest.TestCase):
     def test_bash_completes_commands_and_options(self):
         def completed(*words):
             script = '. "$0"; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _bookstored "$1" "${!#}"; echo "${COMPREPLY[@]}"'
-            return subprocess.run(['bash', '-c', script, TOP / 'packaging' / 'completion' / 'bash', BIN / 'bookstorectl', *words],
+            return subprocess.run(['bash', '-c', script, TOP / 'packaging' / 'completion' / 'bash', odd_link(self, BIN) / 'bookstorectl', *words],
                                   capture_output=True, text=True, timeout=TIMEOUT_S).stdout.split()
         self.assertCountEqual(['restock', 'restore'], completed('rest'))
         self.assertEqual(['--dry-run'], completed('import', '--dry'))
 
     @unittest.skipUnless(shutil.which('zsh'), 'zsh is not installed')
     def test_zsh_completes_commands_and_options(self):
-        # Loads the completion ($0) and types the line ($1) into a terminal. Ctrl-A and "echo" then print it instead of running it.
+        # Loads the completion and types the line ($1) into a terminal. Ctrl-A and "echo" then print it instead of running it.
         # The computed 42 tells that output from the terminal's echo of the input.
         script = r'''zmodload zsh/zpty; zpty shell zsh -fi
-            zpty -w shell "bindkey -e; autoload compinit; compinit -u -D; _shop() { . $0 }; compdef _shop bookstorectl"
+            zpty -w shell "bindkey -e; autoload compinit; compinit -u -D; _shop() { . \$COMPLETION }; compdef _shop bookstorectl"
             zpty -w shell "$1"$'\C-aecho line$((6 * 7)) \C-e; exit'
             zpty -r shell'''
-        shown = subprocess.run(['zsh', '-fc', script, TOP / 'packaging' / 'completion' / 'zsh', 'bookstorectl imp\t--dry\t'],
-                               env={**os.environ, 'PATH': f'{BIN}:{os.environ["PATH"]}'}, capture_output=True, text=True, timeout=TIMEOUT_S)
+        environment = {**os.environ, 'PATH': f'{odd_link(self, BIN)}:{os.environ["PATH"]}',
+                       'COMPLETION': str(odd_link(self, TOP) / 'packaging' / 'completion' / 'zsh')}
+        shown = subprocess.run(['zsh', '-fc', script, 'zsh', 'bookstorectl imp\t--dry\t'], env=environment,
+                               capture_output=True, text=True, timeout=TIMEOUT_S)
         self.assertIn('line42 bookstorectl import --dry-run', shown.stdout)
 
     def test_bad_usage(self):
@@ -128,14 +132,17 @@ class Bookstorectl(unittest.TestCase):
 
 class Scripts(unittest.TestCase):
     def run_script(self, name, *arguments, status=0):
-        done = subprocess.run([str(TOP / 'scripts' / name), *arguments], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=self.environment)
+        done = subprocess.run([odd_link(self, TOP) / 'scripts' / name, *arguments], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=self.environment)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return done.stdout
 
     def test_a_local_cluster_from_start_to_stop(self):
         with Shop(catalogs=2, orders=2, frontends=1) as shop:      # only for its configuration file; nothing of it runs
-            run = shop.folder / 'run'
-            self.environment = {**os.environ, 'SHOP_RUN': str(run), 'SHOP_BIN': str(BIN)}
+            run = odd_folder(self)
+            self.environment = {**os.environ, 'SHOP_RUN': str(run), 'SHOP_BIN': str(odd_link(self, BIN))}
+            # As Notepad saves it, after text was pasted from a web page.
+            pasted = re.sub(r'replica = (.*)', 'replica\u00a0= "\\1"', shop.config.read_text())
+            shop.config.write_text(pasted, encoding='utf-8-sig', newline='\r\n')
             try:
                 started = self.run_script('run-local', str(shop.config))
                 self.assertEqual(5, len(started.splitlines()))
@@ -162,10 +169,10 @@ class Scripts(unittest.TestCase):
 class Units(unittest.TestCase):
     @unittest.skipUnless(shutil.which('systemd-analyze'), 'systemd-analyze is not installed')
     def test_systemd_finds_no_fault(self):
-        # An instance is verified, and its program must exist: both are made in a scratch folder.
+        # An instance is verified, in a scratch folder. Its program must exist, at a path without quotes.
         with tempfile.TemporaryDirectory() as folder:
             for role in ('catalog', 'order', 'frontend'):
-                text = (TOP / 'systemd' / 'bookstored@.service').read_text().replace('/usr/bin/bookstored', str(BIN / 'bookstored'))
+                text = (TOP / 'systemd' / 'bookstored@.service').read_text().replace('/usr/bin/bookstored', '/bin/true')
                 unit = Path(folder) / f'bookstored@{role}-0.service'
                 unit.write_text(text)
             shutil.copy(TOP / 'systemd' / 'bookstored.target', folder)

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -10,6 +11,7 @@ import unittest
 import xml.etree.ElementTree
 from pathlib import Path
 
+from support.paths import odd_folder, odd_link
 from support.shop import BIN, TIMEOUT_S, TOP, Shop
 
 SVG = '{http://www.w3.org/2000/svg}'
@@ -23,18 +25,18 @@ def bookstorectl(*arguments, environment=None, seconds=4 * TIMEOUT_S):
 class Torture(unittest.TestCase):
     def test_a_local_cluster_killed_paused_and_restarted_by_hooks_is_clean(self):
         with Shop(catalogs=3, orders=3, frontends=2) as shop:      # only for its configuration file; nothing of it runs
-            run = shop.folder / 'run'
-            environment = {'SHOP_RUN': str(run), 'SHOP_BIN': str(BIN)}
-            scripts = TOP / 'scripts'
+            environment = {'SHOP_RUN': str(odd_folder(self)), 'SHOP_BIN': str(BIN)}
+            scripts = odd_link(self, TOP) / 'scripts'
+            kill, restart = (shlex.quote(str(scripts / name)) for name in ('kill-replica', 'restart-replica'))
             started = subprocess.run([str(scripts / 'run-local'), str(shop.config)], env={**os.environ, **environment}, timeout=2 * TIMEOUT_S)
             self.assertEqual(0, started.returncode)
             try:
                 history, report = shop.folder / 'history.jsonl', shop.folder / 'report.svg'
                 done = bookstorectl(
                     '--config', shop.config, 'torture', '--seconds=10', '--clients=8', '--seed=4', '--fault-interval=1',
-                    f'--kill-command={scripts}/kill-replica {{role}} {{id}} -9', f'--start-command={scripts}/restart-replica {{role}} {{id}}',
-                    f'--pause-command={scripts}/kill-replica {{role}} {{id}} -STOP',
-                    f'--continue-command={scripts}/kill-replica {{role}} {{id}} -CONT',
+                    f'--kill-command={kill} {{role}} {{id}} -9', f'--start-command={restart} {{role}} {{id}}',
+                    f'--pause-command={kill} {{role}} {{id}} -STOP',
+                    f'--continue-command={kill} {{role}} {{id}} -CONT',
                     '--history', history, '--report', report, environment=environment)
                 said = done.stdout + done.stderr
                 self.assertEqual(0, done.returncode, said)
@@ -64,7 +66,7 @@ class Torture(unittest.TestCase):
             shop.start()
             pids = shop.folder / 'pids'
             pids.write_text(''.join(f'{p.name} {p.popen.pid}\n' for p in shop.processes.values()))
-            signal_to = f'kill -%s $(sed -n "s/^{{name}} //p" {pids})'
+            signal_to = f'kill -%s $(sed -n "s/^{{name}} //p" {shlex.quote(str(pids))})'
             torture = subprocess.Popen([BIN / 'bookstorectl', '--config', shop.config, 'torture', '--seconds=300', '--clients=4',
                                         '--fault-interval=0.3', '--pause-command', signal_to % 'STOP', '--continue-command', signal_to % 'CONT'],
                                        stdout=subprocess.PIPE, text=True)

@@ -52,8 +52,13 @@ on() {
     fi
 }
 
+# quoted TEXT: as one word of such a line.
+quoted() {
+    printf "'%s'" "$(printf '%s' "$1" | sed "s/'/'\\\\''/g")"
+}
+
 data_of() {
-    if [ "$hosts" = local ]; then echo "$data/$1/data"; else echo "$data/$1"; fi
+    if [ "$hosts" = local ]; then printf '%s\n' "$data/$1/data"; else printf '%s\n' "$data/$1"; fi
 }
 
 # log_of NAME: its log; of a unit, what it wrote since a quarter of an hour before the drill, for clocks that differ.
@@ -126,14 +131,14 @@ up_with() {
         return
     fi
     _drop_in=/run/systemd/system/bookstored@$_name.service.d
-    on "$_name" "mkdir -p $_drop_in && printf '%s\n' '[Service]' $(printf "'Environment=%s' " "$@") >$_drop_in/fault.conf &&
+    on "$_name" "mkdir -p $_drop_in && printf %s $(quoted "$(echo '[Service]' && printf 'Environment="%s"\n' "$@")") >$_drop_in/fault.conf &&
         systemctl daemon-reload && timeout 60 systemctl start bookstored@$_name; rm -r $_drop_in; systemctl daemon-reload"
 }
 
 # wipe NAME: empties the data directory of a process that does not run; through a symbolic link, too.
 wipe() {
-    _data=$(data_of "$1")
-    on "$1" "test -f '$_data/lock' && find '$_data/' -mindepth 1 -delete" || fail "$_data is no data directory"
+    _data=$(quoted "$(data_of "$1")")
+    on "$1" "test -f $_data/lock && find $_data/ -mindepth 1 -delete" || fail "$_data is no data directory"
 }
 
 # ask NAME TARGET [CURL_OPTION...]: what the process answers to another one of the cluster; fails unless it is 2xx.

@@ -60,12 +60,12 @@ class Epoll(Reader):
         self.listening(self.port)
 
 
-NGINX = """worker_processes 1; daemon off; pid {folder}/pid; error_log {folder}/error.log crit;
+NGINX = """worker_processes 1; daemon off; pid "{folder}/pid"; error_log "{folder}/error.log" crit;
 events {{ worker_connections 4096; multi_accept on; }}
 http {{
   access_log off; tcp_nodelay on; keepalive_requests 1000000000; keepalive_timeout 300s; default_type application/json;
-  client_body_temp_path {folder}/b; proxy_temp_path {folder}/p; fastcgi_temp_path {folder}/f; uwsgi_temp_path {folder}/u;
-  scgi_temp_path {folder}/s;
+  client_body_temp_path "{folder}/b"; proxy_temp_path "{folder}/p"; fastcgi_temp_path "{folder}/f"; uwsgi_temp_path "{folder}/u";
+  scgi_temp_path "{folder}/s";
   server {{ listen 127.0.0.1:{port}; location / {{ return 200 '{body}'; }} }}
 }}
 """
