@@ -5,6 +5,7 @@
 // Every head, whatever it says, is answered with BODY; those that come in one read are answered in one write.
 // One thread, loopback only.
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
