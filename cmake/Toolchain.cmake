@@ -10,6 +10,25 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
 endif()
 
+# What is shipped has the flags of Debian 13's dpkg-buildflags with hardening=+all. scripts/check-hardening checks them.
+if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
+  include(CheckPIESupported)
+  check_pie_supported()
+  set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+  add_compile_options(-fstack-protector-strong -fstack-clash-protection)
+  if(NOT CMAKE_CXX_FLAGS MATCHES _FORTIFY_SOURCE) # a distribution may ask for a higher level
+    add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+  endif()
+  # With _FORTIFY_SOURCE, glibc marks more results as needed than the dev preset sees.
+  add_compile_options(-Wno-error=unused-result)
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    add_compile_options(-fcf-protection)
+  elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+    add_compile_options(-mbranch-protection=standard)
+  endif()
+  add_link_options(LINKER:-z,relro,-z,now)
+endif()
+
 option(BOOKSTORE_MUTANTS "Compile in the deliberate defects that simulators switch on (base/mutant.hpp)" OFF)
 if(BOOKSTORE_MUTANTS)
   add_compile_definitions(BOOKSTORE_MUTANTS)
@@ -21,7 +40,7 @@ option(BOOKSTORE_UNITY "Compile each layer as one translation unit" ON)
 set(BOOKSTORE_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
 
 find_program(CCACHE ccache)
-if(CCACHE)
+if(CCACHE AND NOT CMAKE_SOURCE_DIR MATCHES "[$]") # ccache takes a $ in CCACHE_BASEDIR for a variable
   # Precompiled headers are hashed by content; without these a second build directory or checkout shares nothing.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
