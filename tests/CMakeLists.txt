@@ -78,9 +78,7 @@ set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BI
 add_test(NAME layering COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-layers ${CMAKE_BINARY_DIR}/layers.txt)
 set_tests_properties(layering PROPERTIES LABELS style)
 
-find_program(CLANG_FORMAT clang-format-19)
-if(CLANG_FORMAT)
-  add_test(NAME format COMMAND sh -c "git ls-files '*.cpp' '*.hpp' | xargs ${CLANG_FORMAT} --dry-run -Werror"
-           WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(format PROPERTIES LABELS style)
-endif()
+add_test(NAME format WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
+         COMMAND find include scripts src tests cmake -name node_modules -prune -o -name *.[ch]pp
+                 -exec clang-format-19 --dry-run -Werror {} +)
+set_tests_properties(format PROPERTIES LABELS style)

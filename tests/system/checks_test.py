@@ -1,0 +1,142 @@
+"""The checks of .ci/run can fail: each finds a defect in a new file of a small repository, and none in an old one."""
+import json
+import os
+import shutil
+import subprocess
+import sys
+import unittest
+
+from support.paths import odd_folder
+from support.shop import TIMEOUT_S, TOP
+
+BAD_CPP = 'inline int* nothing() { return 0; }\n'
+BAD_PYTHON = '#!/usr/bin/env python3\nimport os\n\n\ndef untyped(x):\n    return x\n'
+BAD_TYPESCRIPT = 'export const anything: any = 1;\n'
+OLD = {'src/old.cpp': '// A source.\nint* none() { return 0; }\n', 'include/bookstore/old.hpp': BAD_CPP,
+       'scripts/lib/old.py': ''.join(f'def old_{n}(x): return x\n' for n in range(9)),
+       'src/web/old.ts': 'export let old: any;\n'}
+COPIED = ('.clang-tidy', 'tests/.clang-tidy', '.gitignore', 'setup.cfg', 'scripts/check-new-code',
+          'src/web/eslint.config.js', 'src/web/package.json', 'src/web/package-lock.json')
+
+
+def needs(program):
+    return unittest.skipUnless(shutil.which(program), f'{program} is not installed')
+
+
+class NewCode(unittest.TestCase):
+    def setUp(self):
+        self.top = odd_folder(self)
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith('GIT_')}
+        self.environment.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CEILING_DIRECTORIES=str(self.top.parent))
+        self.write({**OLD, **{name: (TOP / name).read_text() for name in COPIED},
+                    'build/dev/compile_commands.json': json.dumps([{'command': 'c++ -Iinclude -std=c++20 -c x.cpp'}])})
+        self.git('init')
+        self.commit()
+        self.since = self.git('rev-parse', 'HEAD').strip()
+
+    def write(self, files):
+        for name, content in files.items():
+            (self.top / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.top / name).write_text(content)
+
+    def git(self, *arguments):
+        return subprocess.run(['git', '-c', 'user.name=Test', '-c', 'user.email=test@example.invalid', *arguments],
+                              cwd=self.top, env=self.environment, check=True, capture_output=True, text=True).stdout
+
+    def commit(self):
+        self.git('add', '--all')
+        self.git('commit', '--message=Change')
+
+    def check(self, *arguments, status):
+        done = subprocess.run([sys.executable, self.top / 'scripts/check-new-code', '--since', self.since, *arguments],
+                              env=self.environment, capture_output=True, text=True, timeout=10 * TIMEOUT_S)
+        self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def test_old_files_stay_out_when_they_are_moved_and_rewritten(self):
+        self.git('mv', 'scripts/lib/old.py', 'scripts/moved.py')
+        self.write({'committed.py': BAD_PYTHON})
+        self.commit()
+        self.write({'scripts/moved.py': 'import nothing_like_before\n'})
+        self.git('mv', 'committed.py', 'still new.py')
+        self.commit()
+        self.git('mv', 'scripts/moved.py', 'scripts/moved again.py')
+        self.git('mv', 'src/old.cpp', 'src/moved.cpp')
+        self.write({'untracked.py': ''})
+        self.assertEqual(['still new.py', 'untracked.py'], self.check('--list', status=0).splitlines())
+
+    def test_a_shallow_clone_and_an_archive_are_told_what_they_lack(self):
+        self.write({'new.py': ''})
+        self.commit()
+        self.git('clone', '--depth=1', self.top.as_uri(), 'shallow')
+        shutil.rmtree(self.top / '.git')
+        for self.top in (self.top, self.top / 'shallow'):
+            self.assertIn('git fetch --unshallow', self.check(status=2))
+
+    def test_a_missing_tool_is_a_failure(self):
+        self.write({'new.py': '', 'new.hpp': '', 'new.ts': ''})
+        only_git = odd_folder(self)
+        (only_git / 'git').symlink_to(shutil.which('git'))
+        self.environment['PATH'] = str(only_git)
+        for tool in ('clang-tidy', 'flake8', 'mypy', 'eslint'):
+            self.assertIn('is not installed', self.check(tool, status=2))
+
+    @needs('clang-tidy-19')
+    def test_clang_tidy_checks_sources_tests_and_headers(self):
+        self.write({'src/good.cpp': '#include <bookstore/old.hpp>\n'})
+        self.assertIn('clang-tidy: passed', self.check('clang-tidy', status=0))
+        bad = {'src/new.cpp': '#include <bookstore/included.hpp>\nint* mine = 0;\n', 'tests/new_test.cpp': BAD_CPP,
+               'include/bookstore/included.hpp': BAD_CPP, 'src/alone.hpp': '#pragma once\n' + BAD_CPP}
+        self.write(bad)
+        said = self.check('clang-tidy', status=1)
+        for name in bad:
+            self.assertRegex(said, rf'{name}:\d+:\d+: error: use nullptr')
+
+    @needs('flake8')
+    def test_flake8_checks_modules_scripts_and_tests(self):
+        self.write({'scripts/good.py': f'# {"x " * 58}xx\n'})
+        self.assertIn('flake8: passed', self.check('flake8', status=0))
+        self.write({'scripts/tool': BAD_PYTHON, 'tests/new_test.py': f'# {"x " * 59}x\n'})
+        said = self.check('flake8', status=1)
+        self.assertIn('scripts/tool:2:1: F401', said)
+        self.assertIn('tests/new_test.py:1:121: E501', said)
+
+    @needs('mypy')
+    def test_mypy_is_strict_with_all_but_tests(self):
+        self.write({'scripts/tool': BAD_PYTHON + 'import old\nold.old_1(1)\n', 'tests/new_test.py': BAD_PYTHON})
+        errors = [line for line in self.check('mypy', status=1).splitlines() if ': error: ' in line]
+        self.assertEqual(1, len(errors), errors)
+        self.assertRegex(errors[0], r'^scripts/tool:5: .*no-untyped-def')
+
+    @needs('npm')
+    def test_eslint_checks_pages_and_tests_but_not_built_files(self):
+        self.write({'src/web/new.tsx': BAD_TYPESCRIPT, 'tests/new.mjs': 'missing();\n', 'src/web/dist/a.js': 'b();\n'})
+        done = subprocess.run(['npm', 'ping', '--fetch-retries=0'], capture_output=True, text=True, timeout=TIMEOUT_S)
+        if done.returncode != 0:
+            self.skipTest(f'npm cannot reach its registry: {done.stderr.strip()[-300:]}')
+        said = self.check('eslint', status=1)
+        self.assertRegex(said, r'new\.tsx\n.*no-explicit-any')
+        self.assertRegex(said, r'new\.mjs\n.*no-undef')
+        self.assertIn('2 problems', said)
+
+
+class Skipped(unittest.TestCase):
+    def status_after(self, body):
+        """Of scripts/check-skipped, after CTest has passed a Python test with this body."""
+        folder = odd_folder(self)
+        (folder / 'a_test.py').write_text(
+            f'import unittest\nclass A(unittest.TestCase):\n def test_skipped(self):\n  {body}\n')
+        (folder / 'CTestTestfile.cmake').write_text(f'add_test(a [[{sys.executable}]] -m unittest -v a_test)\n')
+        subprocess.run(['ctest'], cwd=folder, check=True, capture_output=True, timeout=TIMEOUT_S)
+        return subprocess.run([TOP / 'scripts' / 'check-skipped', folder], capture_output=True).returncode
+
+    def test_a_skipped_test_is_a_failure(self):
+        self.assertEqual(0, self.status_after('pass'))
+        self.assertEqual(0, self.status_after('self.skipTest("this machine is too busy to measure delays")'))
+        self.assertEqual(1, self.status_after('self.skipTest("promtool is not installed")'))
+        self.assertEqual(1, self.status_after('print("noise", flush=True); self.skipTest("it isn\'t here")'))
+        self.assertEqual(1, self.status_after('print("\\nSKIPPED: there is no spin here")'))
+
+
+if __name__ == '__main__':
+    unittest.main()
