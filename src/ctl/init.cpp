@@ -151,7 +151,8 @@ int renew(Context& context, const std::vector<std::string>& hosts) {
                             "/ca-key.pem, the key that init --tls has created");
     net::write_certificates(top_folder, hosts);
     context.out << "New certificates are in " << top_folder
-                << ". Copy key.pem and cert.pem of each host to its /etc/bookstored.\n";
+                << ". Copy key.pem and cert.pem of each host to its /etc/bookstored.\n"
+                   "A host keeps its key. For a new key, remove its key.pem here and renew again.\n";
     return 0;
 }
 
@@ -172,9 +173,10 @@ boost::asio::awaitable<int> init(Context& context) {
                    "bookstored there, and run:\n\n    "
                 << boost::join(commands, "\n    ") << "\n";
     if (plan.tls)
-        context.out
-            << "\nKeep " << top_folder << "/ca-key.pem in a safe place: it signs the certificates of new "
-            << "hosts, and new ones\nfor these hosts, which need them within 825 days (init --renew).\n";
+        context.out << "\nKeep " << top_folder << "/ca-key.pem in a safe place, together with " << top_folder
+                    << "/ca.pem: they sign the certificates\nof new hosts, and new ones for these hosts, "
+                       "which need them "
+                       "within 825 days (init --renew).\n";
     if (plan.hosts.size() == 2)
         context.out << "\nThe shop survives the loss of " << plan.hosts[1] << ", but not of " << plan.hosts[0]
                     << ", which has two votes. With three hosts, it survives the loss of any.\n";

@@ -1,6 +1,8 @@
 #include <bookstore/net/certificates.hpp>
 
 #include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -22,7 +24,7 @@ namespace {
 
 constexpr int authority_days = 3'650;
 constexpr long clock_margin_s = 3'600; ///< the clocks of the hosts may be late
-constexpr mode_t public_mode = 0644, private_mode = 0640;
+constexpr mode_t public_mode = 0644, host_key_mode = 0640, authority_key_mode = 0600;
 
 template <auto function>
 struct Free {
@@ -68,11 +70,17 @@ void add_extension(X509& certificate, X509& issuer, int kind, const std::string&
     require(extension && X509_add_ext(&certificate, extension.get(), -1) == 1);
 }
 
+Key make_key() {
+    Key key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
+    require(key != nullptr);
+    return key;
+}
+
 /// Without extensions and signature.
-Identity make_identity(const char* name, int days) {
-    Identity made{Certificate(X509_new()), Key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"))};
+Identity make_identity(const char* name, Key key, int days) {
+    Identity made{Certificate(X509_new()), std::move(key)};
     X509* certificate = made.certificate.get();
-    require(certificate != nullptr && made.key && X509_set_version(certificate, X509_VERSION_3) == 1 &&
+    require(certificate != nullptr && X509_set_version(certificate, X509_VERSION_3) == 1 &&
             X509_set_pubkey(certificate, made.key.get()) == 1 &&
             X509_gmtime_adj(X509_getm_notBefore(certificate), -clock_margin_s) != nullptr &&
             X509_time_adj_ex(X509_getm_notAfter(certificate), days, 0, nullptr) != nullptr);
@@ -89,7 +97,7 @@ void sign(X509& certificate, const Identity& authority) {
 }
 
 Identity make_authority() {
-    Identity authority = make_identity("bookstored authority", authority_days);
+    Identity authority = make_identity("bookstored authority", make_key(), authority_days);
     X509& certificate = *authority.certificate;
     add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
     add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
@@ -97,8 +105,9 @@ Identity make_authority() {
     return authority;
 }
 
-Identity make_host(const Identity& authority, const std::string& host, int days) {
-    Identity identity = make_identity("bookstored", days); // clients look at the alternative names only
+Identity make_host(const Identity& authority, const std::string& host, Key key, int days) {
+    // Clients look at the alternative names only.
+    Identity identity = make_identity("bookstored", std::move(key), days);
     X509& certificate = *identity.certificate;
     const std::string kind = is_numeric({host, 0}) ? "IP:" : "DNS:";
     add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:FALSE");
@@ -124,7 +133,9 @@ void replace(const std::filesystem::path& file, mode_t mode, Write write) {
     const int descriptor = ::open(next.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (descriptor < 0) fail(next, errno);
     File stream(::fdopen(descriptor, "w"));
-    if (!stream || write(stream.get()) != 1 || std::fflush(stream.get()) != 0 || ::fsync(descriptor) != 0)
+    // Whatever the umask is: the service reads its files as a member of their group.
+    if (!stream || ::fchmod(descriptor, mode) != 0 || write(stream.get()) != 1 ||
+        std::fflush(stream.get()) != 0 || ::fsync(descriptor) != 0)
         fail(next, errno);
     std::filesystem::rename(next, file);
 }
@@ -133,8 +144,8 @@ void write_certificate(const std::filesystem::path& file, X509* certificate) {
     replace(file, public_mode, [&](std::FILE* to) { return PEM_write_X509(to, certificate); });
 }
 
-void write_key(const std::filesystem::path& file, EVP_PKEY* key) {
-    replace(file, private_mode, [&](std::FILE* to) {
+void write_key(const std::filesystem::path& file, mode_t mode, EVP_PKEY* key) {
+    replace(file, mode, [&](std::FILE* to) {
         return PEM_write_PrivateKey(to, key, nullptr, nullptr, 0, nullptr, nullptr);
     });
 }
@@ -145,7 +156,15 @@ File open_to_read(const std::filesystem::path& file) {
     return stream;
 }
 
+/// Also a symbolic link whose target is away, for example on a disk that is not mounted.
+bool is_taken(const std::filesystem::path& file) {
+    return std::filesystem::exists(std::filesystem::symlink_status(file));
+}
+
 Identity read_authority(const std::filesystem::path& certificate, const std::filesystem::path& key) {
+    if (!is_taken(certificate))
+        throw std::runtime_error("there is " + key.string() + ", but no " + certificate.string() +
+                                 "; copy /etc/bookstored/ca.pem of any host there");
     Identity authority;
     authority.certificate.reset(PEM_read_X509(open_to_read(certificate).get(), nullptr, nullptr, nullptr));
     authority.key.reset(PEM_read_PrivateKey(open_to_read(key).get(), nullptr, nullptr, nullptr));
@@ -154,7 +173,40 @@ Identity read_authority(const std::filesystem::path& certificate, const std::fil
     if (!usable)
         throw std::runtime_error(certificate.string() + " and " + key.string() +
                                  ": not a certificate and its key, in PEM format");
+    if (X509_cmp_current_time(X509_get0_notAfter(authority.certificate.get())) < 0)
+        throw std::runtime_error(certificate.string() +
+                                 ": the authority has expired; create a new one in another folder");
     return authority;
+}
+
+Identity read_or_create_authority(const std::filesystem::path& folder) {
+    const auto certificate = folder / "ca.pem", key = folder / "ca-key.pem";
+    if (is_taken(certificate) || is_taken(key)) return read_authority(certificate, key);
+    Identity authority = make_authority();
+    write_key(key, authority_key_mode, authority.key.get());
+    write_certificate(certificate, authority.certificate.get());
+    return authority;
+}
+
+Key read_or_create_host_key(const std::filesystem::path& file) {
+    if (!is_taken(file)) {
+        Key key = make_key();
+        write_key(file, host_key_mode, key.get());
+        return key;
+    }
+    const auto no_passphrase = [](char*, int, int, void*) { return -1; };
+    Key key(PEM_read_PrivateKey(open_to_read(file).get(), nullptr, no_passphrase, nullptr));
+    if (!key)
+        throw std::runtime_error(
+            file.string() + ": not a key in PEM format without a passphrase; remove it to get a new one");
+    return key;
+}
+
+/// Waits until no other program writes certificates there. Closing the result releases the lock.
+File lock_folder(const std::filesystem::path& folder) {
+    File lock = open_to_read(folder);
+    if (::flock(::fileno(lock.get()), LOCK_EX) != 0) fail(folder, errno);
+    return lock;
 }
 
 } // namespace
@@ -167,20 +219,13 @@ void write_certificates(const std::filesystem::path& folder, const std::vector<s
             throw std::invalid_argument("'" + host + "': allowed is a host name or an IP address");
 
     std::filesystem::create_directories(folder);
-    const auto ca = folder / "ca.pem", ca_key = folder / "ca-key.pem";
-    Identity authority;
-    if (std::filesystem::exists(ca)) {
-        authority = read_authority(ca, ca_key);
-    } else {
-        authority = make_authority();
-        write_key(ca_key, authority.key.get());
-        write_certificate(ca, authority.certificate.get());
-    }
+    const File lock = lock_folder(folder);
+    const Identity authority = read_or_create_authority(folder);
     for (const std::string& host : hosts) {
-        const Identity identity = make_host(authority, host, days);
         std::filesystem::create_directories(folder / host);
+        const Identity identity =
+            make_host(authority, host, read_or_create_host_key(folder / host / "key.pem"), days);
         write_certificate(folder / host / "ca.pem", authority.certificate.get());
-        write_key(folder / host / "key.pem", identity.key.get());
         write_certificate(folder / host / "cert.pem", identity.certificate.get());
     }
 }
