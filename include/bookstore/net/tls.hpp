@@ -17,7 +17,9 @@ namespace bookstore::net {
 struct TlsFiles {
     std::filesystem::path certificate; ///< and the rest of its chain; empty, like the key: shows none
     std::filesystem::path key;
-    std::filesystem::path authority; ///< signs the certificates of all others
+    /// Signs the certificates of all others; a root or an intermediate. Empty: a server that trusts nobody,
+    /// with a certificate of any authority.
+    std::filesystem::path authority;
 
     bool operator==(const TlsFiles&) const = default;
 };
@@ -28,14 +30,15 @@ struct TlsFiles {
 /// TLS 1.2 or later. There is no session resumption and no early data, so a recorded handshake is useless.
 class Tls {
 public:
-    /// Throws std::invalid_argument, which names the file: unreadable, not PEM, or a key that every user of
-    /// this host can read, that has a passphrase or that is another certificate's. Also when the authority
-    /// has not signed the certificate, for servers and for clients: others would refuse it.
+    /// Throws std::invalid_argument, which names the file: unreadable, not PEM, too weak, or a key that every
+    /// user of this host can read, that has a passphrase or that is another certificate's. Also when the
+    /// authority has not signed the certificate, for servers and for clients: others would refuse it. Dates
+    /// are not checked.
     explicit Tls(TlsFiles files);
 
     const TlsFiles& files() const { return files_; }
-    /// When the certificate expires, and the first of the authorities that vouch for it. 0 without a
-    /// certificate.
+    /// When the certificate expires, and the first of the authorities that vouch for it. 0 when there is
+    /// none.
     base::WallTime certificate_expires() const { return certificate_expires_; }
     base::WallTime authority_expires() const { return authority_expires_; }
     /// Whether the files have changed since they were read. Blocks on the disk for a moment.
@@ -49,6 +52,12 @@ private:
     std::shared_ptr<ssl_ctx_st> context_;
     base::WallTime certificate_expires_{}, authority_expires_{};
 };
+
+/// Why clients refuse the certificate at `now`, because of its dates or those of its authorities. Names the
+/// file; empty when they do not. `tls` has a certificate.
+std::string why_invalid_at(const Tls& tls, base::WallTime now);
+/// The same for clients that expect `host`, a name or an IP address. An empty one stands for any host.
+std::string why_invalid_for(const Tls& tls, const std::string& host);
 
 /// How this process connects to others. Loop thread only.
 struct ConnectOptions {

@@ -33,7 +33,9 @@ TEST_CASE("unusable certificates are refused with their file and the reason", "[
 
     files = ours.files();
     files.key = foreign.files().key;
-    CHECK_THAT(complaint(files), Catch::Contains("it holds no private key"));
+    CHECK_THAT(complaint(files), Catch::Contains("key.pem: it is not the key of"));
+    files.key = ours.folder;
+    CHECK_THAT(complaint(files), Catch::Contains("it is not a file"));
     files.key = ours.files().key;
     files.authority = foreign.files().authority;
     CHECK_THAT(complaint(files), Catch::Contains("other processes would refuse it"));
