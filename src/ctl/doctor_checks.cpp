@@ -139,12 +139,46 @@ std::string seen_by(const Facts& facts, const Process& process, std::string_view
     return names;
 }
 
+/// Calls `use(text, where)` once for each value of the label, with all processes that report it.
+template <typename Use>
+void for_each_text(const Facts& facts, std::string_view metric, std::string_view name, Use use) {
+    std::map<std::string, std::string> places; // by text
+    for (const Process& process : facts.processes)
+        for_each(process, metric, [&](const Sample& sample) {
+            std::string& where = places[label(sample, name)];
+            where += (where.empty() ? "" : ", ") + process.name;
+        });
+    for (const auto& [said, where] : places)
+        use(said, where);
+}
+
+/// A process whose handshake fails does run, and its open connections go on. `reachable`: from a frontend.
+std::optional<Finding> failed_handshake(const Process& process, bool reachable) {
+    const std::string& failure = process.failure;
+    if (!failure.starts_with("certificate refused") && !failure.starts_with("TLS failed"))
+        return std::nullopt;
+    Finding finding{Severity::error, place_of(process), "runs, but the TLS handshake fails: " + failure, ""};
+    if (failure.ends_with("certificate has expired")) {
+        finding.remedy = "bookstorectl init --renew HOST..., and copy the files to the hosts";
+    } else if (failure.ends_with("certificate is not yet valid")) {
+        finding.remedy = "compare the clocks of the hosts with the dates of its certificate";
+    } else {
+        if (reachable) finding.severity = Severity::unknown;
+        finding.remedy =
+            "compare --cacert and --cert with [tls] of its host; bookstored --instance=" + process.name +
+            " --config=FILE --check-config checks its files";
+    }
+    return finding;
+}
+
 void check_processes(const Facts& facts, Check& check) {
     using enum Severity;
     for (const Process& process : facts.processes) {
         const std::string where = place_of(process);
         const std::string reachable = seen_by(facts, process, "up"), down = seen_by(facts, process, "down");
-        if (!process.failure.empty() && !reachable.empty())
+        if (const auto finding = failed_handshake(process, !reachable.empty()))
+            check.findings.push_back(*finding);
+        else if (!process.failure.empty() && !reachable.empty())
             check.findings.push_back({unknown, where,
                                       "answers " + reachable + ", but not this host: " + process.failure,
                                       "run this command on a host of the shop"});
@@ -167,6 +201,23 @@ std::string most_common(const std::map<std::string, std::string>& value_by_proce
     for (const auto& [process, value] : value_by_process)
         ++counts[value];
     return std::ranges::max_element(counts, {}, [](const auto& entry) { return entry.second; })->first;
+}
+
+/// What the processes themselves say about their configuration.
+void check_reloads_and_warnings(const Facts& facts, Check& check) {
+    for (const Process& process : facts.processes)
+        for_each(process, "bookstored_config_last_reload_successful", [&](const Sample& sample) {
+            if (sample.value != 0) return;
+            check.findings.push_back({Severity::error, place_of(process),
+                                      "has refused its last reload, and keeps its former settings and tokens",
+                                      "on its host, journalctl -u " + unit_of(process) +
+                                          " says why; correct that, and reload again"});
+        });
+    for_each_text(facts, "bookstored_config_warning_info", "warning",
+                  [&](const std::string& warning, const std::string& where) {
+                      check.findings.push_back({Severity::warning, where, warning,
+                                                "change the configuration, and restart these processes"});
+                  });
 }
 
 /// Differences that the command line or the environment causes are intended.
@@ -199,6 +250,7 @@ void check_configuration(const Facts& facts, Check& check) {
             check.findings.push_back(
                 {Severity::warning, place_of(process), differences[process.name],
                  "use the same configuration file on all hosts, then systemctl restart " + unit_of(process)});
+    check_reloads_and_warnings(facts, check);
     check.summary = "the same in all processes";
 }
 
@@ -296,14 +348,26 @@ void check_certificates(const Facts& facts, Check& check) {
             first = std::min(first, sample.value);
             const double left = sample.value - facts.now;
             if (left > certificate_left_min) return;
-            const bool is_own = label(sample, "file") == "cert-file";
+            const std::string file = label(sample, "file");
+            std::string subject = "its certificate";
+            std::string remedy = "bookstorectl init --renew HOST..., and copy the files to the hosts";
+            if (file == "public-cert-file") {
+                subject = "its public certificate";
+                remedy = "get a new one from its authority, and replace public-cert-file and public-key-file";
+            } else if (file != "cert-file") {
+                subject = "the authority of its certificate";
+                remedy = "replace the authority, see TLS in operations.md";
+            }
             check.findings.push_back(
                 {left > 0 ? Severity::warning : Severity::error, place_of(process),
-                 (is_own ? "its certificate" : "the authority of its certificate") +
-                     std::string(left > 0 ? " expires on " : " has expired on ") + date(sample.value),
-                 is_own ? "bookstorectl init --renew HOST..., and copy the files to the hosts"
-                        : "replace the authority, see TLS in operations.md"});
+                 subject + (left > 0 ? " expires on " : " has expired on ") + date(sample.value), remedy});
         });
+    for_each_text(facts, "bookstored_certificate_refused_info", "reason",
+                  [&](const std::string& reason, const std::string& where) {
+                      check.findings.push_back({Severity::warning, where,
+                                                "the old certificate stays in use: " + reason,
+                                                "replace the files before the next restart"});
+                  });
     check.summary = first == INFINITY ? "TLS is off" : "valid until " + date(first);
 }
 

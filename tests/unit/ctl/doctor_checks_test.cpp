@@ -196,6 +196,50 @@ TEST_CASE("certificates that expire within two weeks, or have expired", "[ctl][d
                 "2027-01-14 -> replace the authority, see TLS in operations.md"});
 }
 
+TEST_CASE("a public certificate that expires, and files that are refused", "[ctl][doctor]") {
+    CHECK(findings(shop(
+              R"(bookstored_certificate_expires_timestamp_seconds{file="public-cert-file"} 1800086400)")) ==
+          Texts{"warning certificates: catalog-1 (shop-1:21): its public certificate expires on 2027-01-16 "
+                "-> get a "
+                "new one from its authority, and replace public-cert-file and public-key-file"});
+    CHECK(findings(shop(
+              R"(bookstored_certificate_refused_info{file="cert-file",reason="c.pem: it is empty"} 1)")) ==
+          Texts{"warning certificates: catalog-1: the old certificate stays in use: c.pem: it is empty -> "
+                "replace "
+                "the files before the next restart"});
+}
+
+TEST_CASE("a process whose handshake fails needs no start", "[ctl][doctor]") {
+    const auto said = [](const std::string& failure, const std::string& state) {
+        Facts facts = shop();
+        facts.processes[1].failure = failure;
+        facts.processes[4].status =
+            boost::json::parse(R"({"replicas":[{"address":"shop-1:21","state":")" + state + R"("}]})");
+        return findings(facts).at(0);
+    };
+    using Catch::Contains, Catch::StartsWith;
+    CHECK_THAT(said("certificate refused: certificate has expired", "up"),
+               StartsWith("error") && Contains("-> bookstorectl init --renew"));
+    CHECK_THAT(said("certificate refused: certificate is not yet valid", "up"),
+               StartsWith("error") && Contains("-> compare the clocks"));
+    CHECK_THAT(said("certificate refused: hostname mismatch", "down"),
+               StartsWith("error") && Contains("--instance=catalog-1 --config=FILE --check-config"));
+    CHECK_THAT(said("TLS failed: tlsv13 alert certificate required", "up"),
+               StartsWith("unknown") && Contains("-> compare --cacert and --cert"));
+}
+
+TEST_CASE("a refused reload, and a warning that several processes share", "[ctl][doctor]") {
+    CHECK(findings(shop("bookstored_config_last_reload_successful 1\n")).empty());
+    CHECK_THAT(findings(shop("bookstored_config_last_reload_successful 0\n")).at(0),
+               Catch::StartsWith("error configuration: catalog-1 (shop-1:21): has refused its last reload"));
+    const std::string warning = R"(bookstored_config_warning_info{warning="threads: ignored"} 1)";
+    Facts facts = shop(warning);
+    facts.processes[4] = process("frontend-0", 13, warning);
+    CHECK(findings(facts) ==
+          Texts{"warning configuration: catalog-1, frontend-0: threads: ignored -> change the "
+                "configuration, and restart these processes"});
+}
+
 TEST_CASE("a group without a leader, or with a replica that has no vote", "[ctl][doctor]") {
     Facts facts = shop("bookstored_raft_slots_without_voter{group=\"catalog\"} 1\n");
     facts.processes[4].status = boost::json::parse(
