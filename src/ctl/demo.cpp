@@ -185,6 +185,7 @@ public:
         std::exception_ptr failure;
         try {
             co_await cluster_.wait_until_open();
+            co_await cluster_.back_up();
             if (!context_.interruption.happened()) {
                 co_await customers_.enter();
                 customers_.start(customer_tasks_, static_cast<std::size_t>(customers));

@@ -171,7 +171,6 @@ Cluster::~Cluster() {
     std::filesystem::remove_all(folder_, ignored);
 }
 
-/// Each process has a configuration of its own, in which the addresses of the others are those of its relays.
 void Cluster::write_files() {
     constexpr std::int64_t stock = 1'000'000; // more than customers buy in a lesson
     std::ofstream books(folder_ / "books.json");
@@ -182,15 +181,13 @@ void Cluster::write_files() {
                                                             {"cost", book.cost},
                                                             {"stock", stock}})
               << "\n";
+    std::ofstream config(config_file());
     for (std::size_t process = 0; process < views_.size(); ++process) {
-        std::ofstream config(folder_ / (views_[process].name() + ".conf"));
-        for (std::size_t other = 0; other < views_.size(); ++other) {
-            if (views_[other].id == 0) config << "[" << to_string(views_[other].role) << "]\n";
-            config << "replica = " << net::to_string(network_.address(process, other)) << "\n";
-        }
-        if (!config.flush() || !books.flush())
-            throw CommandFailed("cannot write to " + folder_.string() + ": is the disk full?");
+        if (views_[process].id == 0) config << "[" << to_string(views_[process].role) << "]\n";
+        config << "replica = " << net::to_string(address(process)) << "\n";
     }
+    if (!config.flush() || !books.flush())
+        throw CommandFailed("cannot write to " + folder_.string() + ": is the disk full?");
 }
 
 void Cluster::start(TaskGroup& tasks) {
@@ -203,11 +200,15 @@ void Cluster::start(TaskGroup& tasks) {
 
 void Cluster::start(std::size_t process) {
     ProcessView& view = views_[process];
-    const std::string name = view.name(), base = folder_ / name;
-    running_[process].child = std::make_shared<Child>(std::vector<std::string>{
-        program_, "--role=" + std::string(to_string(view.role)), "--id=" + std::to_string(view.id),
-        "--config=" + base + ".conf", "--data-dir=" + base,
-        "--catalog-file=" + (folder_ / "books.json").string()});
+    const std::string name = view.name();
+    std::vector<std::string> command{program_, "--instance=" + name, "--config=" + config_file().string(),
+                                     "--data-dir=" + (folder_ / name).string(),
+                                     "--catalog-file=" + (folder_ / "books.json").string()};
+    // Each process reaches the others through relays of its own. Options may differ, unlike the file.
+    for (std::size_t other = 0; other < views_.size(); ++other)
+        command.push_back("--" + std::string(to_string(views_[other].role)) +
+                          ".replica=" + net::to_string(network_.address(process, other)));
+    running_[process].child = std::make_shared<Child>(command);
     view.running = true;
     const auto task = [this, process, child = running_[process].child] {
         return Child::watch(
@@ -296,6 +297,28 @@ awaitable<void> Cluster::wait_until_open() {
             throw CommandFailed("the shop does not open; the logs above say why");
         co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(20));
     }
+}
+
+awaitable<void> Cluster::back_up() {
+    struct Outcome {
+        std::string last_line, end;
+    };
+    const auto outcome = std::make_shared<Outcome>();
+    const std::vector<std::string> command{"/proc/self/exe", "--config=" + config_file().string(), "backup",
+                                           (folder_ / "backup").string()};
+    const auto child = std::make_shared<Child>(command);
+    const auto task = [this, child, outcome] {
+        return Child::watch(
+            child, loop_, [outcome](const std::string& line) { outcome->last_line = line; },
+            [outcome](const std::string& how) { outcome->end = how; });
+    };
+    net::spawn(loop_.get_executor(), "backup", task);
+    while (outcome->end.empty()) {
+        if (context_.interruption.happened()) child->signal(SIGKILL);
+        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(20));
+    }
+    if (outcome->end != "ended with status 0" && !context_.interruption.happened())
+        watchers_.on_event(0, "warning", "the first backup has failed: " + outcome->last_line);
 }
 
 awaitable<void> Cluster::stop() {

@@ -81,6 +81,9 @@ public:
     /// Until a process of each role can serve, or somebody interrupts it. Throws CommandFailed when that
     /// takes too long.
     boost::asio::awaitable<void> wait_until_open();
+    /// Writes a backup into the temporary folder, so that the shop is one that `doctor` calls healthy. A
+    /// failure is an event.
+    boost::asio::awaitable<void> back_up();
     /// Ends every process.
     boost::asio::awaitable<void> stop();
 
@@ -105,6 +108,7 @@ private:
     static std::span<const Word> words();
 
     void write_files();
+    std::filesystem::path config_file() const { return folder_ / "bookstored.conf"; }
     bool can_sell() const;
     void start(std::size_t process);
     void on_line(std::size_t process, const std::string& line);

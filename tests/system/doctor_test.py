@@ -4,6 +4,7 @@ import re
 import subprocess
 import unittest
 
+from demo_test import Demo
 from support.shop import BIN, TIMEOUT_S, TOP, Shop, wait_until, whole
 
 
@@ -68,6 +69,13 @@ class Doctor(unittest.TestCase):
             used = set(re.findall(r'\b(?:bookstored|process)_\w+', (TOP / 'etc' / file).read_text()))
             self.assertGreater(len(used), 10)
             self.assertEqual([], [name for name in used if not re.search(f'^{name}[{{ ]', exposed, re.MULTILINE)], file)
+
+    def test_the_demo_is_healthy(self):
+        with Demo('--customers=1', layout='2+1+2') as demo:
+            demo.wait_sales(1)
+            command = [BIN / 'bookstorectl', f'--endpoints=127.0.0.1:{demo.port + 1}', 'doctor']
+            wait_until(lambda: subprocess.run(command, capture_output=True, timeout=TIMEOUT_S).returncode == 0, what='a demo without findings')
+            demo.end()
 
     def test_without_any_process_it_says_how_to_start_them(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:
