@@ -2,9 +2,13 @@
 /// bookstored: reads the configuration and runs the process.
 #include <unistd.h>
 
+#include <charconv>
+#include <ctime>
 #include <exception>
 #include <iostream>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <bookstore/base/output.hpp>
@@ -23,7 +27,40 @@ std::vector<std::string> environment_of(const char* const* variables) {
     return environment;
 }
 
+/// The process that --reload names. This option stands alone: the other process reads the configuration.
+std::optional<int> process_to_reload(int argc, const char* const* argv) {
+    constexpr std::string_view option = "--reload=";
+    std::string words;
+    for (int i = 1; i < argc; ++i)
+        words += std::string(argv[i]) + (i + 1 == argc ? "" : "=");
+    if (!(words + "=").starts_with(option)) return std::nullopt;
+    int process = 0;
+    const char* end = words.data() + words.size();
+    if (words.size() <= option.size() ||
+        std::from_chars(words.data() + option.size(), end, process).ptr != end || process <= 0)
+        throw bookstore::cluster::ConfigError(
+            "--reload: allowed is the id of a process, and no other option");
+    return process;
+}
+
+void check(const bookstore::cluster::Config& config, std::ostream& out) {
+    bookstore::roles::check_catalog_file(config);
+    const bookstore::base::WallTime now{std::int64_t{std::time(nullptr)} * 1'000};
+    std::vector<std::string> warnings = bookstore::server::check_certificates(config, now);
+    warnings.insert(warnings.begin(), config.warnings.begin(), config.warnings.end());
+    for (const std::string& warning : warnings)
+        std::cerr << "bookstored: warning: " << warning << '\n';
+    if (config.print) return; // that output is a configuration file
+    out << (config.file.empty() ? "" : config.file.string() + ": ") << "the configuration is valid"
+        << (warnings.empty() ? "" : ", with warnings") << '\n';
+    bookstore::base::finish(out);
+}
+
 int start(int argc, const char* const* argv, const char* const* variables, std::ostream& out) {
+    if (const auto process = process_to_reload(argc, argv)) {
+        bookstore::server::request_reload(*process);
+        return drained;
+    }
     bookstore::cluster::ConfigReader reader(BOOKSTORED_VERSION);
     bookstore::cluster::Config config;
     try {
@@ -35,7 +72,7 @@ int start(int argc, const char* const* argv, const char* const* variables, std::
     }
     if (config.print) bookstore::cluster::print(config, out);
     bookstore::base::finish(out);
-    if (config.check_only) bookstore::roles::check_catalog_file(config);
+    if (config.check_only) check(config, out);
     if (config.check_ready) bookstore::server::check_ready(config);
     if (config.print || config.check_only || config.check_ready) return drained;
     return bookstore::server::run(

@@ -11,12 +11,10 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/signal_set.hpp>
 
 #include <fcntl.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 
 #include <prometheus/gauge.h>
 
@@ -35,7 +33,9 @@
 #include <bookstore/rpc/tcp_transport.hpp>
 #include <bookstore/storage/file.hpp>
 
+#include "server/certificates.hpp"
 #include "server/process_metrics.hpp"
+#include "server/reload_socket.hpp"
 #include "server/systemd.hpp"
 
 namespace bookstore::server {
@@ -106,22 +106,32 @@ std::string addresses_of(const http::Server& server) {
     return addresses;
 }
 
+/// A socket on a port of [frontend] public is for the public also without that name: customers must not get
+/// the routes of the cluster.
+std::vector<Systemd::Socket> sockets_of_systemd(const cluster::Config& config) {
+    auto sockets = Systemd::listening_sockets();
+    if (!has_public_listener(config)) return sockets;
+    for (Systemd::Socket& socket : sockets)
+        if (std::ranges::count(config.public_addresses, socket.address.port, &net::Endpoint::port) > 0)
+            socket.is_public = true;
+    return sockets;
+}
+
 /// Unless systemd has opened one.
 bool needs_own_listener(const std::vector<Systemd::Socket>& sockets) {
     return std::all_of(sockets.begin(), sockets.end(), [](const auto& socket) { return socket.is_public; });
 }
 
+/// Public sockets of systemd replace all addresses of [frontend] public.
+bool needs_own_public_listener(const std::vector<Systemd::Socket>& sockets, const cluster::Config& config) {
+    return has_public_listener(config) && std::ranges::none_of(sockets, &Systemd::Socket::is_public);
+}
+
 /// Sockets of systemd may listen on other addresses than the configuration says.
 void require_credentials_for(const std::vector<Systemd::Socket>& sockets, const cluster::Config& config) {
-    for (const Systemd::Socket& socket : sockets) {
-        boost::asio::ip::tcp::endpoint local;
-        auto size = static_cast<socklen_t>(local.capacity());
-        if (::getsockname(socket.descriptor, local.data(), &size) != 0)
-            throw std::system_error(errno, std::system_category(), "cannot use a socket of systemd");
-        const net::Endpoint where{local.address().to_string(), local.port()};
-        if (!net::is_loopback(where))
-            cluster::require_credentials(config, "the socket " + to_string(where) + " of systemd");
-    }
+    for (const Systemd::Socket& socket : sockets)
+        if (!net::is_loopback(socket.address))
+            cluster::require_credentials(config, "the socket " + to_string(socket.address) + " of systemd");
 }
 
 /// The composition root. Members are declared in the order of their dependencies. Thread: main, which runs
@@ -130,8 +140,8 @@ class Process {
 public:
     /// Opens the files in `directory`, which outlives the process; serves nothing yet. `sockets`: opened by
     /// systemd.
-    Process(cluster::Config config, Reread reread, const storage::DataDirectory& directory,
-            std::vector<Systemd::Socket> sockets);
+    Process(cluster::Config config, Reread reread, Certificates certificates,
+            const storage::DataDirectory& directory, std::vector<Systemd::Socket> sockets);
 
     int run();
 
@@ -141,13 +151,12 @@ private:
     void listen();
     void wait_for_signal();
     void on_stop_signal();
-    /// Applies the configuration as it is now: all of it or nothing.
-    void reload();
-    void apply(cluster::Config config, std::optional<net::Tls> tls);
+    /// Applies the configuration as it is now: all of it or nothing. Returns why nothing, or an empty text.
+    std::string reload();
+    void apply(cluster::Config config, Certificates certificates);
+    void log_warnings();
     void set_limits();
     void use_tls();
-    /// Reads the certificates again when their files have changed.
-    void renew_certificates();
     boost::asio::awaitable<void> stop();
     void end(int status);
     void fatal(const std::string& reason);
@@ -165,8 +174,7 @@ private:
     std::unique_ptr<base::Scheduler> scheduler_;
     base::Metrics metrics_;
     base::Random random_;
-    std::optional<net::Tls> tls_;
-    std::string certificate_problem_; ///< the last one logged
+    Certificates certificates_;
     net::ConnectOptions connect_;
     rpc::TcpTransport transport_;
     http::Client client_;
@@ -174,6 +182,8 @@ private:
     http::Router router_, public_router_;
     http::Server server_, public_server_;
     boost::asio::signal_set signals_;
+    ReloadSocket reload_socket_;
+    bool reload_refused_ = false; ///< the last one
     Systemd systemd_;
     std::unique_ptr<base::Timer> readiness_timer_;
     roles::Readiness reported_{false, "starting"};
@@ -184,13 +194,14 @@ private:
     int status_ = 0;
 };
 
-Process::Process(cluster::Config config, Reread reread, const storage::DataDirectory& directory,
-                 std::vector<Systemd::Socket> sockets)
+Process::Process(cluster::Config config, Reread reread, Certificates certificates,
+                 const storage::DataDirectory& directory, std::vector<Systemd::Socket> sockets)
     : config_(std::move(config)),
       reread_(std::move(reread)),
       sockets_(std::move(sockets)),
       scheduler_(net::make_loop_scheduler(loop_)),
       random_(base::Random::from_kernel()),
+      certificates_(std::move(certificates)),
       transport_(loop_, *scheduler_, metrics_, config_.credentials.cluster, {}, config_fingerprint(config_),
                  connect_),
       client_(loop_, *scheduler_, {}, connect_),
@@ -201,6 +212,7 @@ Process::Process(cluster::Config config, Reread reread, const storage::DataDirec
       server_(loop_, *scheduler_, router_, config_.http, metrics_),
       public_server_(loop_, *scheduler_, public_router_, config_.http, metrics_),
       signals_(loop_, SIGTERM, SIGINT, SIGHUP),
+      reload_socket_(loop_, *scheduler_, [this] { return reload(); }),
       systemd_(*scheduler_) {
     set_limits();
     metrics_.gauge("process_start_time_seconds", "When this process was started.")
@@ -210,10 +222,15 @@ Process::Process(cluster::Config config, Reread reread, const storage::DataDirec
         server->set_cached_responder(nodes_.back()->cached_responder());
         if (config_.role == cluster::Role::frontend) server->allow_origins(config_.allowed_origins);
     }
-    if (config_.tls == net::TlsFiles{}) return;
-    tls_.emplace(config_.tls);
-    connect_.tls = &*tls_;
     use_tls();
+    log_warnings();
+}
+
+void Process::log_warnings() {
+    for (const std::string& warning : config_.warnings)
+        base::log::warning("the configuration should be changed", {{"reason", warning}});
+    for (const net::WatchedTls* tls : certificates_.all())
+        tls->warn_if_invalid(scheduler_->wall_now());
 }
 
 void Process::set_limits() {
@@ -231,9 +248,13 @@ void Process::set_limits() {
 /// says so.
 void Process::use_tls() {
     using net::ClientCertificate;
-    server_.use_tls(*tls_,
-                    config_.client_cert_auth ? ClientCertificate::required : ClientCertificate::optional);
-    if (config_.public_tls) public_server_.use_tls(*tls_, ClientCertificate::none);
+    if (certificates_.for_cluster) {
+        connect_.tls = &certificates_.for_cluster->current();
+        server_.use_tls(*connect_.tls,
+                        config_.client_cert_auth ? ClientCertificate::required : ClientCertificate::optional);
+    }
+    const auto& shown = certificates_.for_public ? certificates_.for_public : certificates_.for_cluster;
+    if (shown && config_.public_tls) public_server_.use_tls(shown->current(), ClientCertificate::none);
 }
 
 roles::NodeContext Process::context() {
@@ -255,9 +276,9 @@ std::vector<http::Route> Process::routes() {
          Access::internal, true, true},
         {http::Verb::get, "/metrics",
          [this](http::Request) {
-             http::Response response =
-                 http::text_response(metrics_.expose() + process_metrics(config_, tls_ ? &*tls_ : nullptr,
-                                                                         scheduler_->wall_now()));
+             http::Response response = http::text_response(
+                 metrics_.expose() +
+                 process_metrics(config_, certificates_, reload_refused_, scheduler_->wall_now()));
              response.content_type = "text/plain; version=0.0.4; charset=utf-8";
              return response;
          },
@@ -287,6 +308,13 @@ void Process::listen() {
     if (needs_own_listener(sockets_)) server_.listen(config_.listens_on());
     base::log::info("listening",
                     {{"address", addresses_of(server_)}, {"others_use", to_string(config_.self())}});
+    if (std::ranges::none_of(sockets_, &Systemd::Socket::is_public)) return;
+    base::log::info("listening for the public",
+                    {{"address", addresses_of(public_server_)}, {"from", "systemd"}});
+    for (const net::Endpoint& address : config_.public_addresses)
+        if (std::ranges::count(public_server_.addresses(), address.port, &net::Endpoint::port) == 0)
+            base::log::warning("ignoring an address of frontend.public: add it to the socket unit",
+                               {{"address", to_string(address)}});
 }
 
 void Process::wait_for_signal() {
@@ -300,25 +328,30 @@ void Process::wait_for_signal() {
     });
 }
 
-void Process::reload() {
-    if (stopping_) return;
+std::string Process::reload() {
+    if (stopping_) return "the process is stopping";
     systemd_.reloading();
+    std::string refusal;
     try {
         cluster::Config config = reread_(config_);
         require_credentials_for(sockets_, config);
-        std::optional<net::Tls> tls;
-        if (tls_) tls.emplace(config.tls);
-        apply(std::move(config), std::move(tls));
+        Certificates certificates = certificates_.successor(config, scheduler_->wall_now());
+        apply(std::move(config), std::move(certificates));
+        log_warnings();
         base::log::info("applied the configuration again");
     } catch (const std::exception& e) {
-        base::log::error("cannot apply the configuration: nothing is changed", {{"reason", e.what()}});
+        refusal = e.what();
+        base::log::error("cannot apply the configuration: nothing is changed", {{"reason", refusal}});
     }
+    reload_refused_ = !refusal.empty();
     systemd_.ready();
+    return refusal;
 }
 
-void Process::apply(cluster::Config config, std::optional<net::Tls> tls) {
+void Process::apply(cluster::Config config, Certificates certificates) {
     base::log::set_level(config.log_level);
     config_.keys = std::move(config.keys);
+    config_.warnings = std::move(config.warnings);
     config_.log_level = config.log_level;
     config_.drain_time = config.drain_time;
 
@@ -330,32 +363,15 @@ void Process::apply(cluster::Config config, std::optional<net::Tls> tls) {
     transport_.set_credential(config_.credentials.cluster);
     transport_.attach(server_);
 
-    if (tls) {
-        tls_ = std::move(tls);
-        config_.tls = config.tls;
-        config_.client_cert_auth = config.client_cert_auth;
-        use_tls();
-    }
+    certificates_ = std::move(certificates);
+    config_.client_cert_auth = config.client_cert_auth;
+    use_tls();
 
     connect_.moved.clear();
     for (const auto role : {cluster::Role::catalog, cluster::Role::order, cluster::Role::frontend})
         for (std::size_t id = 0; id < config.of(role).size(); ++id)
             if (config.of(role)[id] != config_.of(role)[id])
                 connect_.moved[config_.of(role)[id]] = config.of(role)[id];
-}
-
-void Process::renew_certificates() {
-    if (!tls_ || !tls_->outdated()) return;
-    try {
-        *tls_ = net::Tls(tls_->files());
-        certificate_problem_.clear();
-        base::log::info("read the new certificates");
-    } catch (const std::exception& e) { // perhaps only some of the files have been replaced yet
-        if (certificate_problem_ == e.what()) return;
-        certificate_problem_ = e.what();
-        base::log::warning("cannot use the new certificates yet; keeping the old ones",
-                           {{"reason", certificate_problem_}});
-    }
 }
 
 void Process::on_stop_signal() {
@@ -407,9 +423,9 @@ void Process::watch_readiness() {
     if (now.ready && !reported_.ready) base::log::info("ready", {{"as", now.reason}});
     if (!now.ready && reported_.ready) base::log::warning("not ready", {{"reason", now.reason}});
     reported_ = std::move(now);
-    renew_certificates();
-    const bool from_systemd = std::ranges::any_of(sockets_, &Systemd::Socket::is_public); // stays open
-    if (has_public_listener(config_) && !from_systemd && !stopping_) update_public_listener();
+    for (net::WatchedTls* tls : certificates_.all())
+        tls->renew(scheduler_->wall_now());
+    if (needs_own_public_listener(sockets_, config_) && !stopping_) update_public_listener();
     readiness_timer_ = scheduler_->after(
         reported_.ready ? readiness_interval : readiness_interval_until_ready, [this] { watch_readiness(); });
 }
@@ -451,15 +467,16 @@ int run(const cluster::Config& config, Reread reread) {
     raise_descriptor_limit();
     for (const std::string_view key : config.unsafe.broken())
         base::log::warning("UNSAFE: guarantees are switched off, for measurements only", {{"unsafe", key}});
+    Certificates certificates(config);
     const storage::DataDirectory directory(config.data_dir);
     roles::check_start(config, directory);
-    const auto sockets = Systemd::listening_sockets();
+    const auto sockets = sockets_of_systemd(config);
     require_credentials_for(sockets, config);
     if (needs_own_listener(sockets)) http::check_address(config.listens_on(), false);
-    if (has_public_listener(config))
+    if (needs_own_public_listener(sockets, config))
         for (const net::Endpoint& address : config.public_addresses)
             http::check_address(address, true);
-    Process process(config, std::move(reread), directory, sockets);
+    Process process(config, std::move(reread), std::move(certificates), directory, sockets);
     return process.run();
 }
 

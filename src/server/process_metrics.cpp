@@ -2,6 +2,7 @@
 
 #include <ctime>
 #include <fstream>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -73,9 +74,38 @@ std::vector<ClientMetric> keys_in_force(const cluster::Config& config) {
     return samples;
 }
 
+std::vector<ClientMetric> warnings_of(const cluster::Config& config) {
+    std::vector<ClientMetric> samples;
+    for (const std::string& warning : std::set(config.warnings.begin(), config.warnings.end()))
+        samples.push_back(sample(1, {{"warning", warning}}));
+    return samples;
+}
+
+void add_certificates(std::vector<MetricFamily>& all, const Certificates& certificates) {
+    std::vector<ClientMetric> expiries, refusals;
+    const auto add = [&](const net::WatchedTls& tls, const std::string& file) {
+        expiries.push_back(sample(base::unix_seconds(tls.current().certificate_expires()), {{"file", file}}));
+        if (!tls.refusal().empty())
+            refusals.push_back(sample(1, {{"file", file}, {"reason", tls.refusal()}}));
+    };
+    if (const auto& tls = certificates.for_cluster) {
+        add(*tls, "cert-file");
+        expiries.push_back(
+            sample(base::unix_seconds(tls->current().authority_expires()), {{"file", "trusted-ca-file"}}));
+    }
+    if (certificates.for_public) add(*certificates.for_public, "public-cert-file");
+    all.push_back(gauge("bookstored_certificate_expires_timestamp_seconds",
+                        "When the certificates in use, and the authority of the cluster, expire.",
+                        std::move(expiries)));
+    all.push_back(gauge("bookstored_certificate_refused_info",
+                        "1 while the process keeps a certificate because it cannot use the new files.",
+                        std::move(refusals)));
+}
+
 } // namespace
 
-std::string process_metrics(const cluster::Config& config, const net::Tls* tls, base::WallTime now) {
+std::string process_metrics(const cluster::Config& config, const Certificates& certificates,
+                            bool reload_refused, base::WallTime now) {
     // The first ones have the names that Prometheus gives them in every program.
     std::vector<MetricFamily> all{
         {"process_cpu_seconds_total", "CPU time used.", MetricType::Counter, {sample(cpu_seconds())}},
@@ -86,15 +116,15 @@ std::string process_metrics(const cluster::Config& config, const net::Tls* tls, 
               "Always 1. The labels are a key of the configuration, its value, and its source; \"file\" "
               "includes defaults.",
               keys_in_force(config)),
+        gauge("bookstored_config_warning_info", "1 for each setting that is accepted but should be changed.",
+              warnings_of(config)),
+        gauge("bookstored_config_last_reload_successful",
+              "0 if the process has refused its last reload, else 1.", {sample(reload_refused ? 0 : 1)}),
     };
     if (const double open = open_files(); open > 0)
         all.push_back(gauge("process_open_fds", "Files and connections that are open.", {sample(open)}));
-    if (tls != nullptr)
-        all.push_back(
-            gauge("bookstored_certificate_expires_timestamp_seconds",
-                  "When the certificate in use, and the authority that has signed it, expire.",
-                  {sample(base::unix_seconds(tls->certificate_expires()), {{"file", "cert-file"}}),
-                   sample(base::unix_seconds(tls->authority_expires()), {{"file", "trusted-ca-file"}})}));
+    add_certificates(all, certificates);
+    std::erase_if(all, [](const MetricFamily& family) { return family.metric.empty(); });
     return prometheus::TextSerializer().Serialize(all);
 }
 

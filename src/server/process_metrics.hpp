@@ -5,13 +5,15 @@
 
 #include <bookstore/base/time.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/net/tls.hpp>
+
+#include "server/certificates.hpp"
 
 namespace bookstore::server {
 
 /// Metrics that are measured when somebody asks for them, in Prometheus' text format: time, CPU, memory and
-/// files of the process, when its certificates expire, and its configuration except for [process] and the
-/// names of files, which differ from host to host. `tls`: null without TLS.
-std::string process_metrics(const cluster::Config& config, const net::Tls* tls, base::WallTime now);
+/// files of the process, the state of its certificates and of its last reload, and its configuration with its
+/// warnings, except for [process] and the names of files, which differ from host to host.
+std::string process_metrics(const cluster::Config& config, const Certificates& certificates,
+                            bool reload_refused, base::WallTime now);
 
 } // namespace bookstore::server

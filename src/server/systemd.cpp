@@ -4,11 +4,26 @@
 #include <cstdlib>
 #include <stdexcept>
 #include <string_view>
+#include <system_error>
 
+#include <boost/asio/ip/tcp.hpp>
+
+#include <sys/socket.h>
 #include <systemd/sd-daemon.h>
 #include <time.h>
 
 namespace bookstore::server {
+namespace {
+
+net::Endpoint address_of_socket(int descriptor) {
+    boost::asio::ip::tcp::endpoint local;
+    auto size = static_cast<socklen_t>(local.capacity());
+    if (::getsockname(descriptor, local.data(), &size) != 0)
+        throw std::system_error(errno, std::system_category(), "cannot use a socket of systemd");
+    return {local.address().to_string(), local.port()};
+}
+
+} // namespace
 
 Systemd::Systemd(base::Scheduler& scheduler) : scheduler_(scheduler) {
     std::uint64_t timeout_us = 0;
@@ -44,7 +59,9 @@ std::vector<Systemd::Socket> Systemd::listening_sockets() {
     if (count < 0) throw std::runtime_error("cannot take over the sockets in LISTEN_FDS");
     std::vector<Socket> sockets;
     for (int i = 0; i < count; ++i) {
-        sockets.push_back({SD_LISTEN_FDS_START + i, std::string_view(names[i]) == "public"});
+        const int descriptor = SD_LISTEN_FDS_START + i;
+        sockets.push_back(
+            {descriptor, address_of_socket(descriptor), std::string_view(names[i]) == "public"});
         std::free(names[i]);
     }
     std::free(names);

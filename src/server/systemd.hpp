@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <bookstore/base/scheduler.hpp>
+#include <bookstore/net/endpoint.hpp>
 
 namespace bookstore::server {
 
@@ -23,6 +24,7 @@ public:
 
     struct Socket {
         int descriptor;
+        net::Endpoint address;
         bool is_public; ///< FileDescriptorName=public
     };
     /// Sockets that systemd has opened for this process. Call once.

@@ -50,6 +50,8 @@ class Packages(unittest.TestCase):
         on(1, restock, status=1)
         on(1, 'systemctl reload "bookstored@*"')
         wait_until(lambda: run(HOSTS, 'run', 1, restock).returncode == 0, 'the new token is accepted')
+        on(1, 'chmod o+r /etc/bookstored/admin-secret; systemctl reload bookstored@frontend-0', status=1)
+        on(1, 'chmod o= /etc/bookstored/admin-secret; systemctl reload bookstored@frontend-0')
 
     def test_3_stopping_the_target_waits_for_the_processes(self):
         on(3, 'systemctl stop bookstored.target && ! pgrep -x bookstored')

@@ -70,7 +70,8 @@ class Usage(unittest.TestCase):
 
     def test_check_and_print(self):
         done = bookstored(*self.good, '--check-config')
-        self.assertEqual(0, done.returncode, done.stderr)
+        self.assertEqual((0, f'{self.config}: the configuration is valid\n', ''), (done.returncode, done.stdout, done.stderr))
+        self.assertNotIn('is valid', bookstored(*self.good, '--check-config', '--print-config').stdout)
         done = bookstored(*self.good, '--print-config', '--log-level=debug', environment={'BOOKSTORED_CACHE_LEASE_MS': '1500'})
         self.assertEqual(0, done.returncode, done.stderr)
         rows = {line.split()[0]: line for line in done.stdout.splitlines() if line.strip() and not line.startswith('#')}

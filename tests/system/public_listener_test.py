@@ -2,6 +2,7 @@
 import shutil
 import signal
 import unittest
+from pathlib import Path
 
 from support import http
 from support.shop import Shop, free_ports, wait_until
@@ -48,6 +49,29 @@ class PublicListener(unittest.TestCase):
             self.assertEqual(200, self.lookup())
             self.assertEqual(404, http.request(self.public, 'GET', '/metrics').status)
             self.assertEqual(200, frontend.get('/metrics').status)
+
+    @unittest.skipUnless(shutil.which('systemd-socket-activate'), 'systemd-socket-activate is not installed')
+    def test_a_socket_of_systemd_on_the_configured_port(self):
+        with Shop(catalogs=1, orders=1, frontends=1, credentials=True) as shop:
+            frontend, named = shop.frontend(), ['--fdname=public']
+            cases = [('127.0.0.1', '127.0.0.1', named), ('0.0.0.0', '127.0.0.1', named), ('127.0.0.1', '0.0.0.0', named),
+                     ('127.0.0.1', 'localhost', named), ('127.0.0.1', '127.0.0.1', [])]
+            if Path('/proc/net/if_inet6').exists() and Path('/proc/net/if_inet6').read_text():
+                cases += [('[::]', '0.0.0.0', named), ('[::]', '[::]', []), ('[::1]', '[::1]', named)]
+            for (unit, configured, name), port in zip(cases, free_ports(len(cases))):
+                with self.subTest(unit=unit, configured=configured, name=name):
+                    frontend.kill()
+                    frontend.start(f'--frontend.public={configured}:{port}', before=['systemd-socket-activate', f'--listen={unit}:{port}', *name])
+                    public = f'[::1]:{port}' if ':' in unit else f'127.0.0.1:{port}'
+                    wait_until(lambda: http.accepts(public), what='the activator listening')
+                    self.assertEqual(200, http.request(public, 'GET', '/healthz').status)
+                    self.assertEqual(404, http.request(public, 'GET', '/metrics').status)
+                    self.assertEqual(200, frontend.get('/metrics').status)
+            self.assertNotIn('ignoring an address', frontend.log.read_text())
+            frontend.kill()
+            frontend.start(f'--frontend.public=127.0.0.1:{free_ports(1)[0]}', before=['systemd-socket-activate', f'--listen={self.public}', *named])
+            wait_until(lambda: http.accepts(self.public), what='the activator listening')
+            wait_until(lambda: 'ignoring an address of frontend.public' in frontend.log.read_text(), what='the warning')
 
     def test_an_address_that_is_taken_is_refused_at_the_start(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:

@@ -1,10 +1,14 @@
-"""SIGHUP applies the configuration again: all of it, or nothing."""
+"""SIGHUP and `systemctl reload` apply the configuration again: all of it, or nothing."""
+import os
+import re
 import secrets
 import signal
+import socket
+import subprocess
 import unittest
 
 from support import http
-from support.shop import STEADY, Shop, free_ports, wait_until
+from support.shop import BIN, STEADY, TIMEOUT_S, TOP, Shop, free_ports, wait_until
 
 
 APPLIED, REFUSED = 'applied the configuration again', 'cannot apply the configuration: nothing is changed'
@@ -16,6 +20,21 @@ def reload(process):
     process.signal(signal.SIGHUP)
     return wait_until(lambda: next((line for line in process.log_lines()[before:] if APPLIED in line or REFUSED in line), None),
                       what=f'the end of a reload of {process.name}')
+
+
+def reload_as_systemd(pid):
+    """Runs ExecReload= of the unit."""
+    [line] = re.findall('^ExecReload=(.*)', (TOP / 'systemd' / 'bookstored@.service').read_text(), re.MULTILINE)
+    words = {'/usr/bin/bookstored': str(BIN / 'bookstored'), '$MAINPID': str(pid)}
+    return subprocess.run([words.get(word, word) for word in line.split()], capture_output=True, text=True, timeout=TIMEOUT_S)
+
+
+def doctor(shop):
+    return subprocess.run([BIN / 'bookstorectl', f'--config={shop.config}', 'doctor'], capture_output=True, text=True, timeout=TIMEOUT_S).stdout
+
+
+def reload_address(pid):
+    return f'\0bookstored/reload/{os.stat("/proc/self/ns/pid").st_ino}/{pid}'
 
 
 class Reload(unittest.TestCase):
@@ -32,9 +51,59 @@ class Reload(unittest.TestCase):
     def refused(self, text, *words):
         self.shop.config.write_text(text)
         line = reload(self.shop.frontend())
-        for word in (REFUSED, *words):
+        done = reload_as_systemd(self.shop.frontend().popen.pid)
+        self.assertEqual(2, done.returncode, done.stderr)
+        self.assertIn(REFUSED, line)
+        for word in words:
             self.assertIn(word, line)
+            self.assertIn(word, done.stderr)
         self.shop.config.write_text(self.original)
+
+    def test_a_token_is_revoked_when_the_command_succeeds_and_only_then(self):
+        pid, file = self.shop.frontend().popen.pid, self.shop.admin_secret_file
+        tokens, bob = file.read_text(), secrets.token_hex(16)
+
+        def status_of_bob():
+            return self.shop.patch('/v1/books/2', {'delta': 1}, headers={'Authorization': f'Bearer {bob}'}).status
+        file.write_text(f'{tokens}bob: {bob}\n')
+        self.assertEqual(0, reload_as_systemd(pid).returncode)
+        for text, mode, words in (('', 0o600, 'no token'), (tokens + 'carol: short\n', 0o600, 'shorter'), (tokens, 0o644, 'chmod')):
+            file.write_text(text)
+            file.chmod(mode)
+            self.refused(self.original, 'admin-secret-file', words)
+        self.assertEqual(200, status_of_bob())
+        self.assertIn('has refused its last reload', doctor(self.shop))
+        file.chmod(0o600)
+        done = reload_as_systemd(pid)
+        self.assertEqual((0, '', ''), (done.returncode, done.stdout, done.stderr))
+        self.assertEqual(403, status_of_bob())
+        self.assertNotIn('has refused its last reload', doctor(self.shop))
+
+    def test_only_the_process_itself_can_answer(self):
+        with socket.socket(socket.AF_UNIX) as impostor:
+            ended = subprocess.Popen(['true'])
+            ended.wait()
+            for _ in range(2):
+                done = reload_as_systemd(ended.pid)
+                self.assertEqual(1, done.returncode)
+                self.assertIn('takes no requests to reload', done.stderr)
+                if not impostor.getsockname():
+                    impostor.bind(reload_address(ended.pid))
+                    impostor.listen()
+        for wrong in ('', '0', '-1', 'x', '1x', '99999999999'):
+            self.assertEqual(2, reload_as_systemd(wrong).returncode)
+
+    @unittest.skipUnless(os.geteuid() == 0, 'only root can act as another user')
+    def test_other_users_cannot_ask_for_it(self):
+        with socket.socket(socket.AF_UNIX) as caller:
+            caller.settimeout(TIMEOUT_S)
+            address = reload_address(self.shop.frontend().popen.pid)
+            os.seteuid(65534)
+            try:
+                caller.connect(address)
+            finally:
+                os.seteuid(0)
+            self.assertIn(b'only root and its own user', caller.recv(1000))
 
     def test_new_credentials(self):
         cluster, alice = secrets.token_hex(16), secrets.token_hex(16)
@@ -75,6 +144,21 @@ class Reload(unittest.TestCase):
         (self.shop.folder / 'elsewhere').rename(self.shop.secret_file)
         self.assertNotEqual(413, self.shop.post('/v1/orders', {'lines': [{'item': 1}], 'note': 'x' * 2000}).status)
         self.assertEqual(200, http.request(self.shop.frontend().address, 'GET', '/healthz').status)
+
+
+class Warnings(unittest.TestCase):
+    def test_the_log_the_check_and_doctor_show_them(self):
+        with Shop(catalogs=1, orders=1, frontends=1, settings='[frontend]\nthreads = 4\n') as shop:
+            frontend, warning = shop.frontend(), 'frontend.threads = 4: ignored'
+            checked = subprocess.run(frontend.command('--check-config'), capture_output=True, text=True, timeout=TIMEOUT_S)
+            self.assertEqual((0, f'{shop.config}: the configuration is valid, with warnings\n'), (checked.returncode, checked.stdout))
+            self.assertIn(warning, checked.stderr)
+            frontend.start()
+            wait_until(lambda: http.accepts(frontend.address), what='the frontend listening')
+            self.assertEqual(1, frontend.log.read_text().count(warning))
+            self.assertIn(APPLIED, reload(frontend))
+            self.assertEqual(2, frontend.log.read_text().count(warning))
+            self.assertIn(warning, doctor(shop))
 
 
 class Moved(unittest.TestCase):
