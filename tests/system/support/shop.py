@@ -208,7 +208,8 @@ class Shop:
             subprocess.run(['openssl', *arguments], cwd=self.folder, check=True, capture_output=True, timeout=TIMEOUT_S)
         key = ('-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes')
         if not (self.folder / 'ca.pem').exists():
-            openssl('req', '-x509', *key, '-keyout', 'ca-key.pem', '-out', 'ca.pem', '-subj', '/CN=authority', '-days', '2')
+            openssl('req', '-x509', *key, '-keyout', 'ca-key.pem', '-out', 'ca.pem', '-subj', '/CN=authority', '-days', '2',
+                    '-addext', 'keyUsage=critical,keyCertSign')
         openssl('req', '-x509', *key, '-keyout', 'next-key.pem', '-out', 'next-cert.pem', '-subj', '/CN=shop', '-days', '2', '-CA', 'ca.pem', '-CAkey', 'ca-key.pem',
                 '-addext', 'subjectAltName=IP:127.0.0.1,IP:::1', '-addext', 'basicConstraints=critical,CA:FALSE')
         for name in ('key.pem', 'cert.pem'):
@@ -216,6 +217,7 @@ class Shop:
 
     def client_tls(self, certificate=True):
         context = ssl.create_default_context(cafile=self.folder / 'ca.pem')
+        context.verify_flags |= ssl.VERIFY_X509_STRICT      # the default since Python 3.13
         if certificate:
             context.load_cert_chain(self.folder / 'cert.pem', self.folder / 'key.pem')
         return context
