@@ -95,7 +95,7 @@ void require_lost_majority(const Context& context, const ReplicaInfo& replica,
             "refused: " + up +
             " is up. If a majority can be started, start it: nothing is lost then. If not, "
             "stop all processes of the group and name the directories of all remaining replicas");
-    if (replica.voters_among(more) >= replica.majority())
+    if (!replica.provisional && replica.voters_among(more) >= replica.majority())
         throw CommandFailed("refused: a majority is left. Start these replicas: nothing is lost then");
     for (const ReplicaInfo& other : more) {
         if (other.group != replica.group || other.slot == replica.slot)
@@ -165,6 +165,9 @@ const Command recover_command{
         "\nRefused when another replica answers, when a majority is left, when an OTHER-DIR has newer data,\n"
         "and, without --others-are-gone, when a replica does not answer: two separated halves could both\n"
         "sell. Former members are never admitted again.\n"
+        "\nRecover only one replica: it sells alone when no other answers. For the same reason, recover lets "
+        "a\n"
+        "restored replica sell without waiting for a majority.\n"
         "\nExit status: 0 done; 1 refused, nothing was changed; 2 bad usage.\n",
     .options = recover_options,
     .arguments_min = 1,

@@ -2,10 +2,15 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <stdexcept>
 #include <string_view>
+#include <system_error>
+
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/shop/catalog_state.hpp>
@@ -39,6 +44,25 @@ GroupFolders::GroupFolders(const std::filesystem::path& given) {
                                                   "\"catalog\" or \"order\" in one");
     const auto process = one_group ? path.parent_path() : path;
     if (std::filesystem::exists(process / "lock")) lock_ = std::make_unique<storage::DataDirectory>(process);
+}
+
+void give_to_owner_of(const std::filesystem::path& model, const std::filesystem::path& path) {
+    if (::geteuid() != 0) return;
+    struct stat owner{};
+    if (::stat(model.c_str(), &owner) != 0)
+        throw std::system_error(errno, std::generic_category(), model.string() + ": stat");
+    const auto give = [&owner](const std::filesystem::path& file) {
+        struct stat now{};
+        if (::lstat(file.c_str(), &now) != 0 || now.st_uid == owner.st_uid || now.st_uid != 0) return;
+        if (!S_ISDIR(now.st_mode) && (!S_ISREG(now.st_mode) || now.st_nlink > 1)) return; // not made here
+        if (::lchown(file.c_str(), owner.st_uid, owner.st_gid) != 0)
+            throw std::system_error(errno, std::generic_category(), file.string() + ": change the owner");
+        storage::File(file, storage::File::Mode::read).sync();
+    };
+    if (std::filesystem::is_directory(std::filesystem::symlink_status(path)))
+        for (const auto& entry : std::filesystem::recursive_directory_iterator(path))
+            give(entry.path());
+    give(path);
 }
 
 std::unique_ptr<base::StateMachine> make_machine(const std::string& group) {

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include <sys/stat.h>
+
 #include <bookstore/base/state_machine.hpp>
 #include <bookstore/offline/verify.hpp>
 #include <bookstore/storage/file.hpp>
@@ -33,6 +35,20 @@ private:
     std::unique_ptr<storage::DataDirectory> lock_;
     std::vector<GroupFolder> all_;
 };
+
+/// While it lives, new files get the modes that the service gives them, whatever the umask of the caller is.
+struct PrivateUmask {
+    PrivateUmask() = default;
+    ~PrivateUmask() { ::umask(former); }
+    PrivateUmask(const PrivateUmask&) = delete;
+    PrivateUmask& operator=(const PrivateUmask&) = delete;
+
+    const mode_t former = ::umask(S_IRWXG | S_IRWXO);
+};
+
+/// For a command that root runs: gives `path` and everything in it to the user and group of `model`, so that
+/// the service can use it. Does nothing for other users. Follows no link in `path`. Throws std::system_error.
+void give_to_owner_of(const std::filesystem::path& model, const std::filesystem::path& path);
 
 /// An empty state machine of `group`.
 std::unique_ptr<base::StateMachine> make_machine(const std::string& group);

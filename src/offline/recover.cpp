@@ -18,8 +18,6 @@
 namespace bookstore::offline {
 namespace {
 
-using consensus::Configuration;
-
 [[noreturn]] void refuse(const GroupFolder& folder, const std::string& why) {
     throw std::runtime_error(folder.path.string() + ": " + why);
 }
@@ -46,20 +44,9 @@ replication::Identity identity_in(const GroupFolder& folder, const storage::Load
     if (!identity || !identity->formed()) refuse(folder, "this replica never belonged to a group");
     if (identity->removed)
         refuse(folder, "this replica was removed from its group, which continues without it");
-    if (identity->superseded_by != 0)
+    if (identity->superseded_by != 0 && !identity->provisional) // of two rivals, the operator may keep either
         refuse(folder, "the group was recovered without this replica, and continues");
     return *identity;
-}
-
-/// The last configuration in the log, or else the stored one.
-Configuration configuration_in(const replication::Identity& identity, const storage::LoadedLog& log) {
-    const auto last = std::find_if(log.entries.rbegin(), log.entries.rend(), [](const auto& entry) {
-        return static_cast<consensus::EntryKind>(entry.kind) == consensus::EntryKind::configuration;
-    });
-    if (last == log.entries.rend()) return identity.configuration;
-    const auto decoded = consensus::decode_configuration(*last->payload);
-    INVARIANT(decoded.has_value()); // its checksum was right
-    return *decoded;
 }
 
 std::filesystem::file_time_type last_written(const std::filesystem::path& folder) {
@@ -77,10 +64,11 @@ ReplicaInfo describe(const GroupFolder& folder, const replication::Identity& ide
     info.slot = replication::slot_in(identity.node);
     info.slots = identity.initial_members.size();
     info.generation = identity.generation;
+    info.provisional = identity.provisional;
     info.vote_term = log.vote.term;
     info.last_term = log.entries.empty() ? log.base_term : log.entries.back().term;
     info.last_index = log.entries.empty() ? log.base_index : log.entries.back().index;
-    for (const auto voter : configuration_in(identity, log).voters)
+    for (const auto voter : last_configuration(log, identity).voters)
         info.voters.push_back({hex(number(voter)), replication::slot_in(voter)});
     return info;
 }
@@ -149,6 +137,7 @@ const ReplicaInfo& Recovery::replica() const {
 }
 
 ReplicaInfo Recovery::recover() {
+    const PrivateUmask private_files;
     {
         const auto store = storage::open_log(impl_->folder.path.string());
         store->load(); // makes durable what the last process had not synced
@@ -157,6 +146,7 @@ ReplicaInfo Recovery::recover() {
         store->write(
             replication::force_new_cluster(impl_->identity, impl_->log, random, impl_->command).write);
     }
+    give_to_owner_of(impl_->folder.path, impl_->folder.path / "log"); // it may have a new segment
     impl_->read_log();
     return impl_->replica;
 }

@@ -20,6 +20,7 @@ using Position = storage::StateStore::Position;
 constexpr base::Duration fast_ask_interval = base::milliseconds(100);
 constexpr base::Duration ask_timeout = base::milliseconds(500);
 constexpr base::Duration slow_ask_interval = base::seconds(1); ///< once the group is known
+constexpr base::Duration survey_time = base::seconds(3);
 /// In election time-outs: between two leaders a group has none for a moment.
 constexpr int leaderless_timeouts = 4;
 
@@ -179,6 +180,8 @@ LoadedDisk load_from_disk(const ReplicaOptions& options, const Environment& envi
         loaded.contents_lost = true;
         loaded.state = {log.base_index, log.base_term};
     }
+    loaded.identity.only_voter =
+        last_configuration(log, loaded.identity).voters == std::vector{loaded.identity.node};
     loaded.restored = to_core(std::move(log), loaded.state, loaded.identity);
     return loaded;
 }
@@ -246,7 +249,7 @@ void Bootstrap::start() {
     decided_ = node_.identity.formed();
     if (is_initial_member()) node_.membership.joined();
     if (decided_)
-        node_.start_raft();
+        enter_group();
     else
         form_if_agreed();
     ask_all();
@@ -261,7 +264,13 @@ bool Bootstrap::is_initial_member() const {
     return identity.formed() && identity.initial_members[node_.options.slot] == identity.node;
 }
 
+/// Or it will in a moment: it needs no other vote.
+bool Bootstrap::leads_alone() const {
+    return node_.raft() != nullptr && node_.membership.alone();
+}
+
 bool Bootstrap::group_has_leader() const {
+    if (leads_alone()) return true;
     return node_.last_leader_at &&
            node_.env.scheduler.now() <
                *node_.last_leader_at + node_.options.election_timeout * leaderless_timeouts;
@@ -301,18 +310,19 @@ std::vector<consensus::NodeId> Bootstrap::candidates() const {
 }
 
 /// A replica that knows its group asks, too, until every member has answered once: a member may know of a
-/// later generation.
+/// later generation. One that leads alone keeps asking, because no election would tell it of a rival.
 void Bootstrap::ask_all() {
     if (node_.ended()) return;
+    const bool undecided = !decided_ || held_;
     bool all_known = true;
     for (unsigned slot = 0; slot < others_.size(); ++slot) {
-        if (slot == node_.options.slot || (decided_ && others_[slot].info)) continue;
+        if (slot == node_.options.slot || (!undecided && !leads_alone() && others_[slot].info)) continue;
         all_known = false;
         if (!others_[slot].asking) ask(slot);
     }
     if (decided_ && all_known) return timer_.reset();
     timer_ =
-        node_.env.scheduler.after(decided_ ? slow_ask_interval : fast_ask_interval, [this] { ask_all(); });
+        node_.env.scheduler.after(undecided ? fast_ask_interval : slow_ask_interval, [this] { ask_all(); });
 }
 
 void Bootstrap::ask(unsigned slot) {
@@ -329,13 +339,16 @@ void Bootstrap::ask(unsigned slot) {
 
 void Bootstrap::answered(unsigned slot, const base::result<std::string>& answer) {
     others_[slot].asking = false;
-    if (answer.has_error()) {
-        if (answer.error() == base::Errc::invalid_argument)
-            warn(slot, "a peer refuses this replica's configuration: compare the configuration files");
-        return;
+    if (answer.has_error() && answer.error() == base::Errc::invalid_argument)
+        warn(slot, "a peer refuses this replica's configuration: compare the configuration files");
+    if (answer.has_value()) {
+        const auto info = decode_peer_info(*answer);
+        if (info && is_plausible(*info, slot)) return learn(*info);
     }
-    const auto info = decode_peer_info(*answer);
-    if (info && is_plausible(*info, slot)) learn(*info);
+    if (!held_) return;
+    others_[slot].info.reset();
+    if (answer.has_value() || answer.error() != base::Errc::timed_out) others_[slot].absent = true;
+    release_if_decided();
 }
 
 boost::asio::awaitable<base::result<std::string>> Bootstrap::serve(std::string request, base::TimePoint) {
@@ -376,6 +389,7 @@ void Bootstrap::warn(unsigned slot, const std::string& problem) {
 
 void Bootstrap::learn(const PeerInfo& info) {
     others_[info.slot].info = info;
+    if (held_) return release_if_decided();
     if (node_.identity.formed() && !info.initial_members.empty()) compare_groups(info);
     if (decided_) return;
     if (info.initial_members.empty()) return form_if_agreed();
@@ -407,43 +421,110 @@ void Bootstrap::found_group(std::vector<consensus::NodeId> initial_members, std:
     next.generation = generation;
     if (next.initial_members[node_.options.slot] == next.node)
         next.configuration = {next.initial_members, {}};
+    else
+        next.provisional = generation > 0;
     node_.log.write_metadata(encode(next), [this, next] {
         node_.identity = next;
         if (is_initial_member()) node_.membership.joined();
         base::log::info(is_initial_member() ? "the group has formed"
                                             : "joining the group: this data directory is new",
                         {{"group", node_.options.group}, {"members", next.initial_members.size()}});
-        node_.start_raft();
+        enter_group();
+        if (held_) ask_all();
     });
 }
 
-void Bootstrap::compare_groups(const PeerInfo& info) {
-    if (info.generation != node_.identity.generation) return compare_generations(info);
-    if (info.initial_members == node_.identity.initial_members) return;
-    const std::string reason =
-        "belongs to a group that was formed with other members: erase the data of one of the two";
-    const auto slot = static_cast<unsigned>(info.slot);
-    warn(slot, "a peer " + reason);
-    conflicting_group(net::to_string(node_.options.members[slot].endpoint) + " " + reason);
+void Bootstrap::enter_group() {
+    held_ = others_.size() > 1 && (node_.identity.provisional || node_.identity.only_voter);
+    if (!held_) return node_.start_raft();
+    survey_until_ = node_.env.scheduler.now() + survey_time;
+    release_if_decided();
 }
 
-/// The later generation counts, unless the earlier group still has a leader: then a new cluster was forced
-/// from one replica although the majority was not lost.
-void Bootstrap::compare_generations(const PeerInfo& info) {
-    const auto slot = static_cast<unsigned>(info.slot);
-    if (info.generation > node_.identity.generation) {
-        if (group_has_leader())
-            return warn(slot,
-                        "a peer was made a new cluster although this group has a leader: stop that peer");
-        return has_nothing() ? follow(info) : superseded(info.generation);
+Bootstrap::Survey Bootstrap::survey() const {
+    Survey found;
+    for (unsigned slot = 0; slot < others_.size(); ++slot) {
+        if (slot == node_.options.slot) continue;
+        const auto& info = others_[slot].info;
+        if (!info && !others_[slot].absent && node_.env.scheduler.now() < survey_until_)
+            found.complete = false;
+        if (!info || info->initial_members.size() != others_.size()) continue;
+        if (info->initial_members == node_.identity.initial_members) {
+            ++found.members;
+            found.has_leader = found.has_leader || info->has_leader;
+            continue;
+        }
+        if (info->has_leader) found.leading_rival = &*info;
+        if (info->generation >= node_.identity.generation) found.contested = true;
+        found.rivals +=
+            (found.rivals.empty() ? "" : ", ") + net::to_string(node_.options.members[slot].endpoint);
     }
-    warn(slot,
-         "a peer has data from before this cluster was made from one replica: it cannot rejoin with it");
-    if (info.has_leader)
-        conflicting_group(
-            net::to_string(node_.options.members[slot].endpoint) +
-            " belongs to the group that this replica was taken from, and that group still has a leader: "
-            "move this data directory away and start with --first-start=0");
+    return found;
+}
+
+/// Starts Raft on a replica that is held back, unless a rival may still run instead of its group.
+void Bootstrap::release_if_decided() {
+    if (node_.identity.superseded_by != 0) return;
+    const Survey found = survey();
+    const bool founder = node_.identity.only_voter;
+    if (!founder && !found.has_leader && found.leading_rival != nullptr) follow(*found.leading_rival);
+    if (founder ? founder_may_lead(found) : found.has_leader || found.leading_rival != nullptr) {
+        held_ = false;
+        set_provisional(false);
+        node_.health.readiness.lost("no leader");
+        return node_.start_raft();
+    }
+    auto reason = held_reason(found);
+    if (node_.identity.superseded_by != 0 || std::exchange(held_reason_, reason) == reason) return;
+    base::log::write(found.rivals.empty() ? base::log::Level::info : base::log::Level::warning,
+                     "the group does not start yet", {{"group", node_.options.group}, {"reason", reason}});
+    node_.health.readiness.lost(std::move(reason));
+}
+
+/// A founder that has lost to a rival stops for good: otherwise it could win the next empty replica.
+bool Bootstrap::founder_may_lead(const Survey& found) {
+    if (found.contested || found.leading_rival != nullptr) set_provisional(true);
+    if (found.leading_rival == nullptr)
+        return found.complete && (!node_.identity.provisional || found.members > others_.size() / 2);
+    superseded(std::max<std::uint64_t>(found.leading_rival->generation, 1));
+    return false;
+}
+
+std::string Bootstrap::held_reason(const Survey& found) const {
+    if (!found.rivals.empty())
+        return "the " + node_.options.group + " group has other data at " + found.rivals +
+               ": restore or recover only one replica. Keep the data directory of one, move those of the "
+               "others away, and start them again";
+    if (!node_.identity.only_voter) return "no leader";
+    if (!node_.identity.provisional)
+        return "asking the other replicas whether the group runs without this one";
+    return "waiting for a majority of the replicas to join: start the others with empty data directories. If "
+           "they are gone for good, stop this one and run bookstorectl recover";
+}
+
+/// The log writes in order, so this is durable before anything that Raft writes later.
+void Bootstrap::set_provisional(bool provisional) {
+    if (std::exchange(node_.identity.provisional, provisional) != provisional)
+        node_.log.write_metadata(encode(node_.identity), {});
+}
+
+/// For a replica that takes part in Raft. The later generation counts, unless the earlier group still has a
+/// leader: then a new cluster was forced from one replica although the majority was not lost.
+void Bootstrap::compare_groups(const PeerInfo& info) {
+    if (info.initial_members == node_.identity.initial_members) return;
+    const auto slot = static_cast<unsigned>(info.slot);
+    if (info.has_leader && leads_alone()) return yield_to(info);
+    if (info.generation < node_.identity.generation)
+        return warn(
+            slot,
+            "a peer has data from before this cluster was made from one replica: it cannot rejoin with it");
+    if (info.generation == node_.identity.generation)
+        return warn(slot, "a peer belongs to a group that was formed with other members: erase the data of "
+                          "one of the two");
+    if (group_has_leader())
+        return warn(slot, "a peer was made a new cluster although this group has a leader: stop that peer");
+    if (!has_nothing()) return superseded(info.generation);
+    if (info.has_leader) follow(info);
 }
 
 void Bootstrap::other_generation(unsigned slot, std::uint64_t generation) {
@@ -457,7 +538,7 @@ void Bootstrap::other_generation(unsigned slot, std::uint64_t generation) {
     ask(slot);
 }
 
-/// Joins the later group instead. The log writes in order, so this is durable before any message of that
+/// Joins the other group instead. The log writes in order, so this is durable before any message of that
 /// group is answered.
 void Bootstrap::follow(const PeerInfo& info) {
     auto& identity = node_.identity;
@@ -477,12 +558,24 @@ void Bootstrap::superseded(std::uint64_t generation) {
     node_.log.write_metadata(encode(node_.identity), [this] { node_.fail(superseded_reason()); });
 }
 
-/// There are two groups by mistake: a replica without other voters stops.
-void Bootstrap::conflicting_group(const std::string& reason) {
-    if (node_.membership.alone() && !node_.ended()) node_.fail_fatally(reason);
+/// Two groups have a leader, and this one has no other voter. It stops, and remembers that it needs a
+/// majority.
+void Bootstrap::yield_to(const PeerInfo& rival) {
+    const auto reason = net::to_string(node_.options.members[rival.slot].endpoint) + " belongs to another " +
+                        node_.options.group +
+                        " group, and that group still has a leader: both may have sold. Keep the data of one "
+                        "group, and move the data directories of the other away";
+    node_.identity.provisional = true;
+    node_.driver.halt();
+    node_.stop_leading();
+    node_.log.write_metadata(encode(node_.identity), [this, reason] { node_.fail_fatally(reason); });
 }
 
 std::string Bootstrap::superseded_reason() const {
+    if (node_.identity.provisional)
+        return "the " + node_.options.group +
+               " group runs with the data of another replica: to join it, move this data directory away and "
+               "start with --first-start=0";
     return "the " + node_.options.group +
            " group was recovered as a new cluster without this replica (generation " +
            std::to_string(node_.identity.superseded_by) + ", this one is of " +

@@ -62,6 +62,13 @@ base::result<PeerInfo> decode_peer_info(std::string_view bytes);
 /// come to the same list, because a node id is durable before it is sent. A replica that knows a formed group
 /// sends its initial members, so no second group forms; a replica that is not among them joins as a new
 /// member.
+///
+/// `restore` and `recover` make a group of one voter, the founder. An operator can run them on several
+/// replicas, whose groups are then rivals. So a founder is held back from Raft until it has asked every other
+/// slot. A provisional one (restored, or it has met a rival) also needs a majority of the slots in its group.
+/// An empty replica joins one group, durably, and leaves it only for one that has a leader, so only one
+/// founder gets a majority. That replica is held back, too, until its group has a leader: rivals may have the
+/// same generation, and their Raft messages must not mix.
 class Bootstrap {
 public:
     explicit Bootstrap(Node& node);
@@ -81,12 +88,24 @@ private:
     struct Other {
         std::optional<PeerInfo> info;
         bool asking = false;
+        bool absent = false; ///< a call has failed, and not by a time-out
         base::TimePoint told_at{};
         std::string problem; ///< logged last, so that it is logged once
     };
 
+    /// What the other slots have answered.
+    struct Survey {
+        bool complete = true;    ///< each has answered or is absent
+        std::size_t members = 1; ///< slots in this replica's group, with its own
+        bool has_leader = false; ///< this replica's group
+        bool contested = false;  ///< by a rival of the same or a later generation
+        const PeerInfo* leading_rival = nullptr;
+        std::string rivals; ///< their addresses
+    };
+
     bool may_form() const;
     bool is_initial_member() const;
+    bool leads_alone() const;
     bool group_has_leader() const;
     bool has_nothing() const;
     PeerInfo own_info() const;
@@ -102,16 +121,24 @@ private:
     void learn(const PeerInfo& info);
     void form_if_agreed();
     void found_group(std::vector<consensus::NodeId> initial_members, std::uint64_t generation);
+    void enter_group();
+    Survey survey() const;
+    void release_if_decided();
+    bool founder_may_lead(const Survey& found);
+    std::string held_reason(const Survey& found) const;
+    void set_provisional(bool provisional);
     void compare_groups(const PeerInfo& info);
-    void compare_generations(const PeerInfo& info);
     void superseded(std::uint64_t generation);
     void follow(const PeerInfo& info);
-    void conflicting_group(const std::string& reason);
+    void yield_to(const PeerInfo& rival);
 
     Node& node_;
     std::vector<Other> others_; ///< by slot; the own one is unused
     std::unique_ptr<base::Timer> timer_;
-    bool decided_ = false; ///< the group is known, or this replica must not join it
+    bool decided_ = false;           ///< the group is known, or this replica must not join it
+    bool held_ = false;              ///< the group is known, but Raft has not started
+    base::TimePoint survey_until_{}; ///< then a silent slot counts as absent
+    std::string held_reason_;        ///< logged last
 };
 
 } // namespace bookstore::replication

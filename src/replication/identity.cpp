@@ -12,6 +12,8 @@ namespace bookstore::replication {
 namespace {
 
 constexpr std::uint8_t identity_format = 6;
+/// The same fields. A program that knows no provisional identities refuses it, instead of leading alone.
+constexpr std::uint8_t provisional_identity_format = 7;
 
 /// The lost members may have used terms that this replica does not know, and frontends follow no leader of an
 /// earlier term than they have seen. With an election every 10 ms this is enough for three hours.
@@ -42,7 +44,7 @@ consensus::NodeId make_node_id(unsigned slot, base::Random& random) {
 
 std::string encode(const Identity& identity) {
     base::ByteWriter out;
-    out.u8(identity_format);
+    out.u8(identity.provisional ? provisional_identity_format : identity_format);
     out.u64(number(identity.node));
     consensus::write_nodes(out, identity.initial_members);
     out.varint(identity.generation);
@@ -63,8 +65,10 @@ std::string encode(const Identity& identity) {
 base::result<Identity> decode_identity(std::string_view bytes) {
     base::ByteReader in(bytes);
     if (bytes.empty()) return base::Errc::corrupt;
-    if (in.u8() != identity_format) return base::Errc::protocol_error;
+    const auto format = in.u8();
+    if (format != identity_format && format != provisional_identity_format) return base::Errc::protocol_error;
     Identity identity;
+    identity.provisional = format == provisional_identity_format;
     identity.node = consensus::NodeId{in.u64()};
     identity.initial_members = consensus::read_nodes(in);
     identity.generation = in.varint();
@@ -98,6 +102,16 @@ Continuity continuity(const storage::LoadedLog& log, storage::StateStore::Positi
     const bool installed =
         snapshot && snapshot->position.index == state.index && snapshot->position.term == state.term;
     return installed ? Continuity::interrupted : Continuity::lost_entries;
+}
+
+consensus::Configuration last_configuration(const storage::LoadedLog& log, const Identity& identity) {
+    const auto last = std::find_if(log.entries.rbegin(), log.entries.rend(), [](const auto& entry) {
+        return static_cast<consensus::EntryKind>(entry.kind) == consensus::EntryKind::configuration;
+    });
+    if (last == log.entries.rend()) return identity.configuration;
+    const auto decoded = consensus::decode_configuration(*last->payload);
+    INVARIANT(decoded.has_value()); // its checksum was right
+    return *decoded;
 }
 
 std::uint64_t feature_level(const storage::LoadedLog& log, const Identity& identity) {
@@ -165,6 +179,7 @@ NewCluster new_cluster_from_state(storage::StateStore::Position position, std::u
                                   unsigned slot, std::size_t slots, std::uint64_t feature_level,
                                   base::Random& random) {
     NewCluster cluster{only_member(slot, slots, generation + 1, feature_level, random), {}};
+    cluster.identity.provisional = slots > 1;
     cluster.write.vote = storage::VoteRecord{position.term + skipped_terms, 0};
     cluster.write.reset = storage::LogWrite::Reset{position.index, position.term};
     cluster.write.metadata = encode(cluster.identity);

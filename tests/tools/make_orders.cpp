@@ -42,7 +42,10 @@ public:
         base::Random random(base::random_seed());
         const auto log = storage::open_log(folder_.string());
         log->load();
-        log->write(replication::new_cluster_from_state({1, 1}, 0, 0, slots_, 1, random).write);
+        auto cluster = replication::new_cluster_from_state({1, 1}, 0, 0, slots_, 1, random);
+        cluster.identity.provisional = false; // it serves before the other replicas start
+        cluster.write.metadata = encode(cluster.identity);
+        log->write(cluster.write);
     }
 
     State state;

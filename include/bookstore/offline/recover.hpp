@@ -26,6 +26,7 @@ struct ReplicaInfo {
     std::uint64_t last_index = 0;
     std::uint64_t version = 0; ///< of its state; the log has later entries
     std::vector<Voter> voters; ///< by the last configuration in its log
+    bool provisional = false;  ///< does not lead before a majority of the slots has joined it
     std::filesystem::file_time_type written =
         std::filesystem::file_time_type::min(); ///< the log's last change
 

@@ -48,6 +48,11 @@ struct Identity {
     /// The snapshot that is being installed. Durable before the state is replaced; the write that restarts
     /// the log behind the snapshot removes it.
     std::optional<InstallingSnapshot> installing;
+    /// Another group may claim the same slots, and it is not decided yet which one runs. The replica takes no
+    /// part in Raft meanwhile; see Bootstrap.
+    bool provisional = false;
+    /// At the start of the process, the log named no other voter. Not stored: load_from_disk() sets it.
+    bool only_voter = false;
 
     bool formed() const { return !initial_members.empty(); }
 };
@@ -68,6 +73,9 @@ enum class Continuity : std::uint8_t {
 /// therefore damaged, unless `identity` (of that log) says that a snapshot was being installed.
 Continuity continuity(const storage::LoadedLog& log, storage::StateStore::Position state,
                       const Identity& identity);
+
+/// The last configuration in `log`, or else the one in its `identity`.
+consensus::Configuration last_configuration(const storage::LoadedLog& log, const Identity& identity);
 
 /// The highest feature level that the group has used, as far as its log and `identity` know.
 std::uint64_t feature_level(const storage::LoadedLog& log, const Identity& identity);
@@ -97,7 +105,8 @@ NewCluster force_new_cluster(const Identity& former, const storage::LoadedLog& l
                              std::string_view first_command = {});
 
 /// From a state without a log, such as a backup, at `position`, which a group of `generation` wrote. `slot`
-/// of `slots` is this replica's. `feature_level`: the writer of the state used no higher one.
+/// of `slots` is this replica's. `feature_level`: the writer of the state used no higher one. The identity is
+/// provisional if there are other slots, because they may have been given the same state.
 NewCluster new_cluster_from_state(storage::StateStore::Position position, std::uint64_t generation,
                                   unsigned slot, std::size_t slots, std::uint64_t feature_level,
                                   base::Random& random);

@@ -181,7 +181,7 @@ TEST_CASE("a cluster that was forced by mistake stops when the majority returns"
         group.force_new_cluster(1);
         group.force_new_cluster(1);
         group.start(1);
-        REQUIRE(group.run([&] { return group[1].fatal.has_value(); }));
+        REQUIRE(group.run_until_failed(1));
     }
     REQUIRE(group.run_until_leader());
     CHECK(group.add(*group.leader(), "a"));
@@ -195,8 +195,9 @@ TEST_CASE("of two forced clusters the one without other members stops") {
     SECTION("both, when neither has") {
         group.start(0);
         group.start(1);
-        REQUIRE(group.run([&] { return group[0].fatal && group[1].fatal; }));
-        CHECK_THAT(*group[0].fatal, Contains("erase the data of one of the two"));
+        group.scheduler.run_for(base::seconds(10));
+        CHECK_FALSE(group.leader());
+        CHECK_THAT(group.replica(0).status().reason, Contains("has other data at 10.0.0.2:3211"));
     }
     SECTION("the second, when the first has been joined") {
         group.lose_disk(2);
@@ -204,7 +205,7 @@ TEST_CASE("of two forced clusters the one without other members stops") {
         group.start(2, false);
         REQUIRE(group.run_until_voter(2));
         group.start(1);
-        REQUIRE(group.run([&] { return group[1].fatal.has_value(); }));
+        REQUIRE(group.run_until_failed(1));
         CHECK(group.run_until_serving(0));
         CHECK(group.add(*group.leader(), "a"));
     }
