@@ -15,13 +15,22 @@ static_assert(amount_max <= std::numeric_limits<std::int64_t>::max() /
 namespace {
 
 constexpr std::uint64_t jump = 100'000;
-constexpr std::uint64_t lost_numbers_max = 20'000; ///< of sales that may be under way when a group is lost
+constexpr std::uint64_t lost_numbers_max = 20'000;    ///< of sales that may be under way when a group is lost
+constexpr std::int64_t clock_start_s = 1'735'689'600; ///< 2025-01-01T00:00:00Z
+/// Leaves room for orders after a jump by a clock that is centuries ahead.
+constexpr std::int64_t clock_seconds_max = order_number_max / 4 / jump;
 
 } // namespace
 
 OrderNumber following(OrderNumber last) {
     if (number(last) == 0) return OrderNumber{1};
     return OrderNumber{((number(last) + lost_numbers_max) / jump + 1) * jump};
+}
+
+OrderNumber following(OrderNumber last, base::WallTime now) {
+    const auto seconds = std::clamp<std::int64_t>(static_cast<std::int64_t>(now) / 1'000 - clock_start_s, 0,
+                                                  clock_seconds_max);
+    return std::max(following(last), OrderNumber{static_cast<std::uint64_t>(seconds) * jump});
 }
 
 bool are_consecutive(OrderNumber before, OrderNumber after) {

@@ -13,8 +13,8 @@
 
 namespace bookstore::shop {
 
-/// 1, 2, 3, ... After the catalog group was restored or recovered, numbers continue at the next multiple of
-/// 100,000; see following().
+/// 1, 2, 3, ... After the catalog group was restored or recovered, numbers jump to a multiple of 100,000;
+/// see following().
 enum class OrderNumber : std::uint64_t {};
 constexpr std::uint64_t number(OrderNumber n) {
     return static_cast<std::uint64_t>(n);
@@ -62,6 +62,10 @@ struct Order {
 /// Where numbers continue when `last` is the highest order known (0: none), and orders of sales that are lost
 /// may still arrive.
 OrderNumber following(OrderNumber last);
+/// The same, but at least 100,000 for each second from 2025 until `now`. Orders may have been lost with all
+/// their traces, as when a backup is restored twice; a shop that sells less than 100,000 a second has not
+/// reached that number in an earlier second.
+OrderNumber following(OrderNumber last, base::WallTime now);
 /// Whether no order is missing between `before` (0: none) and `after`.
 bool are_consecutive(OrderNumber before, OrderNumber after);
 

@@ -55,15 +55,27 @@ boost::asio::awaitable<bool> Reconciler::reconcile() {
         // got. Confirm first: the key of a confirmed sale is compared with its order when it is repeated.
         const bool confirmed = co_await confirm(unconfirmed->first);
         if (!confirmed) co_return false;
-        const auto last = std::max(unconfirmed->last, replica_.state().last_number());
-        std::string command = encode(shop::CatalogCommand{shop::ContinueOrders{shop::following(last)}});
-        if (active()) co_await propose(std::move(command));
+        co_await continue_orders(unconfirmed->last);
         co_return false;
     }
     const bool complete = co_await record_missing(unconfirmed->sales);
     if (!active()) co_return false;
     const bool confirmed = co_await confirm(unconfirmed->first);
     co_return !unconfirmed->sales.empty() && complete && confirmed && active();
+}
+
+boost::asio::awaitable<void> Reconciler::continue_orders(shop::OrderNumber last_sale) {
+    auto& clock = context_.scheduler;
+    const auto last = [&] { return std::max(last_sale, replica_.state().last_number()); };
+    const bool is_new_shop = shop::number(last()) == 0 && replica_.status().generation == 0;
+    if (!is_new_shop) { // an earlier shop with the same data may have used the numbers of this second
+        const auto into_second = base::milliseconds(static_cast<std::int64_t>(clock.wall_now()) % 1'000);
+        co_await net::sleep_until(clock, clock.now() + base::seconds(1) - into_second);
+    }
+    if (!active()) co_return;
+    const auto next = is_new_shop ? shop::following(last()) : shop::following(last(), clock.wall_now());
+    std::string command = encode(shop::CatalogCommand{shop::ContinueOrders{next}});
+    co_await propose(std::move(command));
 }
 
 boost::asio::awaitable<bool> Reconciler::confirm(shop::OrderNumber first) {

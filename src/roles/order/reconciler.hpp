@@ -30,6 +30,8 @@ private:
     boost::asio::awaitable<void> run();
     /// True when the next page of sales without an order may follow at once.
     boost::asio::awaitable<bool> reconcile();
+    /// Tells a catalog that waits for it the number of its next sale.
+    boost::asio::awaitable<void> continue_orders(shop::OrderNumber last_sale);
     /// Tells the catalog which numbers from `first` on are recorded; does nothing if `first` is 0. Returns
     /// false if the proposal fails.
     boost::asio::awaitable<bool> confirm(shop::OrderNumber first);

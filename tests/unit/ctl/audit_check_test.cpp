@@ -87,6 +87,11 @@ TEST_CASE("copies gone and copies on order are compared item by item", "[ctl][au
 TEST_CASE("missing order numbers are listed, except before those of a recovered shop", "[ctl][audit]") {
     CHECK(texts({{catalog(0, "x")}, {order({{2, "a"}, {3, "b"}, {6, "c"}, {100'000, "d"}}, {{3, 1}})}, ""}) ==
           Texts{"lasting: order 1 is missing", "lasting: orders 4 to 5 are missing"});
+    constexpr std::uint64_t by_clock = 3'417'120'000'000;
+    const auto restored_twice =
+        order({{1, "a"}, {100'000, "b"}, {by_clock, "c"}, {by_clock + 2, "d"}}, {{3, 1}});
+    CHECK(texts({{catalog(0, "x")}, {restored_twice}, ""}) ==
+          Texts{"lasting: order 3417120000001 is missing"});
 }
 
 TEST_CASE("only the last orders are kept for a comparison", "[ctl][audit]") {

@@ -48,6 +48,25 @@ TEST_CASE("an idempotency key is 1 to 255 visible ASCII characters", "[shop][ord
     CHECK_FALSE(is_idempotency_key(std::string_view("nul\0", 4)));
 }
 
+TEST_CASE("order numbers continue by the clock, so that two restores of one backup share none",
+          "[shop][order]") {
+    constexpr std::int64_t now_ms = 1'769'860'800'000; // 2026-01-31T12:00:00Z
+    for (const OrderNumber last : {OrderNumber{0}, OrderNumber{7}, OrderNumber{100'003}}) {
+        const auto first = following(last, base::WallTime{now_ms});
+        CHECK(number(first) == 3'417'120'000'000);
+        CHECK(number(following(last, base::WallTime{now_ms + 1'000})) == number(first) + 100'000);
+        CHECK(are_consecutive(last, first));
+    }
+    SECTION("a clock that is behind reuses no known number") {
+        CHECK(following(OrderNumber{7}, base::WallTime{-5}) == OrderNumber{100'000});
+        const OrderNumber last{9'000'000'000'005};
+        CHECK(following(last, base::WallTime{now_ms}) == OrderNumber{9'000'000'100'000});
+    }
+    SECTION("a clock that is ahead leaves the numbers exact in JSON") {
+        CHECK(number(following(OrderNumber{7}, base::WallTime{INT64_MAX})) <= order_number_max / 4);
+    }
+}
+
 TEST_CASE("the total of the largest order fits 64 bits", "[shop][order]") {
     const SoldLine dearest{ItemId{1}, "t", static_cast<std::int64_t>(limits::quantity_max), amount_max};
     const std::vector<SoldLine> lines(limits::lines_per_order_max, dearest);

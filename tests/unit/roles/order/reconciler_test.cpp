@@ -109,6 +109,19 @@ TEST_CASE("a recovered catalog never answers a purchase with the number of anoth
     CHECK(order(shop, 0, 1) == recorded);
 }
 
+TEST_CASE("a recovered catalog continues above all numbers that the clock has reached",
+          "[roles][reconciler]") {
+    ShopCluster shop(1, 1);
+    REQUIRE(shop.run_until_ready());
+    const std::vector<shop::Line> lines{{shop::ItemId{1}, 1}};
+    CHECK(shop.buy(0, "first", lines).value().order.number == shop::OrderNumber{1});
+    shop.scheduler.run_for(base::milliseconds(GENERATE(0, 250, 500, 750)));
+    const auto reached = shop::following(shop::OrderNumber{1}, shop.scheduler.wall_now());
+    REQUIRE(shop.propose_to_catalog({encode(shop::CatalogCommand{shop::RenumberChanges{0, 1'000}})}));
+    REQUIRE(shop.run_until_ready());
+    CHECK(shop.buy(0, "second", lines).value().order.number > reached);
+}
+
 TEST_CASE("one answer has no more unconfirmed sales than one proposal can record", "[roles][reconciler]") {
     ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
