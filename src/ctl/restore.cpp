@@ -2,6 +2,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/cluster/config.hpp>
+#include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/restore.hpp>
 #include <bookstore/roles/node.hpp>
 
@@ -23,10 +24,20 @@ offline::RestoreTarget target_of(const Options& options) {
             roles::supported_feature_level(config)};
 }
 
+offline::Restored restore_from(const std::string& backup, const std::string& directory,
+                               const offline::RestoreTarget& target) {
+    const offline::BackupInput input(backup);
+    try {
+        return offline::restore_backup(input.file(), directory, target);
+    } catch (const std::runtime_error& failure) {
+        throw CommandFailed(input.describe(failure));
+    }
+}
+
 boost::asio::awaitable<int> restore(Context& context) {
     const auto& arguments = context.options.arguments;
     const offline::RestoreTarget target = target_of(context.options);
-    const auto restored = offline::restore_backup(arguments[0], arguments[1], target);
+    const auto restored = restore_from(arguments[0], arguments[1], target);
     if (context.json()) {
         const boost::json::object out{{"group", target.group},
                                       {"node", restored.node},
@@ -41,7 +52,8 @@ boost::asio::awaitable<int> restore(Context& context) {
         << restored.generation << ", at version " << restored.version << "\n"
         << restored.unrecorded
         << " orders are written again when both groups run.\nStart this replica's process. Start every other "
-           "replica of the group on an empty data directory with --first-start=0.\n";
+           "replica of the group on an empty data directory with --first-start=0:\ndo not restore those. "
+           "The group serves when a majority of its replicas has joined.\n";
     co_return 0;
 }
 
@@ -61,7 +73,12 @@ const Command restore_command{
         "directory\n"
         "of one catalog or order replica of the shop in --config: the only member of its group, at the\n"
         "version of the backup. Restore one replica of each role, and start the others on empty directories\n"
-        "with --first-start=0: they join it. If the command is interrupted, DIR has everything or nothing.\n"
+        "with --first-start=0: they join it, and it serves when they are a majority. Replicas that were all\n"
+        "restored sell nothing until you keep one. If the command is interrupted, DIR has everything or "
+        "nothing.\n"
+        "FILE may be -, the standard input; it is copied to $TMPDIR or /var/tmp meanwhile. When root runs "
+        "the\n"
+        "command, the files belong to the owner of DIR.\n"
         "\nExit status: 0 done; 1 refused, or the backup is damaged; 2 bad usage.\n",
     .options = restore_options,
     .arguments_min = 2,

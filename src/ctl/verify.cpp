@@ -6,6 +6,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/verify.hpp>
 
 #include "ctl/replicas.hpp"
@@ -89,15 +90,24 @@ awaitable<Verification> verify_shop(Context& context) {
 
 // Files
 
-Verification verify_backup(const std::string& file) {
+Verification verify_backup(const std::string& argument) {
+    const offline::BackupInput input(argument);
     try {
-        const auto contents = offline::verify_backup(file);
-        return {{{file, Finding::Result::sound,
+        const auto contents = offline::verify_backup(input.file());
+        return {{{input.name(), Finding::Result::sound,
                   std::to_string(contents.orders) + " orders, " + std::to_string(contents.books) +
                       " books; begun " + base::to_iso8601(contents.summary.at)}}};
+    } catch (const offline::UnreadableBackup& failure) {
+        throw CommandFailed(input.describe(failure));
     } catch (const std::runtime_error& failure) { // names the file
-        return {{{file, Finding::Result::damaged, std::string(failure.what()) + ". Take another backup."}}};
+        return {
+            {{input.name(), Finding::Result::damaged, input.describe(failure) + ". Take another backup."}}};
     }
+}
+
+bool names_directory(const std::string& argument) {
+    std::error_code ignored; // reading it as a backup reports the cause
+    return argument != "-" && std::filesystem::is_directory(argument, ignored);
 }
 
 // Output
@@ -142,7 +152,7 @@ awaitable<int> verify(Context& context) {
     Verification verification;
     if (arguments.empty())
         verification = co_await verify_shop(context);
-    else if (std::filesystem::is_regular_file(arguments.front()))
+    else if (!names_directory(arguments.front()))
         verification = verify_backup(arguments.front());
     else
         verification = offline::verify_directory(arguments.front());
@@ -168,7 +178,7 @@ const Command verify_command{
         "checked: SQLite's own check of the state, every row and their digest, every record of the log,\n"
         "the replica's identity, and whether log and state belong together. Changes nothing and sends\n"
         "nothing. Refused while a process uses the directory.\n"
-        "FILE is a backup, which is read as a whole.\n"
+        "FILE is a backup, which is read as a whole; - is the standard input.\n"
         "Each damage is listed with its remedy.\n"
         "\nExit status: 0 clean; 1 damaged, or not readable; 2 bad usage.\n",
     .options = verify_options,

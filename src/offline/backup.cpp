@@ -1,12 +1,18 @@
 #include <bookstore/offline/backup.hpp>
 
 #include <array>
+#include <cerrno>
 #include <cstdint>
+#include <cstdio>
 #include <limits>
 #include <set>
 #include <stdexcept>
+#include <system_error>
 #include <utility>
 
+#include <fcntl.h>
+
+#include <bookstore/offline/backup_file.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
 #include <bookstore/storage/file.hpp>
@@ -57,7 +63,12 @@ void write_summary(Database& database, const BackupSummary& summary) {
 
 BackupSummary read_summary(Database& database) {
     if (database.integer("read the schema", "SELECT count(*) FROM sqlite_schema WHERE name = 'backup'") == 0)
-        throw std::runtime_error(database.path() + ": is not a backup of a shop");
+        throw UnreadableBackup(database.path() + ": is a SQLite file, but not a backup of a shop");
+    try {
+        storage::read_schema_version(database);
+    } catch (const storage::sqlite::Error& newer) {
+        throw UnreadableBackup(newer.what());
+    }
     BackupSummary summary;
     int intact = 0;
     storage::RowReader rows(database, summary_tables);
@@ -76,12 +87,39 @@ BackupSummary read_summary(Database& database) {
     return summary;
 }
 
+/// Checks the header, and returns the name for SQLite. A URI reads "//a" as a host and ":memory:" as no file.
+std::string database_name(const std::filesystem::path& file) {
+    check_backup_header(file);
+    if (file.native().starts_with("//")) return "/" + file.relative_path().string();
+    return file.native().starts_with(':') ? "./" + file.string() : file.string();
+}
+
+[[noreturn]] void refuse_existing(const std::filesystem::path& file) {
+    throw std::runtime_error(file.string() + ": exists, and a backup is never overwritten");
+}
+
+bool name_is_taken(const std::filesystem::path& file) {
+    std::error_code ignored; // creating the file reports it
+    return std::filesystem::exists(std::filesystem::symlink_status(file, ignored));
+}
+
+/// Another command may have taken the name since the backup began.
+void rename_unless_taken(const std::filesystem::path& from, const std::filesystem::path& to) {
+    if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0)
+        return storage::sync_directory(std::filesystem::absolute(to).parent_path());
+    if (name_is_taken(to)) refuse_existing(to);
+    storage::rename_durably(from, to); // NFS, for one, does not know the flag
+}
+
 } // namespace
 
 /// The snapshot of the orders becomes the backup: it is the larger one.
 struct BackupWriter::Impl {
     explicit Impl(const std::filesystem::path& file)
-        : path(file), order(file.string() + ".partial"), catalog(file.string() + ".partial-catalog") {}
+        : path(file),
+          folder(std::filesystem::absolute(file).parent_path()),
+          order(folder.path() / "order"),
+          catalog(folder.path() / "catalog") {}
 
     void join(const BackupSummary& summary) {
         Database database(order.path());
@@ -104,13 +142,14 @@ struct BackupWriter::Impl {
     }
 
     std::filesystem::path path;
+    ScratchFolder folder; ///< of its own: two commands may name the same file
     storage::TemporaryFile order;
     storage::TemporaryFile catalog;
 };
 
 BackupWriter::BackupWriter(const std::filesystem::path& file) {
-    if (std::filesystem::exists(file))
-        throw std::runtime_error(file.string() + ": exists, and a backup is never overwritten");
+    if (name_is_taken(file)) refuse_existing(file);
+    if (!file.has_filename()) throw std::runtime_error("'" + file.string() + "': is not the name of a file");
     impl_ = std::make_unique<Impl>(file);
 }
 
@@ -126,7 +165,7 @@ BackupContents BackupWriter::finish(const BackupSummary& summary) {
     impl_->join(summary);
     impl_->order.sync();
     auto contents = verify_backup(impl_->order.path());
-    storage::rename_durably(impl_->order.path(), impl_->path);
+    rename_unless_taken(impl_->order.path(), impl_->path);
     return contents;
 }
 
@@ -137,7 +176,7 @@ BackupContents verify_backup(const std::filesystem::path& file) {
 }
 
 BackupReader::BackupReader(const std::filesystem::path& file)
-    : database_(file.string(), Database::Access::immutable) {
+    : database_(database_name(file), Database::Access::immutable) {
     contents_.summary = read_summary(database_);
     contents_.bytes = std::filesystem::file_size(file);
     visit_catalog([this](std::uint8_t table, const base::Row& row) {

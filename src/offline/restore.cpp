@@ -94,7 +94,10 @@ std::uint64_t write_state(const std::filesystem::path& folder, BackupReader& bac
 Restored restore_backup(const std::filesystem::path& file, const std::filesystem::path& directory,
                         const RestoreTarget& target) {
     BackupReader backup(file);
-    const storage::DataDirectory data(directory);
+    const PrivateUmask private_files;
+    const storage::DataDirectory data(
+        std::filesystem::absolute(directory));           // SQLite reads "file:..." as a URI
+    give_to_owner_of(data.path(), data.path() / "lock"); // it stays, also after a failure
     const UnfinishedFolder folder(data);
 
     const auto& summary = backup.contents().summary;
@@ -109,6 +112,7 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
         log->load();
         log->write(first.write);
     }
+    give_to_owner_of(data.path(), folder.path);
     storage::rename_durably(folder.path, data.path() / target.group);
 
     restored.node = hex(consensus::number(first.identity.node));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <stdexcept>
 #include <utility>
 
 #include <bookstore/replication/identity.hpp>
@@ -81,12 +82,17 @@ void GroupVerifier::verify_identity(const storage::LoadedLog& log) {
     if (log.metadata.empty())
         return add("log", Result::noted, "no identity yet: this replica has never been started");
     const auto identity = replication::decode_identity(log.metadata);
+    if (identity.has_error() && identity.error() == base::Errc::protocol_error)
+        throw std::runtime_error(
+            folder_.path.string() +
+            ": another version of this program wrote it; it is not damaged: use that version");
     if (!identity)
         return add("log", Result::damaged, std::string("its identity cannot be read.") + log_refused);
     std::string text = "node " + hex(consensus::number(identity->node)) + " of slot " +
                        std::to_string(replication::slot_in(identity->node));
     if (!identity->formed()) return add("log", Result::noted, text + ", of no group yet");
     if (identity->removed) return add("log", Result::noted, text + ", removed from its group");
+    if (identity->provisional) text += ", whose group has not started with a majority yet";
     add("log", Result::sound, text);
 }
 

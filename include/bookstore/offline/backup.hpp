@@ -58,8 +58,8 @@ private:
 };
 
 /// Reads every row and verifies the digests. Throws storage::CorruptionError that says what is wrong, or
-/// std::runtime_error when the file is no backup of this format. Blocks; needs memory for the catalog's
-/// state.
+/// UnreadableBackup (backup_file.hpp) when the file cannot be opened or is no backup of this format. Some
+/// damage is a plain std::runtime_error. Blocks; needs memory for the catalog's state.
 BackupContents verify_backup(const std::filesystem::path& file);
 
 } // namespace bookstore::offline

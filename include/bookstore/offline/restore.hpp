@@ -27,7 +27,8 @@ struct Restored {
 /// Verifies the backup `file`, and fills `directory` with the only member of a group, at the version of the
 /// backup and a higher generation. After a crash the directory holds the whole replica or nothing; after an
 /// error, nothing. Throws as verify_backup(), and std::runtime_error when a process uses the directory or it
-/// is not empty. Blocks; needs memory for the catalog's state.
+/// is not empty. Root gives the files to the owner of `directory`. Blocks; needs memory for the catalog's
+/// state; changes the umask of the process meanwhile.
 Restored restore_backup(const std::filesystem::path& file, const std::filesystem::path& directory,
                         const RestoreTarget& target);
 

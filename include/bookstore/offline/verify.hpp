@@ -30,7 +30,8 @@ struct Verification {
 /// Changes nothing, except that it finishes an interrupted installation, as a start would. Blocks; needs
 /// memory for the state of one group.
 ///
-/// Throws std::runtime_error when a process uses the directory or it holds no group.
+/// Throws std::runtime_error when a process uses the directory, it holds no group, a file cannot be read, or
+/// another version of the program wrote it.
 Verification verify_directory(const std::filesystem::path& directory);
 
 } // namespace bookstore::offline

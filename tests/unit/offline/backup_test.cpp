@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/recover.hpp>
 #include <bookstore/offline/verify.hpp>
 #include <bookstore/shop/catalog_state.hpp>
@@ -86,6 +87,64 @@ TEST_CASE("a backup reports its contents and is never overwritten", "[offline][b
     CHECK(written.unrecorded == 1);
     CHECK(verify_backup(file).summary.catalog.version == 90);
     CHECK_THROWS_WITH(BackupWriter(file), Contains("exists"));
+}
+
+TEST_CASE("of two backups into one file the first to finish stays", "[offline][backup]") {
+    const TemporaryFolder folder;
+    const auto file = folder.path() / std::string(255, 'x');
+    {
+        SavedShop shop;
+        BackupWriter slow(file);
+        BackupSummary summary;
+        summary.catalog = shop.append("catalog", shop.catalog, {91, 5}, slow);
+        SavedShop().write(file);
+        summary.order = shop.append("order", shop.orders, {31, 4}, slow);
+        CHECK_THROWS_WITH(slow.finish(summary), Contains("never overwritten"));
+    }
+    CHECK(verify_backup(file).summary.catalog.version == 90);
+    CHECK(std::distance(std::filesystem::directory_iterator(folder.path()), {}) == 1);
+}
+
+TEST_CASE("a file that is no backup of this format is not called damaged", "[offline][backup]") {
+    const TemporaryFolder folder;
+    const auto file = folder.path() / "shop.backup";
+    const auto refusal = [](const std::filesystem::path& path) -> std::string {
+        try {
+            verify_backup(path);
+            return "none";
+        } catch (const UnreadableBackup& refused) {
+            return refused.what();
+        }
+    };
+    CHECK_THAT(refusal(file), Contains("No such file"));
+    CHECK_THAT(refusal(folder.path()), Contains("Is a directory"));
+
+    SavedShop().write(file);
+    const std::string whole = read_file(file);
+    storage::test::Shell(file).run("PRAGMA user_version = 99");
+    CHECK_THAT(refusal(file), Contains("newer program"));
+    storage::test::Shell(file).run("DROP TABLE backup");
+    CHECK_THAT(refusal(file), Contains("not a backup"));
+    write_file(file, whole.substr(0, whole.size() / 2));
+    CHECK_THROWS_WITH(verify_backup(file), Contains("damaged: cut short"));
+
+    const std::vector<std::pair<std::string, std::string>> others{
+        {"", "is empty"},
+        {"id,title\n", "not a backup"},
+        {"bkstbkup" + whole, "bookstorectl upgrade --to=FILE SOURCE..."},
+        {"\x1f\x8b\x08", "gzip -dc"},
+        {"\xfd\x37zXZ", "xz -dc"},
+        {"\x28\xb5\x2f\xfd", "zstd -dc"},
+        {"BZh9", "bzip2 -dc"},
+        {"\x04\x22\x4d\x18", "lz4 -dc"},
+        {"PK\x03\x04", "zip archive"},
+        {std::string(257, 'x') + "ustar", "tar archive"}};
+    for (const auto& [bytes, cause] : others) {
+        write_file(file, bytes);
+        CHECK_THAT(refusal(file), Contains(cause));
+        CHECK_THROWS_WITH(restore_backup(file, folder.path() / "data", {"order", 0, 3}), Contains(cause));
+    }
+    CHECK_FALSE(std::filesystem::exists(folder.path() / "data"));
 }
 
 TEST_CASE("an unfinished backup leaves no file", "[offline][backup]") {
@@ -174,6 +233,7 @@ TEST_CASE("each group is restored as a single replica, with the orders that the 
     CHECK(recovery.replica().node == order.node);
     CHECK(recovery.replica().voters.size() == 1);
     CHECK(recovery.replica().slots == 3);
+    CHECK(recovery.replica().provisional);
     CHECK(recovery.replica().last_index == 30);
 }
 

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include <bookstore/offline/recover.hpp>
 #include <bookstore/storage/file.hpp>
 
 #include "unit/offline/shop_folder.hpp"
@@ -124,6 +125,19 @@ TEST_CASE("verify finds a log and a state that do not belong together", "[offlin
         const auto verification = verify_directory(folder.path());
         CHECK(verification.findings.back().result == Finding::Result::noted);
     }
+}
+
+TEST_CASE("verify and recover do not call the data of another version damaged", "[offline][verify]") {
+    const TemporaryFolder folder;
+    fill_catalog(folder.path());
+    {
+        const auto log = storage::open_log((folder.path() / "catalog").string());
+        auto metadata = log->load().metadata;
+        metadata.front() = 99;
+        log->write({.metadata = metadata});
+    }
+    CHECK_THROWS_WITH(verify_directory(folder.path()), Contains("another version"));
+    CHECK_THROWS_WITH(Recovery(folder.path(), ""), Contains("another version"));
 }
 
 TEST_CASE("verify refuses directories in use and directories without a group", "[offline][verify]") {
