@@ -1,7 +1,20 @@
+#include <cerrno>
 #include <chrono>
+#include <exception>
+#include <fstream>
+#include <iostream>
+#include <system_error>
 
+#include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <sys/ioctl.h>
+#include <sys/poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <bookstore/base/output.hpp>
+#include <bookstore/offline/backup_file.hpp>
 
 #include "ctl/replicas.hpp"
 
@@ -17,18 +30,52 @@ base::WallTime wall_now() {
     return base::WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(now).count()};
 }
 
-awaitable<BackupPart> copy(ReplicaSnapshot& from, offline::BackupWriter& out) {
-    co_await from.begin();
+awaitable<BackupPart> read_snapshot(Context& context, ReplicaSnapshot& from, offline::BackupWriter& out) {
     const BackupPart part = co_await from.wait_until_complete();
     for (std::uint64_t offset = 0; offset < part.bytes;) {
         const std::string piece = co_await from.read(offset);
+        if (context.interruption.happened()) throw CommandFailed("interrupted");
         if (piece.empty() || piece.size() > part.bytes - offset)
             throw CommandFailed(from.replica().name() + " sent another number of bytes than it announced");
         out.append(from.replica().catalog ? "catalog" : "order", piece);
         offset += piece.size();
     }
-    co_await from.drop();
     co_return part;
+}
+
+/// Drops the snapshot after a failure, too: the replica would refuse the next attempt for some time.
+awaitable<BackupPart> copy(Context& context, ReplicaSnapshot& from, offline::BackupWriter& out) {
+    co_await from.begin();
+    BackupPart part;
+    std::exception_ptr failure;
+    try {
+        part = co_await read_snapshot(context, from, out);
+    } catch (const std::exception&) {
+        failure = std::current_exception();
+    }
+    co_await from.drop();
+    if (failure) std::rethrow_exception(failure);
+    co_return part;
+}
+
+/// Tells every replica, so that the time in their metrics outlives the loss of one. Returns false unless one
+/// of each group knows it.
+awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress>& replicas,
+                              const std::string& secret, std::string target) {
+    bool catalog_knows = false, order_knows = false;
+    const auto executor = co_await boost::asio::this_coro::executor;
+    TaskGroup calls(executor);
+    for (const ReplicaAddress& replica : replicas) {
+        auto call = [&, to = &replica]() -> awaitable<void> {
+            const auto answer = co_await send_to(context, *to, secret, http::Verb::post, target);
+            // A server without this route notes the time when its snapshot has been read.
+            if (answer && (answer->status == 204 || answer->status == 404))
+                (to->catalog ? catalog_knows : order_knows) = true;
+        };
+        calls.start(std::move(call));
+    }
+    co_await calls.wait();
+    co_return catalog_knows&& order_knows;
 }
 
 /// Prefers followers, because the leader has more work.
@@ -77,22 +124,76 @@ json::object to_json(const offline::BackupContents& contents) {
             {"catalog", to_json(contents.summary.catalog)}};
 }
 
-awaitable<int> backup(Context& context) {
-    const std::string file = context.options.arguments.front();
-    const std::string secret = read_cluster_secret(context.options);
+/// Waits until the standard output has taken everything: a file has it on its disk, or the reader of a pipe
+/// has read it. A small backup fits into the buffer of a pipe that nobody reads.
+awaitable<void> wait_for_output(Context& context) {
+    const auto fail = [](int error) {
+        throw std::system_error(error, std::generic_category(), "cannot write the output");
+    };
+    struct stat output{};
+    if (::fstat(STDOUT_FILENO, &output) != 0) fail(errno);
+    if (S_ISREG(output.st_mode) && ::fsync(STDOUT_FILENO) != 0) fail(errno);
+    while (S_ISFIFO(output.st_mode)) {
+        pollfd state{STDOUT_FILENO, 0, 0};
+        const bool closed = ::poll(&state, 1, 0) > 0;
+        int unread = 0;
+        if (::ioctl(STDOUT_FILENO, FIONREAD, &unread) != 0 || unread == 0) break;
+        if (closed) fail(EPIPE);
+        co_await pause_between_polls(context);
+    }
+}
+
+awaitable<void> write_to_output(Context& context, const std::filesystem::path& path) {
+    constexpr std::size_t piece_bytes = 1u << 20;
+    std::ifstream file(path, std::ios::binary);
+    std::string piece(piece_bytes, '\0');
+    while (!file.eof()) {
+        file.read(piece.data(), piece_bytes);
+        if (file.fail() && !file.eof()) throw CommandFailed(path.string() + ": cannot be read");
+        context.out.write(piece.data(), file.gcount());
+        base::finish(context.out);
+        const bool interrupted = co_await context.interruption.sleep({});
+        if (interrupted) throw CommandFailed("interrupted");
+    }
+    co_await wait_for_output(context);
+}
+
+awaitable<offline::BackupContents> write_backup(Context& context, const std::vector<ReplicaAddress>& replicas,
+                                                const std::string& secret,
+                                                const std::filesystem::path& file) {
     offline::BackupWriter out(file);
-    const auto replicas = co_await find_replicas(context);
     offline::BackupSummary summary;
     summary.at = wall_now();
     ReplicaSnapshot catalog = co_await choose_source(context, replicas, true, secret);
-    summary.catalog = co_await copy(catalog, out);
+    summary.catalog = co_await copy(context, catalog, out);
     ReplicaSnapshot orders = co_await choose_source(context, replicas, false, secret);
-    summary.order = co_await copy(orders, out);
-    const auto contents = out.finish(summary);
+    summary.order = co_await copy(context, orders, out);
+    co_return out.finish(summary);
+}
+
+awaitable<int> backup(Context& context) {
+    const std::string name = context.options.arguments.front();
+    const bool to_output = name == "-";
+    if (to_output && context.interactive)
+        throw UsageError("-: the standard output is a terminal; allowed is a pipe or a file");
+    const std::string secret = read_cluster_secret(context.options);
+    const auto replicas = co_await find_replicas(context);
+    // Before anything can fail, so that monitoring sees the failure.
+    co_await report_backup(context, replicas, secret, "/v1/backup-begun");
+    std::optional<offline::ScratchFolder> folder;
+    const auto file = to_output ? folder.emplace().path() / "output" : std::filesystem::path(name);
+    const auto contents = co_await write_backup(context, replicas, secret, file);
+    if (to_output) co_await write_to_output(context, file);
+    const bool reported = co_await report_backup(context, replicas, secret, "/v1/backup-stored");
+    if (!reported)
+        std::cerr << "bookstorectl: the backup is complete, but the shop could not be told: doctor and the "
+                     "metrics do not count it\n";
+    std::ostream& out = to_output ? std::cerr : context.out;
     if (context.json())
-        context.out << json::serialize(to_json(contents)) << "\n";
+        out << json::serialize(to_json(contents)) << "\n";
     else
-        context.out << file << ": written, read back and verified\n" << to_text(contents);
+        out << (to_output ? "standard output" : name) << ": written, read back and verified\n"
+            << to_text(contents);
     co_return 0;
 }
 
@@ -113,6 +214,10 @@ const Command backup_command{
         "answered before the command began, and some of those that were answered meanwhile. See restore, "
         "and\n"
         "verify FILE.\n"
+        "FILE may be -: the backup is verified in $TMPDIR or /var/tmp and then written to the standard "
+        "output,\n"
+        "and the summary goes to the standard error. Doctor and the metrics count only a backup that "
+        "succeeded.\n"
         "\nExit status: 0 done; 1 failed, nothing is kept; 2 bad usage.\n",
     .options = backup_options,
     .arguments_min = 1,

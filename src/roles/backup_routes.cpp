@@ -84,6 +84,15 @@ awaitable<http::Response> drop(BackupSource& source, http::Request request) {
     co_return response;
 }
 
+template <BackupSource::Report report>
+awaitable<http::Response> record_report(BackupSource& source, http::Request) {
+    const bool recorded = co_await source.record(report);
+    if (!recorded) co_return http::problem_from(base::Errc::storage_failed);
+    http::Response response;
+    response.status = 204;
+    co_return response;
+}
+
 } // namespace
 
 std::vector<http::Route> backup_routes(BackupSource& source) {
@@ -97,6 +106,8 @@ std::vector<http::Route> backup_routes(BackupSource& source) {
         {get, "/v1/backup/{backup}", to(&look), access},
         {get, "/v1/backup/{backup}/bytes?offset", to(&read), access},
         {delete_, "/v1/backup/{backup}", to(&drop), access},
+        {post, "/v1/backup-begun", to(&record_report<BackupSource::Report::begun>), access},
+        {post, "/v1/backup-stored", to(&record_report<BackupSource::Report::stored>), access},
     };
 }
 

@@ -1,12 +1,14 @@
 #include "roles/backup_source.hpp"
 
 #include <atomic>
+#include <cerrno>
 #include <exception>
-#include <fstream>
 #include <stdexcept>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <prometheus/gauge.h>
 #include <sys/stat.h>
 
@@ -24,8 +26,24 @@ using boost::asio::awaitable;
 /// The state's store trails what is applied a little: looked at so often until it has what is asked for.
 constexpr base::Duration look_again = base::milliseconds(50);
 constexpr std::string_view file_beginning = "backup-";
-/// Its modification time is when the last backup was read to its end, also after a restart.
+// The modification times of these empty files are those of the last reports.
 constexpr const char* last_backup_file = "last-backup";
+constexpr const char* last_attempt_file = "last-backup-attempt";
+
+void touch_durably(const std::filesystem::path& path) {
+    storage::File file(path, storage::File::Mode::create);
+    if (::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) != 0)
+        throw std::system_error(errno, std::generic_category(), path.string() + ": set the time");
+    file.sync();
+    storage::sync_directory(path.parent_path());
+}
+
+/// In seconds since 1970; 0 when there is no such file.
+double modified_at(const std::filesystem::path& path) {
+    struct stat status{};
+    if (::stat(path.c_str(), &status) != 0) return 0;
+    return static_cast<double>(status.st_mtim.tv_sec) + static_cast<double>(status.st_mtim.tv_nsec) / 1e9;
+}
 
 /// Snapshots of a process that was killed during a backup.
 std::vector<std::filesystem::path> leftovers_in(const std::filesystem::path& folder) {
@@ -65,10 +83,13 @@ BackupSource::BackupSource(const NodeContext& context, replication::RaftNode& re
       tables_(tables),
       make_worker_(std::move(make_worker)),
       last_backup_(context.metrics.gauge("bookstored_backup_timestamp_seconds",
-                                         "When a backup was last read from this replica; 0: never",
+                                         "When a backup was last stored and verified; 0: never",
                                          {{"group", folder_.filename()}})),
+      last_attempt_(context.metrics.gauge("bookstored_backup_attempt_timestamp_seconds",
+                                          "When a backup was last begun; 0: never",
+                                          {{"group", folder_.filename()}})),
       self_(std::make_shared<BackupSource*>(this)) {
-    show_last_backup();
+    show_times();
     for (const auto& leftover : leftovers_in(folder_))
         remove(leftover);
 }
@@ -106,10 +127,24 @@ awaitable<base::result<std::string>> BackupSource::begin(base::TimePoint deadlin
     co_return current->name;
 }
 
-void BackupSource::show_last_backup() {
-    struct stat status{};
-    if (::stat((folder_ / last_backup_file).c_str(), &status) == 0)
-        last_backup_.Set(static_cast<double>(status.st_mtim.tv_sec));
+void BackupSource::show_times() {
+    last_backup_.Set(modified_at(folder_ / last_backup_file));
+    last_attempt_.Set(modified_at(folder_ / last_attempt_file));
+}
+
+awaitable<bool> BackupSource::record(Report report) {
+    net::Promise<bool> promise;
+    const auto file = folder_ / (report == Report::stored ? last_backup_file : last_attempt_file);
+    worker().submit([file] { touch_durably(file); },
+                    [promise](std::exception_ptr failure) {
+                        if (failure)
+                            base::log::warning("cannot record the time of a backup",
+                                               {{"cause", base::describe(failure)}});
+                        promise.set(!failure);
+                    });
+    const bool recorded = co_await std::move(promise).wait();
+    show_times();
+    co_return recorded;
 }
 
 base::Worker& BackupSource::worker() {
@@ -193,14 +228,10 @@ awaitable<base::result<std::string>> BackupSource::read(std::string name, std::u
     keep(current);
     net::Promise<base::result<std::string>> promise;
     const auto piece = std::make_shared<std::string>();
-    const auto is_last = [offset, bytes = current->summary->bytes](const std::string& read) {
-        return offset + read.size() == bytes;
-    };
     worker().submit(
-        [current, piece, offset, is_last, folder = folder_] {
+        [current, piece, offset] {
             const storage::File file(current->file, storage::File::Mode::read);
             if (offset < file.size()) *piece = file.read_uncached(offset, piece_bytes);
-            if (is_last(*piece)) std::ofstream(folder / last_backup_file).close();
         },
         [promise, piece](std::exception_ptr failure) {
             if (failure)
@@ -208,9 +239,7 @@ awaitable<base::result<std::string>> BackupSource::read(std::string name, std::u
             else
                 promise.set(std::move(*piece));
         });
-    auto read = co_await std::move(promise).wait();
-    if (read && is_last(*read)) show_last_backup();
-    co_return read;
+    co_return co_await std::move(promise).wait();
 }
 
 void BackupSource::drop(const std::string& name) {

@@ -57,9 +57,15 @@ public:
     boost::asio::awaitable<base::result<std::string>> read(std::string name, std::uint64_t offset);
     void drop(const std::string& name);
 
+    /// What the command says of its backup. A replica cannot know it: a snapshot that was read to its end
+    /// may not have been stored, and `verify` asks for snapshots, too.
+    enum class Report : std::uint8_t { begun, stored };
+    /// Shows the present time in the metric of `report`, also after a restart. False when the disk fails.
+    boost::asio::awaitable<bool> record(Report report);
+
 private:
     struct Current;
-    void show_last_backup();
+    void show_times();
     base::Worker& worker();
     void remove(const std::filesystem::path& file);
     void make(std::shared_ptr<Current> current);
@@ -74,6 +80,7 @@ private:
     const std::span<const base::Table> tables_;
     const MakeWorker make_worker_;
     prometheus::Gauge& last_backup_;
+    prometheus::Gauge& last_attempt_;
     std::shared_ptr<Current> current_;   ///< shared with the worker's job
     std::unique_ptr<base::Timer> timer_; ///< then it is given up
     std::unique_ptr<base::Timer> again_;

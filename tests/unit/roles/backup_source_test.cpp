@@ -48,6 +48,10 @@ struct Saving {
     base::result<std::string> read(const std::string& name, std::uint64_t offset) {
         return group.wait(test::begin(group.scheduler, source->read(name, offset)));
     }
+    bool record(BackupSource::Report report) {
+        const auto recorded = test::begin(group.scheduler, source->record(report));
+        return group.run([&] { return recorded->has_value(); }) && **recorded;
+    }
     bool run_until_complete(const std::string& name) {
         return group.run([&] { return source->look(name).has_value() && source->look(name)->complete; });
     }
@@ -99,19 +103,27 @@ TEST_CASE("a backup is read in pieces of a megabyte, each as often as requested"
     CHECK(replica.read("another", 0).error() == Errc::not_found);
 }
 
-TEST_CASE("the time of the last complete backup is known, also after a restart") {
+TEST_CASE("a backup counts when the command reports it as stored, also after a restart") {
     Saving replica;
     const auto time_in = [](base::Metrics& metrics) {
         return metrics.gauge("bookstored_backup_timestamp_seconds", "", {{"group", "catalog"}}).Value();
     };
+    const auto attempt_in = [](base::Metrics& metrics) {
+        return metrics.gauge("bookstored_backup_attempt_timestamp_seconds", "", {{"group", "catalog"}})
+            .Value();
+    };
     const auto name = replica.begin();
     REQUIRE(name);
     REQUIRE(replica.run_until_complete(*name));
-    REQUIRE(replica.read(*name, 0));
-    CHECK(time_in(replica.metrics) == 0);
     REQUIRE(replica.read(*name, replica.source->look(*name)->summary.bytes - 1));
+    CHECK(attempt_in(replica.metrics) == 0);
+    REQUIRE(replica.record(BackupSource::Report::begun));
+    const double attempt = attempt_in(replica.metrics);
+    CHECK(attempt > 0);
+    CHECK(time_in(replica.metrics) == 0);
+    REQUIRE(replica.record(BackupSource::Report::stored));
     const double time = time_in(replica.metrics);
-    CHECK(time > 0);
+    CHECK(time >= attempt);
 
     base::Metrics metrics;
     const roles::NodeContext context{replica.config,
@@ -122,6 +134,10 @@ TEST_CASE("the time of the last complete backup is known, also after a restart")
                                      replica.transport};
     const BackupSource restarted(context, replica.group.replica(0), replica.folder, replica.catalog.tables());
     CHECK(time_in(metrics) == time);
+    CHECK(attempt_in(metrics) == attempt);
+
+    std::filesystem::remove_all(replica.folder);
+    CHECK_FALSE(replica.record(BackupSource::Report::stored));
 }
 
 TEST_CASE("a backup is kept for a minute after its last request") {
