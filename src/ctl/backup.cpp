@@ -2,7 +2,6 @@
 #include <chrono>
 #include <exception>
 #include <fstream>
-#include <iostream>
 #include <system_error>
 
 #include <boost/asio/this_coro.hpp>
@@ -186,9 +185,9 @@ awaitable<int> backup(Context& context) {
     if (to_output) co_await write_to_output(context, file);
     const bool reported = co_await report_backup(context, replicas, secret, "/v1/backup-stored");
     if (!reported)
-        std::cerr << "bookstorectl: the backup is complete, but the shop could not be told: doctor and the "
-                     "metrics do not count it\n";
-    std::ostream& out = to_output ? std::cerr : context.out;
+        context.warn(
+            "the backup is complete, but the shop could not be told: doctor and the metrics do not count it");
+    std::ostream& out = to_output ? context.err : context.out;
     if (context.json())
         out << json::serialize(to_json(contents)) << "\n";
     else
