@@ -34,8 +34,9 @@ constexpr std::array order_tables{base::Table{"orders", orders_columns}};
 constexpr std::uint8_t books_table = 0, sales_table = 1, counters_table = 2, orders_table = 0;
 
 /// The first byte of a command.
-enum class CatalogCommand : std::uint8_t { stock = 1, sell, update, add_book, settle, forget_sales = 7 };
-enum class OrderCommand : std::uint8_t { record = 1, settled };
+constexpr std::uint8_t stock_command = 1, sell_command = 2, update_command = 3, add_book_command = 4,
+                       settle_command = 5, forget_sales_command = 7;
+constexpr std::uint8_t record_command = 1, settled_command = 2; ///< of the order group
 
 constexpr std::int64_t counter_max = std::int64_t{1} << 62; ///< no log makes such a counter overflow
 
@@ -100,27 +101,28 @@ std::vector<const OldPurchases::value_type*> by_number(const OldPurchases& purch
 // ---- The catalog's commands ----
 
 void OldCatalog::apply(ByteReader& command) {
-    switch (static_cast<CatalogCommand>(command.u8())) {
-    case CatalogCommand::stock:
+    switch (command.u8()) {
+    case stock_command:
         return stock(command);
-    case CatalogCommand::sell:
+    case sell_command:
         return sell(command);
-    case CatalogCommand::update:
+    case update_command:
         return update(command);
-    case CatalogCommand::add_book:
+    case add_book_command:
         return add_book(command);
-    case CatalogCommand::settle:
+    case settle_command:
         for (const std::string& key : read_keys(command))
             if (const auto sale = sales_.find(key); sale != sales_.end() && !sale->second.refused)
                 sale->second.settled = true;
         return;
-    case CatalogCommand::forget_sales:
+    case forget_sales_command:
         for (const std::string& key : read_keys(command))
             if (const auto sale = sales_.find(key); sale != sales_.end() && state_of(sale->second) != "sold")
                 sales_.erase(sale);
         return;
+    default:
+        command.fail();
     }
-    command.fail();
 }
 
 bool OldCatalog::can_add(const shop::Book& book) const {
@@ -288,8 +290,8 @@ bool OldOrders::record(const std::string& key, OldPurchase sale) {
 
 void OldOrders::apply(ByteReader& command) {
     constexpr std::size_t line_bytes_min = 4;
-    switch (static_cast<OrderCommand>(command.u8())) {
-    case OrderCommand::record: {
+    switch (command.u8()) {
+    case record_command: {
         const std::string key(command.string());
         const std::int64_t at = command.zigzag();
         std::vector<shop::SoldLine> lines(command.count(line_bytes_min));
@@ -299,12 +301,13 @@ void OldOrders::apply(ByteReader& command) {
         record(key, {.at = at, .total = command.zigzag(), .lines = to_text(lines)});
         return;
     }
-    case OrderCommand::settled:
+    case settled_command:
         for (const std::string& key : read_keys(command))
             if (const auto order = orders_.find(key); order != orders_.end()) order->second.settled = true;
         return;
+    default:
+        command.fail();
     }
-    command.fail();
 }
 
 std::span<const base::Table> OldOrders::tables() const {
