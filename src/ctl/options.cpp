@@ -355,23 +355,6 @@ std::int64_t parse_item(const std::string& text) {
     }
 }
 
-std::int64_t parse_cost(const std::string& text) {
-    constexpr std::size_t decimals = 2;
-    std::string digits = text;
-    const std::size_t point = text.find('.');
-    if (point != std::string::npos && point > 0 && point + 1 + decimals == text.size())
-        digits.erase(point, 1);
-    std::int64_t cost = 0;
-    const auto [end, failure] = std::from_chars(digits.data(), digits.data() + digits.size(), cost);
-    // Any sign is refused: "-0.50" would become -50, and from_chars accepts "-0".
-    if (failure == std::errc{} && end == digits.data() + digits.size() && !text.starts_with('-') &&
-        cost <= shop::amount_max)
-        return cost;
-    const std::string max = std::to_string(shop::amount_max);
-    throw UsageError("cost '" + text + "': allowed is a whole number of the smallest unit from 0 to " + max +
-                     ", e.g. 250, or an amount with two decimals, e.g. 2.50");
-}
-
 cluster::Role parse_group_role(const std::string& what, const std::string& text) {
     if (text == "catalog") return cluster::Role::catalog;
     if (text == "order") return cluster::Role::order;

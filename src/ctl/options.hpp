@@ -68,8 +68,6 @@ base::Duration parse_seconds(std::string_view option, const std::string& text);
 std::int64_t parse_integer(std::string_view what, const std::string& text, std::int64_t min,
                            std::int64_t max);
 std::int64_t parse_item(const std::string& text);
-/// "250" in the smallest unit, or "2.50".
-std::int64_t parse_cost(const std::string& text);
 /// "catalog" or "order".
 cluster::Role parse_group_role(const std::string& what, const std::string& text);
 
