@@ -21,6 +21,8 @@ IN_A_GROUP = {
     'POST /v1/members': 'cluster',
     'DELETE /v1/members/{node}': 'cluster',
     'POST /v1/backup': 'cluster',
+    'POST /v1/backup-begun': 'cluster',
+    'POST /v1/backup-stored': 'cluster',
     'GET /v1/backup/{backup}': 'cluster',
     'GET /v1/backup/{backup}/bytes': 'cluster',
     'DELETE /v1/backup/{backup}': 'cluster',

@@ -72,7 +72,8 @@ REFUSALS = [
 ]
 # Documented, and not tried here: they need a replica that joins (member_test.py), one whose disk is full or damaged, or more than
 # 25,000 books (tests/unit/roles/catalog/query_service_test.cpp).
-UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503)}
+UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
+           ('reportBackupBegun', 503), ('reportBackupStored', 503)}
 
 
 def resolved(thing):
