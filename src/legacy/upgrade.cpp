@@ -1,8 +1,6 @@
 #include <bookstore/legacy/upgrade.hpp>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
 #include <deque>
 #include <map>
 #include <system_error>
@@ -11,6 +9,7 @@
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/offline/backup.hpp>
+#include <bookstore/offline/backup_file.hpp>
 #include <bookstore/shop/order_state.hpp>
 #include <bookstore/storage/file.hpp>
 
@@ -20,26 +19,6 @@
 
 namespace bookstore::legacy {
 namespace {
-
-/// A private folder beside the backup, which the destructor removes.
-class ScratchFolder {
-public:
-    explicit ScratchFolder(const std::filesystem::path& beside) : path_(beside.string() + ".upgrade-XXXXXX") {
-        if (::mkdtemp(path_.data()) == nullptr)
-            throw std::system_error(errno, std::generic_category(), beside.string() + ": create");
-    }
-    ~ScratchFolder() {
-        std::error_code ignored;
-        std::filesystem::remove_all(path_, ignored);
-    }
-    ScratchFolder(const ScratchFolder&) = delete;
-    ScratchFolder& operator=(const ScratchFolder&) = delete;
-
-    std::filesystem::path path() const { return path_; }
-
-private:
-    std::string path_;
-};
 
 OldShop read_sources(const UpgradeRequest& request, const std::filesystem::path& scratch) {
     for (const std::filesystem::path& source : request.sources) {
@@ -186,7 +165,7 @@ std::uint64_t write_catalog(const OldShop& old, SnapshotFile& file) {
 
 Upgraded upgrade(const UpgradeRequest& request) {
     offline::BackupWriter backup(request.to);
-    const ScratchFolder scratch(request.to);
+    const offline::ScratchFolder scratch(std::filesystem::absolute(request.to).parent_path());
     OldShop old = read_sources(request, scratch.path());
     if (!old.catalog.open())
         throw std::runtime_error("the old shop has not loaded its first catalogue completely, and has sold "
