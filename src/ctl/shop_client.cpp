@@ -6,6 +6,7 @@
 #include <bookstore/net/stream.hpp>
 
 #include "ctl/shop_api.hpp"
+#include "net/resolver.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -41,9 +42,15 @@ public:
     explicit Failures(const std::vector<net::Endpoint>& endpoints)
         : endpoints_(endpoints), said_(endpoints.size()) {}
 
-    void note(std::size_t endpoint, const result<http::Response>& attempt) {
+    /// `late`: the attempt has used up its time.
+    void note(std::size_t endpoint, const result<http::Response>& attempt, bool late) {
         if (!attempt && attempt.error() == Errc::unreachable) {
-            said_[endpoint] = "connection refused";
+            said_[endpoint] = late ? "does not answer" : "connection refused";
+            return;
+        }
+        if (!attempt && attempt.error().category() == net::lookup_category()) {
+            said_[endpoint] = attempt.error().message();
+            if (attempt.error() == net::lookup_unfinished()) slow_lookup_ = true;
             return;
         }
         if (!attempt && attempt.error().category() == net::tls_category()) {
@@ -53,7 +60,8 @@ public:
         somebody_there_ = true;
         said_[endpoint] = attempt ? "says: " + problem_text(*attempt) : attempt.error().message();
     }
-    bool somebody_there() const { return somebody_there_; }
+    /// Whether more time may bring an answer.
+    bool worth_waiting() const { return somebody_there_ || slow_lookup_; }
     std::string text() const {
         std::string all;
         for (std::size_t i = 0; i < said_.size(); ++i)
@@ -66,12 +74,13 @@ private:
     const std::vector<net::Endpoint>& endpoints_;
     std::vector<std::string> said_;
     bool somebody_there_ = false;
+    bool slow_lookup_ = false;
 };
 
 [[noreturn]] void give_up(const Failures& failures, bool perhaps_executed) {
     if (perhaps_executed) throw OutcomeUnknown("no frontend could say what happened: " + failures.text());
     const std::string advice =
-        failures.somebody_there()
+        failures.worth_waiting()
             ? "; see `bookstorectl status`, or try again with a longer --timeout"
             : "; is the shop running? --endpoints, --config or BOOKSTORECTL_ENDPOINTS say where it is";
     throw CommandFailed("no frontend answered: " + failures.text() + advice);
@@ -107,17 +116,18 @@ boost::asio::awaitable<http::Response> ShopClient::send(http::ClientRequest requ
             const auto now = scheduler_.now();
             if (now >= retry.deadline()) break;
             const std::size_t index = (first + step) % endpoints_.size();
-            auto attempt = co_await http_.send(endpoints_[index], request, retry.attempt_deadline(now));
+            const auto deadline = retry.attempt_deadline(now);
+            auto attempt = co_await http_.send(endpoints_[index], request, deadline);
             const auto failure = failure_of(attempt);
             if (!failure) {
                 preferred_ = index;
                 co_return std::move(*attempt);
             }
-            failures.note(index, attempt);
+            failures.note(index, attempt, scheduler_.now() >= deadline);
             retry.record(*failure);
             may_repeat = retry.may_repeat(*failure);
         }
-        if (!may_repeat || !failures.somebody_there()) break;
+        if (!may_repeat || !failures.worth_waiting()) break;
         co_await net::sleep_until(scheduler_, retry.next_round(scheduler_.now()));
     }
     const bool reading = request.verb == http::Verb::get;

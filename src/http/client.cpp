@@ -168,6 +168,10 @@ struct Client::Impl {
     const net::ConnectOptions& options;
     ConnectionPool pool;
 
+    bool has_moved(const net::Endpoint& to, net::Stream& stream) {
+        return net::has_moved(loop, options, to, net::remote_address(stream), scheduler.now());
+    }
+
     asio::awaitable<Exchange> on(net::Stream stream, net::Endpoint to, const ClientRequest& request,
                                  base::TimePoint deadline) {
         ResponseParser parser({header_bytes_max, limits.body_bytes_max}, request.verb == Verb::head);
@@ -185,7 +189,7 @@ struct Client::Impl {
 
     static asio::awaitable<base::result<Response>> send(std::shared_ptr<Impl> self, net::Endpoint to,
                                                         ClientRequest request, base::TimePoint deadline) {
-        if (auto kept = self->pool.take(to)) {
+        if (auto kept = self->pool.take(to); kept && !self->has_moved(to, *kept)) {
             auto first = co_await self->on(std::move(*kept), to, request, deadline);
             // Silence on a kept connection: its server closed it just before the request came.
             const bool stale = first.answer.has_error() && first.silent && is_repeatable(request.verb);

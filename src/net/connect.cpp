@@ -1,33 +1,82 @@
 #include "net/connect.hpp"
 
+#include <algorithm>
+#include <memory>
+#include <optional>
 #include <vector>
 
-#include <bookstore/net/promise.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include "net/resolver.hpp"
 
 namespace bookstore::net {
 namespace {
 
-using Addresses = std::vector<tcp::endpoint>;
+/// The bounds of RFC 8305's "Connection Attempt Delay".
+constexpr base::Duration attempt_delay_min = base::milliseconds(10);
+constexpr base::Duration attempt_delay_max = base::milliseconds(250);
 
-/// Empty when there are none, or none in time. The lookup itself runs on Asio's resolver thread and cannot be
-/// interrupted; a late result is dropped.
-asio::awaitable<Addresses> resolve(asio::io_context& loop, base::Scheduler& scheduler, Endpoint to,
-                                   base::TimePoint deadline) {
-    error_code not_literal;
-    const auto literal = asio::ip::make_address(to.host, not_literal);
-    if (!not_literal) co_return Addresses{{literal, to.port}};
+const Endpoint& current_place(const ConnectOptions& options, const Endpoint& to) {
+    const auto moved = options.moved.find(to);
+    return moved == options.moved.end() ? to : moved->second;
+}
 
-    Promise<Addresses> found;
-    const auto timer = scheduler.at(deadline, [found] { found.set({}); });
-    const auto resolver = std::make_shared<tcp::resolver>(loop);
-    const auto collect = [found, resolver](error_code, const tcp::resolver::results_type& results) {
-        Addresses addresses;
-        for (const auto& entry : results)
-            addresses.push_back(entry.endpoint());
-        found.set(std::move(addresses));
+/// Attempts to connect that run side by side. Its end closes their sockets.
+struct Race {
+    explicit Race(asio::io_context& loop) : pause(loop) {}
+
+    std::vector<tcp::socket> sockets; ///< one for each attempt so far
+    std::size_t failed = 0;
+    std::optional<std::size_t> winner;
+    asio::steady_timer pause; ///< cancelled when an attempt ends
+};
+
+void begin_attempt(asio::io_context& loop, const std::shared_ptr<Race>& race, const tcp::endpoint& to) {
+    const auto ended = [weak = std::weak_ptr(race), number = race->sockets.size()](error_code failure) {
+        const auto running = weak.lock();
+        if (!running || running->winner) return;
+        if (failure)
+            ++running->failed;
+        else
+            running->winner = number;
+        running->pause.cancel();
     };
-    resolver->async_resolve(to.host, std::to_string(to.port), tcp::resolver::numeric_service, collect);
-    co_return co_await std::move(found).wait();
+    race->sockets.emplace_back(loop).async_connect(to, ended);
+}
+
+/// Tries the next address when an attempt fails or stays silent for a moment, and returns the first
+/// connection (RFC 8305, section 5). With a near deadline the moment is shorter, so that all are tried.
+asio::awaitable<base::result<Stream>> connect_to_any(asio::io_context& loop, base::Scheduler& scheduler,
+                                                     Resolver::Addresses addresses, std::uint16_t port,
+                                                     base::TimePoint deadline) {
+    const auto race = std::make_shared<Race>(loop);
+    race->sockets.reserve(addresses.size());
+    const base::Duration share = (deadline - scheduler.now()) / std::ssize(addresses);
+    const base::Duration delay = std::clamp(share, attempt_delay_min, attempt_delay_max);
+    while (!race->winner && race->failed < addresses.size() && scheduler.now() < deadline) {
+        const std::size_t next = race->sockets.size();
+        if (next < addresses.size()) begin_attempt(loop, race, {addresses[next], port});
+        const base::Duration left = deadline - scheduler.now();
+        race->pause.expires_after(next + 1 < addresses.size() ? std::min(delay, left) : left);
+        co_await race->pause.async_wait(as_result);
+    }
+    const auto winner = race->winner;
+    if (!winner) co_return base::Errc::unreachable;
+    co_return Stream(std::move(race->sockets[*winner]));
+}
+
+asio::awaitable<base::result<Stream>> connect_tcp(asio::io_context& loop, base::Scheduler& scheduler,
+                                                  Endpoint to, base::TimePoint deadline) {
+    if (is_numeric(to)) {
+        Resolver::Addresses literal(1, asio::ip::make_address(to.host));
+        co_return co_await connect_to_any(loop, scheduler, std::move(literal), to.port, deadline);
+    }
+    auto& resolver = asio::use_service<Resolver>(loop);
+    auto addresses = co_await resolver.resolve(scheduler, to.host, deadline);
+    if (!addresses) co_return addresses.error();
+    auto stream = co_await connect_to_any(loop, scheduler, std::move(*addresses), to.port, deadline);
+    if (stream) resolver.prefer(to.host, remote_address(*stream));
+    co_return std::move(stream);
 }
 
 } // namespace
@@ -35,24 +84,29 @@ asio::awaitable<Addresses> resolve(asio::io_context& loop, base::Scheduler& sche
 asio::awaitable<base::result<Stream>> connect(asio::io_context& loop, base::Scheduler& scheduler,
                                               const ConnectOptions& options, Endpoint to,
                                               base::TimePoint deadline) {
-    if (const auto moved = options.moved.find(to); moved != options.moved.end()) to = moved->second;
-    const auto addresses = co_await resolve(loop, scheduler, to, deadline);
-    for (const auto& address : addresses) {
-        Stream stream{tcp::socket(loop)};
-        const StreamDeadline limit(scheduler, stream, deadline);
-        const auto [ec] = co_await stream.socket().async_connect(address, as_result);
-        if (limit.passed()) break;
-        if (ec) continue;
-        error_code ignored;
-        stream.socket().set_option(tcp::no_delay(true), ignored);
-        if (options.tls != nullptr) {
-            const error_code refused = co_await stream.connect_tls(*options.tls, to.host);
-            if (refused.category() == tls_category()) co_return refused;
-            if (refused) break;
-        }
-        co_return std::move(stream);
+    to = current_place(options, to);
+    auto stream = co_await connect_tcp(loop, scheduler, to, deadline);
+    if (!stream) co_return stream.error();
+    error_code ignored;
+    stream->socket().set_option(tcp::no_delay(true), ignored);
+    if (options.tls != nullptr) {
+        const StreamDeadline limit(scheduler, *stream, deadline);
+        const error_code refused = co_await stream->connect_tls(*options.tls, to.host);
+        if (refused.category() == tls_category()) co_return refused;
+        if (refused) co_return base::Errc::unreachable;
     }
-    co_return base::Errc::unreachable;
+    co_return std::move(stream);
+}
+
+asio::ip::address remote_address(Stream& stream) {
+    error_code ignored;
+    return stream.socket().remote_endpoint(ignored).address();
+}
+
+bool has_moved(asio::io_context& loop, const ConnectOptions& options, const Endpoint& to,
+               const asio::ip::address& address, base::TimePoint now) {
+    const Endpoint& place = current_place(options, to);
+    return !is_numeric(place) && asio::use_service<Resolver>(loop).is_outdated(place.host, address, now);
 }
 
 } // namespace bookstore::net

@@ -12,11 +12,20 @@
 
 namespace bookstore::net {
 
-/// Resolves the name if it is one and tries its addresses in turn. Errc::unreachable when none answers before
-/// the deadline; an error of tls_category() when one side refuses the other. References outlive the call.
+/// Connects to the first address of `to` that answers; a name's addresses come from the loop's Resolver.
+/// Errc::unreachable when none answers before the deadline; an error of lookup_category() when no address is
+/// known; one of tls_category() when one side refuses the other. References outlive the call.
 asio::awaitable<base::result<Stream>> connect(asio::io_context& loop, base::Scheduler& scheduler,
                                               const ConnectOptions& options, Endpoint to,
                                               base::TimePoint deadline);
+
+/// The address of the other side; unspecified (0.0.0.0) when the stream has ended.
+asio::ip::address remote_address(Stream& stream);
+
+/// Whether the name of `to` has lost the `address` that connect() has used. Another host may have that
+/// address by now, so whoever keeps a connection asks this now and then. Does not block.
+bool has_moved(asio::io_context& loop, const ConnectOptions& options, const Endpoint& to,
+               const asio::ip::address& address, base::TimePoint now);
 
 /// Closes the stream at `when`: the operation under way ends, and later ones fail at once. Lives in the frame
 /// that owns the stream, and no longer than it.

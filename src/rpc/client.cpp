@@ -2,6 +2,7 @@
 
 #include <prometheus/counter.h>
 
+#include "net/connect.hpp"
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
@@ -54,6 +55,7 @@ namespace {
 
 /// After this time without a message the client does not connect again.
 constexpr base::Duration unused_time = base::seconds(60);
+constexpr base::Duration address_check_interval = base::seconds(1);
 
 /// The time to `deadline`, rounded up: 0 only when it has passed.
 std::uint64_t milliseconds_left(base::TimePoint now, base::TimePoint deadline) {
@@ -141,6 +143,7 @@ void Client::on_opened(OpenedStream stream) {
     const auto level =
         std::exchange(last_connect_failed_, false) ? base::log::Level::info : base::log::Level::debug;
     base::log::write(level, "peer connected", {{"peer", to_string(peer_)}});
+    watch_address(net::remote_address(stream.stream));
     connection_ = std::make_shared<Connection>(context_, std::move(stream.stream), to_string(peer_),
                                                std::move(stream.read_ahead), std::exchange(queued_, {}));
     const auto on_frame = [weak = weak_from_this()](const Frame& frame) {
@@ -154,6 +157,17 @@ void Client::on_opened(OpenedStream stream) {
     report_state(true);
 }
 
+/// Ends the stream when the peer's name has lost its address.
+void Client::watch_address(const asio::ip::address& address) {
+    address_timer_ = context_->scheduler.after(address_check_interval, [this, address] {
+        if (!net::has_moved(context_->loop, context_->connect, peer_, address, context_->scheduler.now()))
+            return watch_address(address);
+        base::log::info("peer has a new address; connecting again",
+                        {{"peer", to_string(peer_)}, {"was", address.to_string()}});
+        connection_->close();
+    });
+}
+
 void Client::on_refused(error_code why) {
     if (!std::exchange(last_connect_failed_, true))
         base::log::warning("cannot reach peer, will keep trying",
@@ -164,6 +178,7 @@ void Client::on_refused(error_code why) {
 }
 
 void Client::on_broken() {
+    address_timer_.reset();
     const auto started = std::exchange(connection_, nullptr)->started_bytes();
     if (state_ == State::closed) return;
     base::log::debug("peer connection broke", {{"peer", to_string(peer_)}, {"calls", pending_.size()}});
@@ -207,6 +222,7 @@ void Client::report_state(bool connected) {
 void Client::close() {
     state_ = State::closed;
     retry_timer_.reset();
+    address_timer_.reset();
     queued_ = {};
     pending_.fail_all(connection_ ? connection_->started_bytes() : 0);
     if (connection_) connection_->close();

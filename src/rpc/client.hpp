@@ -77,6 +77,7 @@ private:
     void connect();
     static asio::awaitable<void> open(std::shared_ptr<Client> self);
     void on_opened(OpenedStream stream);
+    void watch_address(const asio::ip::address& address);
     void on_refused(error_code why);
     void on_broken();
     void retry_later();
@@ -93,6 +94,7 @@ private:
     base::Duration back_off_;
     base::TimePoint last_used_;
     std::unique_ptr<base::Timer> retry_timer_;
+    std::unique_ptr<base::Timer> address_timer_; ///< while the stream is up
     bool last_connect_failed_ = false;
 };
 

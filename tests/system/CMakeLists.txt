@@ -1,16 +1,20 @@
 # The real programs, started as a user starts them. One CTest test per file; they need only Python's standard library.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
-# Makes the disk of a process slow, for scripts/fault/slow-disk: found beside the programs.
-add_library(slow_sync MODULE ${CMAKE_SOURCE_DIR}/tests/support/slow_sync.cpp)
-target_link_libraries(slow_sync PRIVATE bookstore_options ${CMAKE_DL_LIBS})
-set_target_properties(slow_sync PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+# Libraries for LD_PRELOAD, found beside the programs: a slow disk for scripts/fault/slow-disk, and host names.
+foreach(library slow_sync fake_names)
+  add_library(${library} MODULE ${CMAKE_SOURCE_DIR}/tests/support/${library}.cpp)
+  target_link_libraries(${library} PRIVATE bookstore_options ${CMAKE_DL_LIBS})
+  set_target_properties(${library} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+  if(BOOKSTORE_SANITIZE)
+    # It is loaded into the shell that starts the process, too, which knows of no sanitizer.
+    target_compile_options(${library} PRIVATE -fno-sanitize=all)
+    target_link_options(${library} PRIVATE -fno-sanitize=all)
+  endif()
+endforeach()
 
 set(system_environment SHOP_BIN=${CMAKE_BINARY_DIR} PYTHONDONTWRITEBYTECODE=1)
 if(BOOKSTORE_SANITIZE)
-  # It is loaded into the shell that starts the process, too, which knows of no sanitizer.
-  target_compile_options(slow_sync PRIVATE -fno-sanitize=all)
-  target_link_options(slow_sync PRIVATE -fno-sanitize=all)
   # A report is found in the process's log when its shop ends; memory is the sanitizer's.
   list(APPEND system_environment SHOP_SANITIZED=1 "TSAN_OPTIONS=halt_on_error=0 exitcode=66" UBSAN_OPTIONS=print_stacktrace=1)
 endif()

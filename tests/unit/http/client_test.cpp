@@ -196,10 +196,6 @@ TEST_CASE("a refused connection is an error at once", "[http][client]") {
         const auto refused =
             co_await client.send(where, http::ClientRequest(), fixture.in(base::seconds(15)));
         CHECK(refused.error() == Errc::unreachable);
-        const net::Endpoint nowhere{"no-such-host.invalid", 1};
-        const auto unknown =
-            co_await client.send(nowhere, http::ClientRequest(), fixture.in(base::seconds(15)));
-        CHECK(unknown.error() == Errc::unreachable);
         const auto late =
             co_await client.send(where, http::ClientRequest(), fixture.scheduler->now() - milliseconds(1));
         CHECK(late.error() == Errc::unreachable);
