@@ -38,9 +38,9 @@ public:
     ~Client();
 
     /// Sends a request and reads its response. Errc::unreachable: not sent. An error of net::tls_category():
-    /// not sent, because one side has refused the other's certificate or does not use TLS. timed_out,
-    /// connection_lost: maybe executed. A GET on a kept connection that the server had closed is sent once
-    /// more on a new one.
+    /// not sent, because one side has refused the other's certificate or does not use TLS. One of
+    /// net::lookup_category(): not sent, because no address of the name is known. timed_out, connection_lost:
+    /// maybe executed. A GET on a kept connection that the server had closed is sent once more on a new one.
     boost::asio::awaitable<base::result<Response>> send(net::Endpoint to, ClientRequest request,
                                                         base::TimePoint deadline);
 
