@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <bookstore/base/error.hpp>
+#include <bookstore/base/log.hpp>
 
 namespace bookstore::replication {
 namespace {
@@ -14,6 +15,7 @@ constexpr std::size_t stored_at_once_rows_max = 32'768; ///< collecting them tak
 /// Orders are confirmed half a second after a purchase, which changes the same row again. A longer delay
 /// writes such a row, and that of a popular book, only once.
 constexpr base::Duration store_delay = base::seconds(3);
+constexpr base::Duration blocked_retry_delay = base::seconds(1);
 
 constexpr std::size_t marks_per_retention = 64;
 constexpr std::size_t entry_overhead_bytes = 128; ///< memory of an entry beside its payload, roughly
@@ -129,29 +131,47 @@ void Applier::store_soon() {
 }
 
 bool Applier::may_store() const {
-    return !paused_ && !halted_ && submitted_ != position_.index && client_.has_disk_space();
+    if (paused_ || halted_ || retry_timer_ || !client_.has_disk_space()) return false;
+    return transaction_ || submitted_ != position_.index;
 }
 
 void Applier::store() {
     store_timer_.reset();
     if (storing_ || !may_store()) return;
     storing_ = true;
-    submitted_ = position_.index;
-    auto changes = std::make_shared<base::RowChanges>(machine_.take_changes());
+    if (!transaction_) {
+        submitted_ = position_.index;
+        transaction_ =
+            std::make_shared<Transaction>(Transaction{machine_.take_changes(), position_, machine_.digest()});
+    }
     worker_.submit(
-        [&store = store_, changes, position = position_, digest = machine_.digest()] {
-            changes->sort();
-            store.apply(*changes, position, digest);
+        [&store = store_, transaction = transaction_] {
+            transaction->changes.sort();
+            store.apply(transaction->changes, transaction->position, transaction->digest);
         },
         guard_.wrap([this](const std::exception_ptr& failure) { store_completed(failure); }));
 }
 
 void Applier::store_completed(const std::exception_ptr& failure) {
     storing_ = false;
+    if (failure && is_a<storage::WriteBlocked>(failure)) return store_blocked(base::describe(failure));
     if (failure) return failed(failure);
+    transaction_.reset();
+    if (!std::exchange(blockage_, {}).empty()) base::log::info("the state can be written again");
     machine_.changes_stored();
     store_soon();
     if (!turn_posted_) apply_some();
+}
+
+void Applier::store_blocked(std::string cause) {
+    if (halted_) return;
+    if (cause != blockage_)
+        base::log::warning("cannot write the state; will keep trying", {{"cause", cause}});
+    blockage_ = std::move(cause);
+    retry_timer_ = scheduler_.after(blocked_retry_delay, [this] {
+        retry_timer_.reset();
+        store();
+    });
 }
 
 void Applier::checkpoint_if_due() {
@@ -162,12 +182,19 @@ void Applier::checkpoint_if_due() {
         const auto durable = std::make_shared<std::uint64_t>(0);
         worker_.submit([&store = store_, durable] { *durable = store.checkpoint().index; },
                        guard_.wrap([this, durable](const std::exception_ptr& failure) {
-                           checkpointing_ = false;
-                           if (failure) return failed(failure);
-                           durable_ = std::max(durable_, *durable);
-                           compact();
+                           checkpoint_completed(*durable, failure);
                        }));
     }
+    compact();
+}
+
+void Applier::checkpoint_completed(std::uint64_t durable, const std::exception_ptr& failure) {
+    checkpointing_ = false;
+    if (failure && is_a<storage::WriteBlocked>(failure))
+        return base::log::warning("skipping a checkpoint; the log is kept until the next one",
+                                  {{"cause", base::describe(failure)}});
+    if (failure) return failed(failure);
+    durable_ = std::max(durable_, durable);
     compact();
 }
 
@@ -203,6 +230,9 @@ void Applier::continue_at(Position position) {
     std::erase_if(backlog_, [&](const consensus::Entry& e) { return number(e.index) <= position.index; });
     backlog_bytes_ = payload_bytes(backlog_);
     store_timer_.reset();
+    retry_timer_.reset();
+    transaction_.reset(); // a blocked one is older than the snapshot
+    blockage_.clear();
     machine_.take_changes();
     position_ = position;
     submitted_ = position.index;
@@ -214,6 +244,7 @@ void Applier::continue_at(Position position) {
 void Applier::halt() {
     halted_ = true;
     store_timer_.reset();
+    retry_timer_.reset();
 }
 
 } // namespace bookstore::replication

@@ -43,7 +43,7 @@ private:
 /// Loop thread only. The store may lag behind the state machine, because the log contains what it lacks:
 /// changes gather for some seconds, only the last change of each row is written, and one transaction is in
 /// progress at a time. Many entries are applied over several turns of the loop; when the store lags too far,
-/// applying waits.
+/// applying waits. A transaction that is blocked (storage::WriteBlocked) is repeated until it succeeds.
 class Applier {
 public:
     using Position = storage::StateStore::Position;
@@ -99,6 +99,8 @@ public:
     void store();
     /// Nothing is left to write, for now.
     bool stored() const { return !storing_ && !may_store(); }
+    /// Why the last transaction was blocked; empty: it was not.
+    const std::string& blockage() const { return blockage_; }
 
     /// Stops applying and storing while the contents are replaced.
     void pause() { paused_ = true; }
@@ -111,13 +113,21 @@ public:
     void halt();
 
 private:
+    struct Transaction {
+        base::RowChanges changes;
+        Position position;
+        std::uint64_t digest = 0;
+    };
+
     void apply_some();
     void apply(const consensus::Entry& entry);
     void count_applied(const consensus::Entry& entry);
     void store_soon();
     bool may_store() const;
     void store_completed(const std::exception_ptr& failure);
+    void store_blocked(std::string cause);
     void checkpoint_if_due();
+    void checkpoint_completed(std::uint64_t durable, const std::exception_ptr& failure);
     void compact();
     void failed(const std::exception_ptr& failure);
 
@@ -138,7 +148,10 @@ private:
 
     std::uint64_t submitted_ = 0; ///< index that the store reaches with the last transaction
     std::unique_ptr<base::Timer> store_timer_;
+    std::shared_ptr<Transaction> transaction_; ///< in progress, or blocked
     bool storing_ = false;
+    std::string blockage_;
+    std::unique_ptr<base::Timer> retry_timer_; ///< while a blocked transaction waits
 
     LogRetention retention_;
     LogRetention longest_retention_;

@@ -11,6 +11,7 @@
 #include <bookstore/base/scheduler.hpp>
 #include <bookstore/net/promise.hpp>
 #include <bookstore/storage/corruption.hpp>
+#include <bookstore/storage/write_blocked.hpp>
 
 namespace bookstore::replication {
 
@@ -102,14 +103,20 @@ private:
     std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
-inline bool is_damage(const std::exception_ptr& failure) {
+/// `failure` is not null.
+template <typename Exception>
+bool is_a(const std::exception_ptr& failure) {
     try {
         std::rethrow_exception(failure);
-    } catch (const storage::CorruptionError&) {
+    } catch (const Exception&) {
         return true;
     } catch (...) {
         return false;
     }
+}
+
+inline bool is_damage(const std::exception_ptr& failure) {
+    return is_a<storage::CorruptionError>(failure);
 }
 
 } // namespace bookstore::replication

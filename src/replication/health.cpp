@@ -98,7 +98,10 @@ Health::Health(Node& node)
       node_(node),
       slow_gauge_(node.env.metrics.gauge("bookstored_log_slow",
                                          "1 while the log's disk is too slow for its replica to lead well",
-                                         {{"group", node.options.group}})) {}
+                                         {{"group", node.options.group}})),
+      blocked_gauge_(node.env.metrics.gauge("bookstored_state_blocked",
+                                            "1 while a lock or a full disk keeps state.db from being written",
+                                            {{"group", node.options.group}})) {}
 
 void Health::listen() {
     node_.receive(GroupMethod::slow_disk, *this, &Health::slow_disk_reported);
@@ -122,6 +125,9 @@ void Health::check() {
     if (!std::exchange(had_disk_space_, has_space) && has_space) node_.applier.store();
     if (space.level() == DiskSpaceMonitor::Level::enough) tried_to_transfer_ = false;
     check_latency();
+    const bool blocked = !node_.applier.blockage().empty();
+    blocked_gauge_.Set(blocked ? 1 : 0);
+    if (blocked) node_.notify_leader(GroupMethod::slow_disk, slow_report_interval);
     if (node_.is_leader()) return step_down_if_needed();
     const auto now = node_.env.scheduler.now();
     const auto why = needs_repair();
@@ -159,6 +165,7 @@ std::optional<Health::StepDownReason> Health::step_down_reason() const {
         (repair == Offline::to_rebuild || majority_without(node_.membership.list(), node_.identity.node)))
         return StepDownReason::disk_damaged;
     if (node_.log.latency().slow(node_.env.scheduler.now())) return StepDownReason::disk_slow;
+    if (!node_.applier.blockage().empty()) return StepDownReason::blocked;
     return std::nullopt;
 }
 
@@ -171,6 +178,7 @@ base::Duration Health::transfer_interval(StepDownReason reason) const {
     case StepDownReason::disk_full:
         return full_disk_transfer_interval;
     case StepDownReason::disk_damaged:
+    case StepDownReason::blocked:
         return bad_disk_transfer_interval;
     case StepDownReason::disk_slow:
         return node_.log.latency().stuck(node_.env.scheduler.now()) ? stuck_disk_transfer_interval
@@ -215,7 +223,8 @@ consensus::NodeId Health::successor(StepDownReason reason) const {
     const consensus::Raft::Peer* best = nullptr;
     for (const auto& peer : peers) {
         if (!node_.membership.can_lead(peer)) continue;
-        if (reason == StepDownReason::disk_slow && is_slow(peer.node)) continue;
+        const bool needs_fast_disk = reason == StepDownReason::disk_slow || reason == StepDownReason::blocked;
+        if (needs_fast_disk && is_slow(peer.node)) continue;
         if (best == nullptr || rank(peer) < rank(*best)) best = &peer;
     }
     return best == nullptr ? consensus::no_node : best->node;
@@ -242,7 +251,8 @@ void Health::check_latency() {
 
 std::string Health::slowness() const {
     const auto now = node_.env.scheduler.now();
-    if (!node_.log.latency().slow(now)) return {};
+    const std::string& blockage = node_.applier.blockage();
+    if (!node_.log.latency().slow(now)) return blockage.empty() ? "" : "cannot write its state: " + blockage;
     return "its disk is slow: a write to the log takes " +
            std::to_string(in_ms(node_.log.latency().typical(now))) + " ms";
 }

@@ -74,7 +74,7 @@ public:
     /// Why proposals are refused although this replica leads.
     std::optional<base::Errc> write_refusal() const;
     bool willing_to_lead() const;
-    std::string slowness() const; ///< empty unless the log's disk is slow
+    std::string slowness() const; ///< empty unless the log's disk is slow or the state is blocked
     std::string damage() const;   ///< empty unless damage was found on the disk
 
     /// As leader: a replica leaves service for a while, or a former leader may have allowed one to. No other
@@ -93,6 +93,7 @@ private:
         disk_full,    ///< another replica may have space
         disk_damaged, ///< only a follower can repair its disk
         disk_slow,    ///< every write waits for the leader's disk
+        blocked,      ///< its state cannot be written, so it will soon stop applying entries
     };
     std::optional<StepDownReason> step_down_reason() const;
     base::Duration transfer_interval(StepDownReason reason) const;
@@ -115,6 +116,7 @@ private:
 
     Node& node_;
     prometheus::Gauge& slow_gauge_;
+    prometheus::Gauge& blocked_gauge_;
     bool had_disk_space_ = true;
     bool was_slow_ = false;
     std::map<consensus::NodeId, base::TimePoint> slow_until_; ///< other replicas, by their own reports

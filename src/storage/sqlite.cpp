@@ -99,11 +99,15 @@ void Database::skip_checkpoint_on_close() {
 void Database::fail(std::string_view operation) const {
     std::string message = path_ + ": " + std::string(operation) + ": ";
     message += handle() != nullptr ? sqlite3_errmsg(handle()) : "out of memory";
-    const int system_error = handle() != nullptr ? sqlite3_system_errno(handle()) : 0;
-    const int kind = handle() != nullptr ? sqlite3_errcode(handle()) & 0xff : 0;
-    if (system_error != 0 && (kind == SQLITE_IOERR || kind == SQLITE_CANTOPEN || kind == SQLITE_FULL))
-        message += std::string(" (") + std::strerror(system_error) + ")";
+    const int code = handle() != nullptr ? sqlite3_extended_errcode(handle()) : 0;
+    const int kind = code & 0xff;
+    // After other failures SQLite reports the errno of an earlier one.
+    const bool has_errno = kind == SQLITE_IOERR || kind == SQLITE_CANTOPEN;
+    const int system_error = has_errno ? sqlite3_system_errno(handle()) : 0;
+    if (system_error != 0) message += std::string(" (") + std::strerror(system_error) + ")";
     if (kind == SQLITE_CORRUPT || kind == SQLITE_NOTADB) throw CorruptionError(message);
+    if (code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_DIR_FSYNC) throw Error(message);
+    if (kind == SQLITE_BUSY) throw WriteBlocked(message + " by another program, such as sqlite3");
     if (kind == SQLITE_FULL || system_error == ENOSPC || system_error == EDQUOT) throw DiskFull(message);
     throw Error(message);
 }

@@ -1,7 +1,8 @@
 #pragma once
 /// \file
 /// RAII for SQLite. Every failure throws an Error that names the file, the operation, and what SQLite and the
-/// system report; CorruptionError when SQLite finds the file to be corrupt.
+/// system report; CorruptionError when SQLite finds the file to be corrupt; WriteBlocked when it is locked or
+/// the disk is full.
 ///
 /// Thread: any one at a time for a Database and its statements. A Database outlives its statements.
 #include <cstdint>
@@ -10,6 +11,8 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+
+#include <bookstore/storage/write_blocked.hpp>
 
 struct sqlite3;
 struct sqlite3_stmt;
@@ -21,10 +24,9 @@ public:
     using std::runtime_error::runtime_error;
 };
 
-/// The disk is full. The operation has changed nothing.
-class DiskFull : public Error {
+class DiskFull : public WriteBlocked {
 public:
-    using Error::Error;
+    using WriteBlocked::WriteBlocked;
 };
 
 class Database {

@@ -256,13 +256,15 @@ std::vector<base::Row> StateFile::read(std::uint8_t table, std::int64_t after, s
 }
 
 /// After one failure every further write is refused: the contents of the disk are unknown, and a repeated
-/// fsync may report success for data that the kernel has already dropped.
+/// fsync may report success for data that the kernel has already dropped. A blocked write is no such failure.
 template <typename Write>
 void StateFile::write(Write write) {
     if (!failure_.empty())
         throw std::runtime_error(database_->path() + ": write refused after an earlier failure: " + failure_);
     try {
         write();
+    } catch (const WriteBlocked&) {
+        throw;
     } catch (const std::exception& failure) {
         failure_ = failure.what();
         close_without_checkpoint();
@@ -280,7 +282,13 @@ void StateFile::apply(const base::RowChanges& changes, Position position, std::u
         stored_ = {position, digest};
     });
     if (scrub_) scrub_->add_committed(changes);
-    if (database_->wal_pages() >= wal_pages_kept_ + wal_pages_max) checkpoint();
+    if (database_->wal_pages() < wal_pages_kept_ + wal_pages_max) return;
+    try {
+        checkpoint();
+    } catch (const WriteBlocked& blocked) { // the changes are stored, so the caller must not repeat them
+        base::log::warning("cannot empty SQLite's write-ahead log; will try again",
+                           {{"cause", blocked.what()}});
+    }
 }
 
 /// Stores the change `at`, or a run that begins there. Returns how many.

@@ -1,8 +1,10 @@
 """A replica is restarted on a disk that is full, or read-only. The disk is a tmpfs of a few megabytes, which only root can mount."""
 import os
 import shutil
+import signal
 import subprocess
 import tempfile
+import time
 import unittest
 
 from support.shop import TIMEOUT_S, STEADY, Shop, wait_until
@@ -77,6 +79,32 @@ class FullDisk(unittest.TestCase):
                         shop.bought((1, 1))
                         shop.wait_agreement()
                         self.assertTrue(target.running(), target.log_tail())
+
+    def test_a_disk_that_fills_up_just_before_rows_are_stored(self):
+        with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY) as shop:
+            target = shop['catalog', 0]
+            target.data.mkdir(mode=0o700)
+            disk = SmallDisk(target)
+            self.addCleanup(disk.unmount)
+            disk.empty()
+            shop.start()
+            shop.patch('/v1/books/1', {'delta': 100})
+
+            def surprised():
+                """The process looks at its disk once a second, and stores rows 3 s after their change. A pause makes both due at once."""
+                shop.bought((1, 1))
+                target.signal(signal.SIGSTOP)
+                disk.fill()
+                due = time.monotonic() + 3
+                wait_until(lambda: time.monotonic() > due)
+                target.signal(signal.SIGCONT)
+                wait_until(lambda: any(text in target.get('/readyz').text for text in ('no writes', 'failed')), what='it seeing the full disk')
+                said = target.get('/readyz').text
+                disk.empty()
+                return 'database or disk is full' in said
+            wait_until(surprised, what='a transaction that finds the disk full')
+            wait_until(lambda: 'the state can be written again' in target.log.read_text(), what='the rows being stored')
+            shop.bought((1, 1))
 
     def test_a_read_only_disk_is_named(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:

@@ -113,7 +113,7 @@ struct Status {
     Phase phase = Phase::forming;
     std::string reason;   ///< why it is not serving; empty while it is
     std::string shortage; ///< why it refuses writes although it serves: the disk is nearly full
-    std::string slowness; ///< why it should not lead: its disk is slow
+    std::string slowness; ///< why it should not lead: its disk is slow, or its state cannot be written
     std::string damage;   ///< damage found on the disk and not repaired yet
     /// When a complete pass last found no damage, since the process started.
     std::optional<base::WallTime> state_verified, log_verified;

@@ -15,7 +15,8 @@ namespace bookstore::storage {
 
 /// Thread: any one at a time; in production the state's worker, except for load() before it starts.
 /// Failures throw std::runtime_error (or derived) that names the file and the cause. After a failed write the
-/// store refuses all further ones, because later changes must not be stored without earlier ones.
+/// store refuses all further ones, because later changes must not be stored without earlier ones. The
+/// exception is WriteBlocked (write_blocked.hpp): the caller repeats those changes before any later ones.
 class StateStore {
 public:
     virtual ~StateStore() = default;

@@ -33,11 +33,13 @@ public:
     FaultyDisk(const FaultyDisk&) = delete;
     FaultyDisk& operator=(const FaultyDisk&) = delete;
 
-    /// Every sync fails from now on, until told otherwise.
+    /// Every sync fails from now on, until told otherwise. It reports a lack of space, as NFS may.
     void fail_syncs(bool fail) { failing_ = fail; }
     int syncs() const { return syncs_; }
     /// For what SQLite shares among connections, as on a full disk.
     void leave_no_room(bool none) { no_room_ = none; }
+    /// Writes to the files of that name find the disk full; empty: to none.
+    void fill(std::string file_name) { full_ = std::move(file_name); }
 
     /// What a power cut at this moment leaves of the files in `directory`, as a new folder `copy`.
     void power_cut(const std::filesystem::path& directory, const std::filesystem::path& copy) const {
@@ -55,6 +57,7 @@ private:
         sqlite3_io_methods methods{};
         int (*real_sync)(sqlite3_file*, int) = nullptr;
         int (*real_shm_map)(sqlite3_file*, int, int, int, void volatile**) = nullptr;
+        int (*real_write)(sqlite3_file*, const void*, int, sqlite3_int64) = nullptr;
     };
 
     static int open(sqlite3_vfs*, const char* name, sqlite3_file* file, int flags, int* flags_out) {
@@ -62,15 +65,26 @@ private:
         const int code = real->xOpen(real, name, file, flags, flags_out);
         if (code != SQLITE_OK || name == nullptr) return code;
         OpenFile& opened = current_->files_[file];
-        opened = {name, *file->pMethods, file->pMethods->xSync, file->pMethods->xShmMap};
+        opened = {name, *file->pMethods, file->pMethods->xSync, file->pMethods->xShmMap,
+                  file->pMethods->xWrite};
+        opened.methods.xWrite = &FaultyDisk::write;
         opened.methods.xSync = &FaultyDisk::sync;
         opened.methods.xShmMap = &FaultyDisk::shm_map;
         file->pMethods = &opened.methods;
         return code;
     }
 
+    static int write(sqlite3_file* file, const void* data, int bytes, sqlite3_int64 offset) {
+        const OpenFile& opened = current_->files_.at(file);
+        return opened.path.filename() == current_->full_ ? SQLITE_FULL
+                                                         : opened.real_write(file, data, bytes, offset);
+    }
+
     static int sync(sqlite3_file* file, int flags) {
-        if (current_->failing_) return SQLITE_IOERR_FSYNC;
+        if (current_->failing_) {
+            errno = ENOSPC;
+            return SQLITE_IOERR_FSYNC;
+        }
         ++current_->syncs_;
         if (const int code = current_->files_.at(file).real_sync(file, flags); code != SQLITE_OK) return code;
         return current_->remember(file);
@@ -102,6 +116,7 @@ private:
     sqlite3_vfs vfs_;
     std::map<sqlite3_file*, OpenFile> files_;
     std::map<std::filesystem::path, std::string> synced_;
+    std::string full_;
     bool failing_ = false;
     bool no_room_ = false;
     int syncs_ = 0;

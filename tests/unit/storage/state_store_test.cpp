@@ -9,6 +9,8 @@
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/random.hpp>
+#include <bookstore/storage/snapshot_store.hpp>
+#include <bookstore/storage/write_blocked.hpp>
 
 #include "support/captured_stderr.hpp"
 #include "unit/storage/faulty_disk.hpp"
@@ -452,7 +454,77 @@ TEST_CASE("after a failed checkpoint every further write is refused", "[storage]
     CHECK_THROWS_WITH(store->apply({}, {2, 1}, 0), Contains("refused after an earlier failure"));
 }
 
-TEST_CASE("a batch that does not fit on the disk has no effect, and none may follow it",
+TEST_CASE("a failed sync within a transaction is final, also for lack of space", "[storage][state][fault]") {
+    FaultyDisk disk;
+    const TemporaryFolder folder;
+    const auto store = open(folder.path());
+    store->checkpoint(); // the next transaction syncs the header of the write-ahead log
+    disk.fail_syncs(true);
+    CHECK_THROWS_WITH(store->apply({}, {1, 1}, 0), Contains("disk I/O error"));
+    disk.fail_syncs(false);
+    CHECK_THROWS_WITH(store->apply({}, {1, 1}, 0), Contains("refused after an earlier failure"));
+}
+
+TEST_CASE("another program's lock blocks changes until it ends, and nothing else",
+          "[storage][state][fault]") {
+    FaultyDisk disk;
+    const TemporaryFolder folder;
+    auto store = open(folder.path());
+    apply(*store, {put_book(1, "one", 5)}, {1, 1});
+    Shell other(folder.path() / "state.db");
+    other.run("BEGIN IMMEDIATE");
+    CHECK_THROWS_AS(apply(*store, {put_book(1, "one", 4)}, {2, 1}), WriteBlocked);
+
+    CHECK(store->checkpoint().index == 1);
+    disk.power_cut(folder.path(), folder.path() / "cut");
+    CHECK(load(folder.path() / "cut").position.index == 1);
+    CHECK(store->scrub(1u << 20).pass_complete);
+    CHECK(open_sqlite_snapshots(folder.string(), test_tables)->make([] { return true; }).has_value());
+    CHECK(load(folder.path()).position.index == 1); // a start
+
+    other.run("ROLLBACK");
+    apply(*store, {put_book(1, "one", 4)}, {2, 1});
+    CHECK(load(*store).machine.books() == Rows{book(1, "one", 4)});
+}
+
+TEST_CASE("a snapshot replaces a state that another program has locked", "[storage][state][fault]") {
+    const TemporaryFolder sender, folder;
+    apply(*open(sender.path()), {put_book(1, "new", 1)}, {9, 1});
+    const auto store = open(folder.path());
+    apply(*store, {put_book(1, "old", 5)}, {1, 1});
+    {
+        Shell other(folder.path() / "state.db");
+        other.run("BEGIN IMMEDIATE");
+        std::filesystem::copy_file(sender.path() / "state.db", folder.path() / "snapshot.received");
+        CHECK(store->install().index == 9);
+        apply(*store, {put_book(1, "new", 0)}, {10, 1});
+    }
+    kill_copy(folder.path(), folder.path() / "killed");
+    CHECK(load(folder.path() / "killed").machine.books() == Rows{book(1, "new", 0)});
+}
+
+TEST_CASE("a disk that fills up blocks changes and checkpoints until there is room",
+          "[storage][state][fault]") {
+    FaultyDisk disk;
+    const TemporaryFolder folder;
+    const auto store = open(folder.path());
+    disk.fill("state.db-wal");
+    CHECK_THROWS_AS(apply(*store, {put_book(1, "one", 5)}, {1, 1}), WriteBlocked);
+    CHECK(load(*store).position.index == 0);
+
+    disk.fill("state.db");
+    apply(*store, {put_book(1, "one", 5)}, {1, 1});
+    CHECK_THROWS_AS(store->checkpoint(), WriteBlocked);
+    // This transaction begins a checkpoint, whose failure is not its own.
+    apply(*store, {put_book(2, std::string(70'000'000, 'x'), 1), erase_book(2)}, {2, 1});
+
+    disk.fill("");
+    CHECK(store->checkpoint().index == 2);
+    disk.power_cut(folder.path(), folder.path() / "cut");
+    CHECK(load(folder.path() / "cut").machine.books() == Rows{book(1, "one", 5)});
+}
+
+TEST_CASE("a batch that fails with an I/O error has no effect, and none may follow it",
           "[storage][state][fault]") {
     const TemporaryFolder folder;
     const auto store = open(folder.path());
