@@ -44,24 +44,25 @@ std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const 
 namespace {
 
 /// A replica without data opens a new shop, for which it needs the file, or joins an existing one, which does
-/// not. It learns which from its group. A missing file is therefore an error only where the shop is certainly
-/// new; otherwise the replica that has to open the shop reports it in /readyz.
+/// not. It learns which from its group. An unusable file therefore prevents a start only where the shop is
+/// certainly new; otherwise the replica that has to open the shop reports it in /readyz. --check-config
+/// refuses every invalid file.
 void check_first_catalogue(const cluster::Config& config) {
     const std::filesystem::path& file = config.catalog_file;
     if (file.empty() || config.first_start == false) return;
     std::error_code ignored;
     const bool is_new = config.first_start == true || config.of(Role::catalog).size() == 1;
-    if (!std::filesystem::exists(file, ignored) && !is_new) {
-        base::log::warning("there is no catalogue file: this replica can join a shop, but not open a new one",
-                           {{"catalog-file", file.string()}});
-        return;
-    }
+    const bool must_be_valid = is_new || (config.check_only && std::filesystem::exists(file, ignored));
     try {
         catalog::check_catalog_file(file);
     } catch (const std::exception& problem) {
-        throw cluster::ConfigError(
-            "--catalog-file=" + std::string(problem.what()) +
-            "; a replica that lost its disk needs no file: start it with --first-start=0");
+        if (must_be_valid)
+            throw cluster::ConfigError(
+                "--catalog-file=" + std::string(problem.what()) +
+                "; a replica that lost its disk needs no file: start it with --first-start=0");
+        base::log::warning(
+            "cannot use the catalogue file: this replica can join a shop, but not open a new one",
+            {{"reason", problem.what()}});
     }
 }
 

@@ -77,6 +77,10 @@ boost::asio::awaitable<void> CatalogMaintenance::run() {
 /// An unusable catalogue file is tried again every second: an operator may repair it, or another replica with
 /// the file may become the leader.
 boost::asio::awaitable<void> CatalogMaintenance::load_catalog() {
+    if (!loader_ && !context_.config.catalog_file.empty()) {
+        const bool usable = co_await check_file();
+        if (!usable) co_return;
+    }
     while (active() && !replica_.state().open()) {
         shop::CatalogCommand command;
         bool last = false;
@@ -96,6 +100,19 @@ boost::asio::awaitable<void> CatalogMaintenance::load_catalog() {
         if (last) base::log::info("the shop is open", {{"books", replica_.state().size()}});
     }
     loader_.reset();
+}
+
+/// Loaded parts cannot be taken back, and the correction of a later row could move books between parts.
+boost::asio::awaitable<bool> CatalogMaintenance::check_file() {
+    try {
+        CatalogLoader loader(context_.config.catalog_file);
+        while (active() && loader.next())
+            co_await net::sleep_until(context_.scheduler, context_.scheduler.now());
+    } catch (const std::exception& failure) {
+        set_problem(failure.what());
+        co_return false;
+    }
+    co_return true;
 }
 
 shop::LoadCatalog CatalogMaintenance::read_part(std::uint64_t number) {

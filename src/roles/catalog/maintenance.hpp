@@ -34,6 +34,8 @@ private:
     void schedule();
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<void> load_catalog();
+    /// Reads the whole catalogue file, a part in each turn of the loop. False when it cannot be used.
+    boost::asio::awaitable<bool> check_file();
     boost::asio::awaitable<void> maintain_keys();
     /// The next command that is due: a setting, then expired keys, then the age of the remaining keys.
     std::optional<shop::CatalogCommand> next_key_command(base::TimePoint now) const;
