@@ -2,12 +2,34 @@
 #
 #     scrape_configs:
 #       - job_name: bookstored
+#         scrape_interval: 15s    # at most: an outage then raises its alert within a minute
 #         static_configs:
 #           - targets: [shop-1:3211, shop-1:3212, shop-1:3213]      # and the other hosts
 #     rule_files: [/usr/share/bookstored/alerts.yml]
 groups:
   - name: bookstored
+    interval: 10s
     rules:
+      - alert: BookstoredShopDown
+        expr: max(bookstored_ready{role="frontend"}) == 0 or absent(bookstored_purchase_seconds_count)
+        for: 20s
+        annotations:
+          summary: "No frontend can serve: customers cannot buy. Run bookstorectl doctor."
+      - alert: BookstoredPurchasesFail
+        expr: >
+          sum(increase(bookstored_purchases_total{outcome="failed"}[2m])) > 3 and
+          sum(rate(bookstored_purchases_total{outcome="failed"}[2m])) > 0.1 * sum(rate(bookstored_purchases_total{outcome!=""}[2m]))
+        annotations:
+          summary: "More than a tenth of the purchases get 503. Run bookstorectl doctor."
+      - alert: BookstoredReplicaFailed
+        expr: bookstored_raft_failed == 1
+        annotations:
+          summary: "The {{ $labels.group }} replica of {{ $labels.instance }} has failed. Its /readyz has the cause. Remove the cause and restart the process."
+      - alert: BookstoredNotReady
+        expr: bookstored_ready == 0
+        for: 5m
+        annotations:
+          summary: "{{ $labels.instance }} runs, but cannot serve. Its /readyz has the reason."
       - alert: BookstoredProcessDown
         expr: up{job="bookstored"} == 0
         for: 1m
@@ -19,7 +41,7 @@ groups:
           summary: "{{ $labels.instance }} has restarted at least 3 times in 15 minutes. Its log has the reason."
       - alert: BookstoredNoLeader
         expr: sum by (group) (bookstored_raft_leader) == 0
-        for: 30s
+        for: 20s
         annotations:
           summary: "The {{ $labels.group }} group has no leader: it accepts no writes. Start its processes."
       - alert: BookstoredVoterMissing
@@ -37,14 +59,24 @@ groups:
         for: 1m
         annotations:
           summary: "The disk of {{ $labels.instance }} is slow. Look at its other load and its health."
+      - alert: BookstoredStateBlocked
+        expr: bookstored_state_blocked == 1
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its state.db. End the program that holds its lock, or free disk space."
       - alert: BookstoredKeyMemoryFull
         expr: max(bookstored_key_memory_ratio) > 0.8
         annotations:
           summary: "The memory for idempotency keys is nearly full. When it is full, purchases get 503. Raise shop.remembered-mb, or lower shop.sale-retention-hours."
       - alert: BookstoredDataDamaged
-        expr: bookstored_scrub_damaged == 1 or bookstored_raft_contents_undecided == 1
+        # Most damage is repaired between two scrapes, so the alert lasts for an hour after it was found.
+        expr: >
+          max without (part) (
+            bookstored_scrub_damaged == 1 or bookstored_raft_contents_undecided == 1 or
+            time() - (max_over_time(bookstored_damage_timestamp_seconds[1h]) > 0) < 3600
+          )
         annotations:
-          summary: "{{ $labels.instance }} has found damaged or differing data. Check disk and memory of its host."
+          summary: "{{ $labels.instance }} has found damaged or differing data, and may have repaired it. Check disk and memory of its host."
       - alert: BookstoredRejectsRequests
         expr: sum by (instance, reason) (rate(bookstored_http_rejected_total[5m])) > 1
         for: 5m
@@ -64,6 +96,12 @@ groups:
         expr: bookstored_certificate_expires_timestamp_seconds - time() < 14 * 86400
         annotations:
           summary: "The {{ $labels.file }} of {{ $labels.instance }} expires within two weeks. Renew it, see TLS in operations.md."
+      - alert: BookstoredBackupFailed
+        # A running backup looks the same. Raise the time if yours takes longer.
+        expr: max by (group) (bookstored_backup_attempt_timestamp_seconds) > max by (group) (bookstored_backup_timestamp_seconds)
+        for: 15m
+        annotations:
+          summary: "The last backup of the {{ $labels.group }} group was begun, but not completed. Run bookstorectl backup FILE, and read its message."
       - alert: BookstoredBackupOld
         expr: time() - max by (group) (bookstored_backup_timestamp_seconds) > 8 * 86400
         for: 1d

@@ -100,6 +100,8 @@ void Contents::confirm() {
 void Contents::quarantine(std::string cause) {
     state_ = State::quarantined;
     cause_ = std::move(cause);
+    damage_time_gauge(node_.env.metrics, node_.options.group)
+        .Set(base::unix_seconds(node_.env.scheduler.wall_now()));
     base::log::error("replica quarantined", {{"group", node_.options.group}, {"cause", quarantine_reason()}});
     node_.applier.pause();
     node_.stop_leading();

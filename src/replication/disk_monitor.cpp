@@ -130,10 +130,17 @@ void SpaceCheck::require(std::uint64_t bytes) const {
                              " MiB are kept in reserve");
 }
 
+prometheus::Gauge& damage_time_gauge(base::Metrics& metrics, const std::string& group) {
+    return metrics.gauge("bookstored_damage_timestamp_seconds",
+                         "When this replica last found damaged or differing data, repaired or not; 0: never",
+                         {{"group", group}});
+}
+
 struct Scrubber::Metrics {
     prometheus::Counter& bytes;
     prometheus::Gauge& ended;
     prometheus::Gauge& damaged;
+    prometheus::Gauge& damage_time;
 };
 
 Scrubber::Scrubber(const std::string& group, const std::string& name, Options options, base::Worker& worker,
@@ -150,7 +157,8 @@ Scrubber::Scrubber(const std::string& group, const std::string& name, Options op
         metrics.counter("bookstored_scrub_bytes_total", "Bytes that scrubbing has verified", labels),
         metrics.gauge("bookstored_scrub_ended_timestamp_seconds",
                       "When a complete pass last found no damage; 0: not since this process started", labels),
-        metrics.gauge("bookstored_scrub_damaged", "1 when the last pass found damage", labels)});
+        metrics.gauge("bookstored_scrub_damaged", "1 when the last pass found damage", labels),
+        damage_time_gauge(metrics, group)});
 }
 
 Scrubber::~Scrubber() = default;
@@ -165,6 +173,11 @@ void Scrubber::start() {
 void Scrubber::halt() {
     guard_.cancel();
     timer_.reset();
+}
+
+void Scrubber::set_damage(std::string cause) {
+    damage_ = std::move(cause);
+    if (!damage_.empty()) metrics_->damage_time.Set(base::unix_seconds(scheduler_.wall_now()));
 }
 
 void Scrubber::wait(base::Duration delay) {
@@ -190,7 +203,7 @@ void Scrubber::piece_read(const storage::ScrubProgress& scrubbed, const std::exc
         const auto cause = base::describe(failure);
         base::log::error(damaged ? "scrubbing found damage" : "scrubbing failed",
                          {{"group", group_}, {"part", name_}, {"cause", cause}});
-        if (damaged) damage_ = cause;
+        if (damaged) set_damage(cause);
         return pass_ended(damaged);
     }
     metrics_->bytes.Increment(static_cast<double>(scrubbed.bytes));

@@ -77,6 +77,9 @@ struct SpaceCheck {
     void require(std::uint64_t bytes) const;
 };
 
+/// Shows when a replica of `group` last found damage, also after the repair.
+prometheus::Gauge& damage_time_gauge(base::Metrics& metrics, const std::string& group);
+
 /// Reads one store (state or log) back from the disk again and again and verifies it. Loop thread only; the
 /// store is read on the worker, in pieces, so that other jobs wait little.
 class Scrubber {
@@ -105,7 +108,7 @@ public:
     std::optional<base::WallTime> verified_at() const { return verified_at_; }
     /// The damage that was found and not repaired; empty: none.
     const std::string& damage() const { return damage_; }
-    void set_damage(std::string cause) { damage_ = std::move(cause); }
+    void set_damage(std::string cause);
 
 private:
     void wait(base::Duration delay);

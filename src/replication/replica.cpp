@@ -183,6 +183,7 @@ boost::asio::awaitable<void> RaftNode::stop(base::TimePoint deadline) {
 struct Node::Metrics {
     Metrics(base::Metrics& metrics, const std::string& group)
         : leader(gauge(metrics, group, "leader", "1 when this replica leads its group")),
+          failed(gauge(metrics, group, "failed", "1 when this replica has failed and needs a restart")),
           term(gauge(metrics, group, "term", "Raft term")),
           committed(gauge(metrics, group, "committed_index", "Highest index known to be committed")),
           applied(gauge(metrics, group, "applied_index", "Highest index applied here")),
@@ -197,6 +198,7 @@ struct Node::Metrics {
     }
 
     prometheus::Gauge& leader;
+    prometheus::Gauge& failed;
     prometheus::Gauge& term;
     prometheus::Gauge& committed;
     prometheus::Gauge& applied;
@@ -481,6 +483,7 @@ void Node::fail(const std::string& cause) {
     if (ended()) return;
     state = State::failed;
     failure = cause;
+    metrics_->failed.Set(1);
     base::log::error("replica failed", {{"group", options.group}, {"cause", cause}});
     end(base::Errc::storage_failed, base::Errc::not_ready);
     update_phase();
@@ -559,6 +562,8 @@ void Node::close() {
 /// Ends every part and every call: appended commands with `in_flight`, all others with `refusal`.
 void Node::end(base::Errc in_flight, base::Errc refusal) {
     driver.halt();
+    for (prometheus::Gauge* gauge : {&metrics_->leader, &metrics_->waiting, &metrics_->slots_without_voter})
+        gauge->Set(0); // update_metrics() does not run again
     leader_term_.reset();
     if (batcher.leads() && hook != nullptr) hook->not_leading();
     batcher.stop(in_flight, refusal);

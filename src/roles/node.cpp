@@ -8,6 +8,7 @@
 
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group_member.hpp"
+#include "roles/process_gauges.hpp"
 
 namespace bookstore::roles {
 
@@ -38,6 +39,7 @@ std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const 
     if (is_member(Role::catalog)) nodes.push_back(make_catalog_node(context, open_disk));
     if (is_member(Role::order)) nodes.push_back(make_order_node(context, open_disk));
     if (context.config.role == Role::frontend) nodes.push_back(make_frontend_node(context, std::move(probe)));
+    nodes.insert(nodes.begin(), make_process_gauges(context, *nodes.back()));
     return nodes;
 }
 

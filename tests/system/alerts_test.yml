@@ -1,4 +1,4 @@
-# promtool test rules tests/system/alerts_test.yml
+# Made-up series for the alerts that take long to provoke. alerts_test.py runs this file, and tests the others on a real shop.
 rule_files: [../../etc/alerts.yml]
 evaluation_interval: 30s
 tests:
@@ -13,6 +13,8 @@ tests:
       - {series: 'bookstored_disk_reserve_bytes{group="order", instance="a:3212"}', values: '64x20'}
       - {series: 'bookstored_disk_free_bytes{group="order", instance="b:3212"}', values: '200x20'}
       - {series: 'bookstored_disk_reserve_bytes{group="order", instance="b:3212"}', values: '64x20'}
+      - {series: 'bookstored_state_blocked{group="order", instance="b:3212"}', values: '1x20'}
+      - {series: 'bookstored_state_blocked{group="order", instance="a:3212"}', values: '0x18 1 1 0'}
       - {series: 'bookstored_scrub_damaged{group="order", instance="b:3212"}', values: '0 0 1x20'}
       - {series: 'bookstored_http_rejected_total{reason="evicted", instance="a:3213"}', values: '0+60x30'}
       - {series: 'bookstored_http_rejected_total{reason="evicted", instance="b:3213"}', values: '0+1x30'}
@@ -26,6 +28,8 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples:
+          - {labels: '{alertname="BookstoredShopDown"}', value: 1}    # no frontend answers
+          - {labels: '{alertname="BookstoredStateBlocked"}', value: 1}
           - {labels: '{alertname="BookstoredProcessDown"}', value: 1}
           - {labels: '{alertname="BookstoredNoLeader"}', value: 1}
           - {labels: '{alertname="BookstoredVoterMissing"}', value: 1}
@@ -45,6 +49,8 @@ tests:
       - {series: 'bookstored_backup_timestamp_seconds{group="catalog", instance="a:3211"}', values: '-900000x400'}
       - {series: 'bookstored_backup_timestamp_seconds{group="catalog", instance="b:3211"}', values: '-700000x400'}
       - {series: 'bookstored_backup_timestamp_seconds{group="order", instance="a:3212"}', values: '-500000x400'}
+      - {series: 'bookstored_purchase_seconds_count{instance="a:3213"}', values: '0x400'}
+      - {series: 'bookstored_damage_timestamp_seconds{group="order", instance="a:3212"}', values: '0 100x400'}
       - {series: 'bookstored_key_memory_ratio{instance="a:3211"}', values: '0.9x400'}
     promql_expr_test:
       - expr: count by (alertname, key, group) (ALERTS{alertstate="firing"})
