@@ -19,7 +19,8 @@ class NamedShop(Shop):
         self.names = {}
         for host in range(3):
             self.answer(host, lookup_ms, '127.0.0.1')
-        self.environment = {**os.environ, 'LD_PRELOAD': str(BIN / 'fake_names.so'),
+        # LD_PRELOAD cannot hold a path with a blank.
+        self.environment = {**os.environ, 'LD_LIBRARY_PATH': str(BIN), 'LD_PRELOAD': 'fake_names.so',
                             'FAKE_NAMES': str(self.folder / 'names'), 'ASAN_OPTIONS': 'verify_asan_link_order=0'}
 
     def answer(self, host, ms, *addresses):
