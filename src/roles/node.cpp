@@ -56,7 +56,7 @@ void check_first_catalogue(const cluster::Config& config) {
     const bool is_new = config.first_start == true || config.of(Role::catalog).size() == 1;
     const bool must_be_valid = is_new || (config.check_only && std::filesystem::exists(file, ignored));
     try {
-        catalog::check_catalog_file(file);
+        catalog::check_catalog_file(file, config.currency);
     } catch (const std::exception& problem) {
         if (must_be_valid)
             throw cluster::ConfigError(

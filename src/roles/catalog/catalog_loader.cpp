@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/shop/book.hpp>
 
 namespace bookstore::roles::catalog {
@@ -20,13 +21,14 @@ std::size_t bytes_of(const shop::Book& book) {
     throw std::runtime_error(file + ": " + problem);
 }
 
-shop::CatalogFile open_rows(const std::filesystem::path& file) {
+shop::CatalogFile open_rows(const std::filesystem::path& file, std::string_view currency) {
     // Every replica that leads before the shop is open reads the file.
     if (std::filesystem::exists(file) && !std::filesystem::is_directory(file) &&
         !std::filesystem::is_regular_file(file))
         reject(file, "is no regular file, and cannot be read twice; write its contents to one");
     shop::CatalogFileOptions options;
     options.first_id = 1;
+    options.decimals = base::decimals_of(currency);
     try {
         return {shop::open_file(file), options};
     } catch (const shop::CatalogFileError& e) {
@@ -44,12 +46,12 @@ void require_known_columns(const std::string& file, const shop::CatalogFile& row
 
 } // namespace
 
-CatalogLoader::CatalogLoader(const std::filesystem::path& file) : file_(file) {
+CatalogLoader::CatalogLoader(const std::filesystem::path& file, std::string_view currency) : file_(file) {
     if (file_.empty()) {
         defaults_ = shop::default_catalog();
         std::reverse(defaults_.begin(), defaults_.end());
     } else {
-        rows_.emplace(open_rows(file));
+        rows_.emplace(open_rows(file, currency));
     }
 }
 
@@ -90,8 +92,8 @@ std::optional<shop::Book> CatalogLoader::read_book() {
     return std::move(row->book);
 }
 
-void check_catalog_file(const std::filesystem::path& file) {
-    CatalogLoader loader(file);
+void check_catalog_file(const std::filesystem::path& file, std::string_view currency) {
+    CatalogLoader loader(file, currency);
     while (loader.next()) {
     }
 }

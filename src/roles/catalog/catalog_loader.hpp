@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <bookstore/shop/book.hpp>
@@ -16,8 +17,9 @@ namespace bookstore::roles::catalog {
 /// same parts, so that a new leader can continue. A book without an id gets the highest id before it plus 1.
 class CatalogLoader {
 public:
-    /// An empty `file` stands for the default catalogue. Throws std::runtime_error for an invalid file.
-    explicit CatalogLoader(const std::filesystem::path& file);
+    /// An empty `file` stands for the default catalogue. Prices are in `currency`. Throws std::runtime_error
+    /// for an invalid file.
+    CatalogLoader(const std::filesystem::path& file, std::string_view currency);
 
     /// The next part; nothing after the last. Throws std::runtime_error "FILE: line N: problem" for an
     /// invalid row, and for a file without books.
@@ -37,6 +39,6 @@ private:
 };
 
 /// Reads the whole file. Throws as CatalogLoader.
-void check_catalog_file(const std::filesystem::path& file);
+void check_catalog_file(const std::filesystem::path& file, std::string_view currency);
 
 } // namespace bookstore::roles::catalog

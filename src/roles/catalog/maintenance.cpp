@@ -105,7 +105,7 @@ boost::asio::awaitable<void> CatalogMaintenance::load_catalog() {
 /// Loaded parts cannot be taken back, and the correction of a later row could move books between parts.
 boost::asio::awaitable<bool> CatalogMaintenance::check_file() {
     try {
-        CatalogLoader loader(context_.config.catalog_file);
+        CatalogLoader loader(context_.config.catalog_file, context_.config.currency);
         while (active() && loader.next())
             co_await net::sleep_until(context_.scheduler, context_.scheduler.now());
     } catch (const std::exception& failure) {
@@ -118,7 +118,7 @@ boost::asio::awaitable<bool> CatalogMaintenance::check_file() {
 shop::LoadCatalog CatalogMaintenance::read_part(std::uint64_t number) {
     // A leader that was deposed and elected again may have read further than the shop has applied.
     if (!loader_ || loader_->next_number() > number)
-        loader_ = std::make_unique<CatalogLoader>(context_.config.catalog_file);
+        loader_ = std::make_unique<CatalogLoader>(context_.config.catalog_file, context_.config.currency);
     for (auto part = loader_->next(); part; part = loader_->next())
         if (part->part == number) return std::move(*part);
     throw std::runtime_error(

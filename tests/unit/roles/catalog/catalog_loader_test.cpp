@@ -44,11 +44,11 @@ std::vector<std::uint64_t> ids_of(const shop::LoadCatalog& stock) {
 
 void check_rejected(const std::string& content, const std::string& words) {
     const CatalogFile file(content);
-    CHECK_THROWS_WITH(check_catalog_file(file.path()), Catch::Contains(words));
+    CHECK_THROWS_WITH(check_catalog_file(file.path(), "USD"), Catch::Contains(words));
 }
 
 TEST_CASE("without a file the shop opens with the default catalogue", "[roles][catalog_loader]") {
-    CatalogLoader loader{{}};
+    CatalogLoader loader({}, "USD");
     const auto stock = loader.next();
     REQUIRE(stock);
     CHECK(stock->part == 0);
@@ -59,19 +59,19 @@ TEST_CASE("without a file the shop opens with the default catalogue", "[roles][c
 
 TEST_CASE("a book without an id gets the one after the highest before it", "[roles][catalog_loader]") {
     const CatalogFile file(book("a") + "\n  \r\n" + book("b", 10) + book("c") + book("d", 3) + book("e"));
-    CatalogLoader loader(file.path());
+    CatalogLoader loader(file.path(), "USD");
     CHECK(ids_of(*loader.next()) == std::vector<std::uint64_t>{1, 10, 11, 3, 12});
 }
 
 TEST_CASE("a shop opens with a file that Excel has saved", "[roles][catalog_loader]") {
     const CatalogFile file("\xef\xbb\xbfID;TITLE;TOPIC;PRICE;STOCK\r\n7;Knots ;sea;9,00;2\r\n");
-    CatalogLoader loader(file.path());
+    CatalogLoader loader(file.path(), "USD");
     CHECK(loader.next()->books == std::vector<shop::Book>{{shop::ItemId{7}, "Knots", "sea", 900, 2}});
 }
 
 TEST_CASE("the last line need not end", "[roles][catalog_loader]") {
     const CatalogFile file(book("a") + R"({"title": "b", "topic": "t", "cost": 0, "stock": 0})");
-    CatalogLoader loader(file.path());
+    CatalogLoader loader(file.path(), "USD");
     CHECK(ids_of(*loader.next()) == std::vector<std::uint64_t>{1, 2});
 }
 
@@ -81,7 +81,7 @@ TEST_CASE("a large catalogue comes in parts that fit a command and open the shop
     for (int i = 0; i < 5'000; ++i)
         content += book("A title of a usual length, number " + std::to_string(i));
     const CatalogFile file(content);
-    CatalogLoader loader(file.path());
+    CatalogLoader loader(file.path(), "USD");
     shop::CatalogState state;
     std::uint64_t count = 0;
     for (auto stock = loader.next(); stock; stock = loader.next()) {
@@ -110,10 +110,18 @@ TEST_CASE("errors in a catalogue file name the line", "[roles][catalog_loader]")
 }
 
 TEST_CASE("a catalogue file that cannot be read is named", "[roles][catalog_loader]") {
-    CHECK_THROWS_WITH(check_catalog_file("/nowhere/books.jsonl"), Catch::Contains("/nowhere/books.jsonl"));
-    CHECK_THROWS_WITH(check_catalog_file(std::filesystem::temp_directory_path()),
+    CHECK_THROWS_WITH(check_catalog_file("/nowhere/books.jsonl", "USD"),
+                      Catch::Contains("/nowhere/books.jsonl"));
+    CHECK_THROWS_WITH(check_catalog_file(std::filesystem::temp_directory_path(), "USD"),
                       Catch::Contains("is a folder"));
-    CHECK_THROWS_WITH(check_catalog_file("/dev/null"), Catch::Contains("is no regular file"));
+    CHECK_THROWS_WITH(check_catalog_file("/dev/null", "USD"), Catch::Contains("is no regular file"));
+}
+
+TEST_CASE("prices of the first catalogue have the decimals of the shop's currency") {
+    const CatalogFile file("title,topic,price,stock\nKnots,sea,1500,2\n");
+    const auto [currency, cost] =
+        GENERATE(std::pair("JPY", 1'500), std::pair("USD", 150'000), std::pair("KWD", 1'500'000));
+    CHECK(CatalogLoader(file.path(), currency).next().value().books.at(0).cost == cost);
 }
 
 } // namespace
