@@ -1,5 +1,6 @@
 // Builds the web pages. A page is a folder with page.html and main.tsx. The pages of one program go into one folder:
 // hashed scripts, styles and fonts, an HTML file for each page, and the licences of everything in them.
+// All addresses are relative, so that a proxy can serve the pages under any path.
 // Usage: node build.mjs [--out=FOLDER]      default: dist
 import {build} from 'esbuild';
 import {existsSync} from 'node:fs';
@@ -35,7 +36,6 @@ async function buildProgram(program, pages) {
         outdir: folder,
         entryNames: '[name]-[hash]',
         assetNames: '[name]-[hash]',
-        publicPath: '/web',
         bundle: true,
         minify: true,
         format: 'esm',
@@ -51,9 +51,9 @@ async function buildProgram(program, pages) {
     for (const page of pages) {
         const [script, {cssBundle}] = Object.entries(metafile.outputs).find(([, output]) => output.entryPoint === `${page}/main.tsx`);
         const html = (await readFile(`${page}/page.html`, 'utf8'))
-            .replace('SCRIPT', `/web/${path.basename(script)}`)
-            .replace('STYLE', `/web/${path.basename(cssBundle)}`)
-            .replace('ICON', `/web/${path.basename(icon)}`);
+            .replace('SCRIPT', `web/${path.basename(script)}`)
+            .replace('STYLE', `web/${path.basename(cssBundle)}`)
+            .replace('ICON', `web/${path.basename(icon)}`);
         await writeFile(path.join(folder, `${page}.html`), html);
     }
     await writeFile(path.join(folder, 'licences.txt'), await licences(Object.keys(metafile.inputs)));

@@ -1,4 +1,5 @@
 """A headless Chromium for the tests of the web pages."""
+import json
 import shutil
 import socket
 import threading
@@ -70,6 +71,38 @@ class Browser:
         element = self.find(selector, text)
         self.run('arguments[0].scrollIntoView({block: "center"})', element)     # away from the header, which stays at the top
         element.click()
+
+    def type(self, selector, text):
+        """Replaces the text in a field."""
+        self.find(selector).send_keys(Keys.CONTROL, 'a', Keys.NULL, text)
+
+    def put_in_cart(self, path):
+        """Adds the book at this path to the cart, and goes to the cart."""
+        self.open(path)
+        self.click('.actions .button', 'Add to cart')
+        self.click('.actions a', 'Go to the cart')
+        self.find('.summary button')
+
+    def wait_answer(self, target, count=1):
+        """Waits until this page has had so many answers from an address that ends with `target`."""
+        script = 'return performance.getEntriesByType("resource").filter(entry => entry.name.endsWith(arguments[0])).length'
+        wait_until(lambda: self.run(script, target) >= count, what=f'answer {count} from {target}')
+
+    def forget(self):
+        """Leaves the page, and empties the storage of the origin and the list of errors."""
+        self.open('/healthz')
+        self.run('localStorage.clear()')
+        self.errors()
+
+    def stored(self, name, path='/'):
+        """What the shop at this path has in localStorage; None if there is nothing."""
+        return self.run('return JSON.parse(localStorage.getItem(arguments[0]))', f'bookstored:{path}{name}')
+
+    def store(self, name, value):
+        self.run('localStorage.setItem(arguments[0], arguments[1])', name, json.dumps(value))
+
+    def now_ms(self):
+        return self.run('return Date.now()')
 
     def press(self, key, until=None):
         """Presses a key once, or until the focus is on an element with that name."""

@@ -21,13 +21,15 @@ class Pages(unittest.TestCase):
         cls.page = f'http://{cls.shop.frontend().address}'
 
     def assets(self, path):
-        return re.findall(r'(?:href|src)="(/web/[^"]+)"', self.shop.get(path).text)
+        return ['/' + name for name in re.findall(r'(?:href|src)="(web/[^"]+)"', self.shop.get(path).text)]
 
     def test_files_are_cached_by_their_names(self):
         page = self.shop.get('/')
         self.assertEqual('no-cache', page.headers['Cache-Control'])
         self.assertEqual(304, self.shop.get('/', headers={'If-None-Match': page.headers['ETag']}).status)
-        for asset in self.assets('/') + self.assets('/ui'):
+        assets = self.assets('/') + self.assets('/ui')
+        self.assertEqual(6, len(assets))
+        for asset in assets:
             plain = self.shop.get(asset)
             self.assertEqual((200, 'public, max-age=31536000, immutable'), (plain.status, plain.headers['Cache-Control']))
             packed = self.shop.get(asset, headers={'Accept-Encoding': 'gzip, deflate, br'})

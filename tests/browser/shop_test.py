@@ -48,7 +48,7 @@ class ShopPage(unittest.TestCase):
         """The page shows the order, and these copies were sold."""
         self.browser.find('h1', 'Thank you for your order')
         self.assertEqual(self.stock_before - copies, self.stock())
-        self.assertEqual(1, self.browser.run('return JSON.parse(localStorage.orders).length'))
+        self.assertEqual(1, len(self.browser.stored('orders')))
 
     def test_search_choose_buy_and_read_the_order(self):
         browser = self.browser
@@ -140,7 +140,7 @@ class ShopPage(unittest.TestCase):
         self.addCleanup(self.shop.patch, f'/v1/books/{BREAD}', {'delta': self.stock_before})
         self.browser.click('.summary button')
         self.browser.find('[role=alert]', f'“{TITLES[BREAD]}” is sold out.')
-        self.assertEqual('null', self.browser.run('return localStorage.purchase'))
+        self.assertIsNone(self.browser.stored('purchase'))
 
         self.shop.patch(f'/v1/books/{BREAD}', {'delta': 1})
         self.browser.click('.summary button')       # a new purchase: the refusal of the first does not count

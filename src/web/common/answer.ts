@@ -1,16 +1,17 @@
 /** The answer to a GET request, for a component. */
 import {useEffect, useState} from 'preact/hooks';
-import {Problem, Refusal, backOff, pause, request} from './request';
+import {Options, Problem, Refusal, backOff, pause, request} from './request';
 
 export interface Answer<T> {
     value?: T;         ///< the latest answer; while another path is asked, that of the former one
+    current: boolean;  ///< `value` answers the present path
     refused?: Problem;
     trouble: boolean;  ///< no answer yet, and at least one attempt has failed
 }
 
-/** Asks again until an answer comes, and when the page is shown again after it was hidden. */
-export function useAnswer<T>(path: string | null, headers?: Record<string, string>): Answer<T> {
-    const [answer, setAnswer] = useState<Answer<T>>({trouble: false});
+/** Asks again until an answer comes, and when the page is shown again after it was hidden. `ask` replaces the plain request. */
+export function useAnswer<T>(path: string | null, ask: (path: string, options: Options) => Promise<T> = request): Answer<T> {
+    const [answer, setAnswer] = useState<Omit<Answer<T>, 'current'> & {path?: string}>({trouble: false});
     const [shown, setShown] = useState(0);
 
     useEffect(() => {
@@ -25,13 +26,13 @@ export function useAnswer<T>(path: string | null, headers?: Record<string, strin
         void (async () => {
             for (let attempt = 0; !ended.signal.aborted; ++attempt) {
                 try {
-                    const value = await request<T>(path, {headers, signal: ended.signal});
-                    if (!ended.signal.aborted) setAnswer({value, trouble: false});
+                    const value = await ask(path, {signal: ended.signal});
+                    if (!ended.signal.aborted) setAnswer({value, path, trouble: false});
                     return;
                 } catch (failure) {
                     if (ended.signal.aborted) return;
                     if (failure instanceof Refusal && !failure.temporary) return setAnswer({refused: failure.problem, trouble: false});
-                    setAnswer(({value}) => ({value, trouble: true}));
+                    setAnswer(({value, path}) => ({value, path, trouble: true}));
                 }
                 await pause(backOff(attempt), ended.signal);
             }
@@ -39,5 +40,5 @@ export function useAnswer<T>(path: string | null, headers?: Record<string, strin
         return () => ended.abort();
     }, [path, shown]);
 
-    return answer;
+    return {...answer, current: answer.path === path};
 }

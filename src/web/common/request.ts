@@ -1,4 +1,4 @@
-/** A request to the server that served this page. */
+/** A request to the server that served this page. Paths are relative to the page, as in v1/books: a proxy may add a prefix. */
 
 /** A problem document: docs/openapi.json, schema Problem. */
 export interface Problem {
@@ -7,9 +7,13 @@ export interface Problem {
     status: number;
     detail: string;
     short?: {item: number; stock: number}[];
+    total?: number;
+    lines?: {item: number; cost: number}[];
 }
 
-/** The server answered, but not with success. */
+const own_type = 'urn:bookstored:';
+
+/** The server answered with a problem document. An error page of a proxy is not a Refusal. */
 export class Refusal extends Error {
     constructor(readonly problem: Problem) {
         super(problem.detail);
@@ -17,6 +21,16 @@ export class Refusal extends Error {
     get status() { return this.problem.status; }
     /** Another attempt, perhaps at another server, may succeed. */
     get temporary() { return this.status >= 500 || this.status === 408 || this.status === 429; }
+    /** The server has looked at the Idempotency-Key, so no earlier attempt with that key has changed anything. Other refusals,
+     *  such as 400 or 401, concern only this attempt. */
+    get decided() { return !this.temporary && this.problem.type.startsWith(own_type); }
+}
+
+async function problem_in(response: Response) {
+    if (!response.headers.get('Content-Type')?.startsWith('application/problem+json')) return null;
+    const problem = await response.json() as Problem;
+    const is_own = problem.type === 'about:blank' || String(problem.type).startsWith(own_type);
+    return is_own && problem.status === response.status && typeof problem.detail === 'string' ? problem : null;
 }
 
 export interface Options {
@@ -27,7 +41,7 @@ export interface Options {
     timeout_ms?: number;
 }
 
-/** The JSON of a successful answer. Throws Refusal, or another error when no answer came. */
+/** The JSON of a successful answer. Throws Refusal, or another error when no answer came from the server itself. */
 export async function request<T>(path: string, {method = 'GET', headers = {}, body, signal, timeout_ms = 8000}: Options = {}): Promise<T> {
     const ended = new AbortController();
     const end = () => ended.abort();
@@ -41,12 +55,17 @@ export async function request<T>(path: string, {method = 'GET', headers = {}, bo
             signal: ended.signal,
         });
         if (response.ok) return await response.json() as T;
-        const fallback: Problem = {type: 'about:blank', title: response.statusText, status: response.status, detail: response.statusText};
-        throw new Refusal({...fallback, ...await response.json().catch(() => ({}))});
+        const problem = await problem_in(response);
+        throw problem ? new Refusal(problem) : new Error(`A proxy answered with status ${response.status}.`);
     } finally {
         clearTimeout(timer);
         signal?.removeEventListener('abort', end);
     }
+}
+
+/** An Idempotency-Key of 128 random bits. crypto.randomUUID() exists only on pages that came over TLS. */
+export function random_key() {
+    return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('');
 }
 
 /** Resolves after the time, or as soon as `signal` is aborted. */

@@ -1,5 +1,5 @@
 /** What the server has written into the page, from the configuration: [shop] name, currency, locale and
- *  sale-retention-hours. */
+ *  sale-retention-hours, and the decimals of the currency. */
 const {dataset, lang} = document.documentElement;
 
 function known(tag: string) {
@@ -12,15 +12,16 @@ function known(tag: string) {
 
 export const name = dataset['name']!;
 export const locale = known(lang);
-/** For how long the shop knows a purchase by its key. */
+/** For how long the shop knows a purchase or a change by its key. */
 export const retention_ms = Number(dataset['retentionHours']) * 3_600_000;
 
-const prices = new Intl.NumberFormat(locale, {style: 'currency', currency: dataset['currency']!});
-const digits = prices.resolvedOptions().maximumFractionDigits!;
+const money = {style: 'currency', currency: dataset['currency']!} as const;
+/** By ISO 4217; browsers have other numbers for HUF, IQD and more. During an upgrade, the HTML may come from a frontend that
+ *  does not write them. */
+export const decimals = Number(dataset['decimals'] ?? new Intl.NumberFormat(locale, money).resolvedOptions().maximumFractionDigits);
+const prices = new Intl.NumberFormat(locale, {...money, minimumFractionDigits: decimals, maximumFractionDigits: decimals});
 const dates = new Intl.DateTimeFormat(locale, {dateStyle: 'long', timeStyle: 'short'});
 
 /** `cost` is in the smallest unit of the currency. */
-export const price = (cost: number) => prices.format(cost / 10 ** digits);
-/** The opposite, for what people type; NaN for what is no price. */
-export const to_cost = (text: string) => Math.round(Number(text) * 10 ** digits);
+export const price = (cost: number) => prices.format(cost / 10 ** decimals);
 export const date = (iso: string) => dates.format(new Date(iso));

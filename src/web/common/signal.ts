@@ -30,17 +30,32 @@ export function signal<T>(initial: T): Signal<T> {
     };
 }
 
-/** A value in localStorage, the same in all tabs of the browser. In memory only where the browser allows no storage. */
-export function stored<T>(name: string, initial: T): Signal<T> {
+/** The JSON under this name in localStorage; undefined if there is none, or if the browser allows no storage. */
+export function read_storage(name: string): unknown {
+    try {
+        return JSON.parse(localStorage.getItem(name) ?? '');
+    } catch {
+        return undefined;
+    }
+}
+
+/** The path under which this page is served, with a slash at its end. */
+export const prefix = new URL('.', location.href).pathname;
+/** Other programs and other shops may share the origin, and thus its localStorage. */
+export const storage_name = (name: string) => `bookstored:${prefix}${name}`;
+
+/** A value in localStorage, the same in all tabs of the browser. In memory only where the browser allows no storage.
+ *  A stored value that is not `valid` counts as `initial`. */
+export function stored<T>(short_name: string, initial: T, valid: (value: unknown) => value is T): Signal<T> {
+    const name = storage_name(short_name);
     const read = () => {
-        try {
-            return JSON.parse(localStorage.getItem(name) ?? 'null') as T ?? initial;
-        } catch {
-            return initial;
-        }
+        const value = read_storage(name);
+        return valid(value) ? value : initial;
     };
     const state = signal(read());
     addEventListener('storage', event => { if (event.key === name || event.key === null) state.value = read(); });
+    // A page in the browser's back-forward cache gets no events.
+    addEventListener('pageshow', event => { if (event.persisted && read_storage(name) !== undefined) state.value = read(); });
     return {
         get value() { return state.value; },
         set value(next) {

@@ -1,59 +1,38 @@
 /** Stock, prices and orders, for an administrator. The token stays in the memory of this page. */
-import {useEffect, useState} from 'preact/hooks';
+import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
-import {Refusal, backOff, pause, request} from '../common/request';
-import {date, price, to_cost} from '../common/settings';
+import {request} from '../common/request';
+import {date, price} from '../common/settings';
+import {Book, save, set_form, useForm} from './changes';
 
-interface Book { id: number; title: string; topic: string; cost: number; stock: number }
 interface Order { order: number; at: string; lines: {item: number; title: string; quantity: number; cost: number}[]; total: number }
-
-const attempts_max = 5;
 
 const credential = (token: string): Record<string, string> => token ? {Authorization: `Bearer ${token}`} : {};
 
-/** Repeated with the same key, a change is made once. */
-async function change(id: number, body: {delta?: number; cost?: number}, token: string) {
-    const key = Array.from(crypto.getRandomValues(new Uint32Array(4))).join('-');
-    for (let attempt = 1; ; ++attempt) {
-        try {
-            return await request<Book>(`/v1/books/${id}`, {method: 'PATCH', headers: {'Idempotency-Key': key, ...credential(token)}, body});
-        } catch (failure) {
-            if (attempt === attempts_max || failure instanceof Refusal && !failure.temporary) throw failure;
-        }
-        await pause(backOff(attempt));
-    }
-}
-
 function BookRow({found, token}: {found: Book; token: string}) {
+    const form = useForm(found.id);
     const [book, setBook] = useState(found);
-    const [message, setMessage] = useState<{text: string; bad: boolean}>();
+    useEffect(() => { if (form.saved) setBook(form.saved); }, [form.saved]);
     useEffect(() => setBook(found), [found]);
 
-    const save = async (event: SubmitEvent) => {
-        event.preventDefault();
-        const form = event.target as HTMLFormElement;
-        const fields = new FormData(form);
-        const copies = String(fields.get('copies')), cost = String(fields.get('price'));
-        if (!copies && !cost) return;
-        try {
-            setBook(await change(book.id, {...copies && {delta: Number(copies)}, ...cost && {cost: to_cost(cost)}}, token));
-            setMessage({text: 'Saved.', bad: false});
-            form.reset();
-        } catch (failure) {
-            setMessage({text: (failure as Error).message, bad: true});
-        }
-    };
+    const field = (name: 'copies' | 'price', placeholder: string, label: string) => (
+        <input class="field" name={name} inputMode={name === 'price' ? 'decimal' : 'text'} autocomplete="off" placeholder={placeholder}
+            aria-label={`${label}: ${book.title}`} readOnly={form.sent !== undefined} value={form[name]}
+            onInput={event => set_form(book.id, {copies: form.copies, price: form.price, [name]: event.currentTarget.value})} />
+    );
     return (
         <li>
-            <form onSubmit={save}>
+            <form onSubmit={event => { event.preventDefault(); void save(book.id, credential(token)); }}>
                 <span class="title">{book.title}<br /><span class="soft small number">No. {book.id} · {book.topic}</span></span>
                 <span class="number"><strong>{book.stock.toLocaleString()}</strong> in stock</span>
-                <input class="field" name="copies" type="number" step="1" placeholder="+ copies" aria-label={`Copies to add: ${book.title}`} />
+                {field('copies', '+ copies', 'Copies to add')}
                 <span class="number">{price(book.cost)}</span>
-                <input class="field" name="price" type="number" min="0" step="any" placeholder="New price" aria-label={`New price: ${book.title}`} />
-                <button class="button compact">Save</button>
+                {field('price', 'New price', 'New price')}
+                <button class="button compact" aria-disabled={form.busy}>Save</button>
             </form>
-            {message && <p role="status" class={message.bad ? 'bad' : 'good'}>{message.text}</p>}
+            {form.busy && <p role="status" class="soft">Saving…</p>}
+            {form.saved && <p role="status" class="good">Saved.</p>}
+            {form.problem && <p role="status" class="bad">{form.problem}</p>}
         </li>
     );
 }
@@ -61,7 +40,7 @@ function BookRow({found, token}: {found: Book; token: string}) {
 function Stock({token}: {token: string}) {
     const [words, setWords] = useState('');
     const query = new URLSearchParams({limit: '8', ...words.trim() && {q: words.trim()}});
-    const {value, refused} = useAnswer<{books: Book[]}>(`/v1/books?${query}`);
+    const {value, refused} = useAnswer<{books: Book[]}>(`v1/books?${query}`);
     return (
         <div>
             <h3>Stock and prices</h3>
@@ -75,18 +54,22 @@ function Stock({token}: {token: string}) {
 function Orders({token}: {token: string}) {
     const [order, setOrder] = useState<Order>();
     const [problem, setProblem] = useState('');
+    const asking = useRef<AbortController>(null);
     const find = async (event: SubmitEvent) => {
         event.preventDefault();
-        const number = new FormData(event.target as HTMLFormElement).get('number');
+        const number = String(new FormData(event.target as HTMLFormElement).get('number')).trim();
+        asking.current?.abort(); // its answer could come after this one
+        const {signal} = asking.current = new AbortController();
         setOrder(undefined);
         setProblem('');
-        await request<Order>(`/v1/orders/${number}`, {headers: credential(token)}).then(setOrder, (failure: Error) => setProblem(failure.message));
+        await request<Order>(`v1/orders/${encodeURIComponent(number)}`, {headers: credential(token), signal})
+            .then(setOrder, (failure: Error) => { if (!signal.aborted) setProblem(failure.message); });
     };
     return (
         <div>
             <h3>Orders</h3>
             <form class="find" onSubmit={find}>
-                <input class="field" name="number" type="number" min="1" required placeholder="Number of the order" aria-label="Number of the order" />
+                <input class="field" name="number" inputMode="numeric" autocomplete="off" required placeholder="Number of the order" aria-label="Number of the order" />
                 <button class="button">Find</button>
             </form>
             {problem && <p role="alert" class="bad">{problem}</p>}

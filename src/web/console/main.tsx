@@ -89,7 +89,7 @@ function Console() {
         <>
             <header class="top">
                 <p><strong>{name}</strong> <span class="soft">Console{now && ` of frontend-${now.frontend.id}, ${now.frontend.address}`}</span></p>
-                <a href="/">Shop</a>
+                <a href="./">Shop</a>
             </header>
             <main>{now ? <Overview status={now} /> : silent !== null && <Summary now={silence(silent)} />}</main>
         </>

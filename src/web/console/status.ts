@@ -101,7 +101,7 @@ function has_restarted(now: Status, before: Status) {
 }
 
 async function update(before: Status | null, seconds: number) {
-    const now = await request<Status>('/v1/status', {timeout_ms: 3000});
+    const now = await request<Status>('v1/status', {timeout_ms: 3000});
     if (before && has_restarted(now, before)) {
         events.value = [];
     } else if (before) {
@@ -110,7 +110,7 @@ async function update(before: Status | null, seconds: number) {
     }
     const last = events.value.at(-1)?.id ?? 0;
     if (now.last_event !== last) {
-        const news = await request<{events: Event[]}>(`/v1/events?after=${last}`);
+        const news = await request<{events: Event[]}>(`v1/events?after=${last}`);
         events.value = [...events.value, ...news.events].slice(-events_max);
     }
     return now;

@@ -59,7 +59,7 @@ function Actions({cluster, player, selected}: {cluster: Cluster; player: Player;
     const act = async (word: string) => {
         setRefused('');
         try {
-            await request('/command', {method: 'POST', body: {command: `${word} ${name}`}});
+            await request('command', {method: 'POST', body: {command: `${word} ${name}`}});
         } catch (failure) {
             setRefused(failure instanceof Refusal ? failure.message : 'The demo program does not answer.');
         }

@@ -85,7 +85,7 @@ export class Recording {
         for (;;) {
             let size = 0;
             try {
-                const response = await fetch(`/timeline?after=${this.times_ms.at(-1) ?? -1}`, {signal: AbortSignal.timeout(5000)});
+                const response = await fetch(`timeline?after=${this.times_ms.at(-1) ?? -1}`, {signal: AbortSignal.timeout(5000)});
                 const text = await response.text();
                 size = text.length;
                 this.reachable.value = response.ok;
@@ -113,7 +113,7 @@ export class Recording {
 export async function readCluster(): Promise<Cluster> {
     for (;;) {
         try {
-            return await request<Cluster>('/cluster');
+            return await request<Cluster>('cluster');
         } catch {
             await pause(500);
         }

@@ -1,9 +1,10 @@
 /** The catalogue and the page of a book. */
-import {useEffect, useRef, useState} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import {Cover} from './cover';
 import {Heading, Stepper, Trouble} from './parts';
-import {link} from './route';
+import {Options, request} from '../common/request';
+import {keep, kept, link, route, useKept} from './route';
 import {price} from '../common/settings';
 import {add_to_cart, cart, set_quantity} from './stored';
 import {t} from './texts';
@@ -16,9 +17,13 @@ export interface Book {
     stock: number;
 }
 
-interface Page { books: Book[]; next: number | null }
+/** The beginning of a list. */
+interface List<T> { items: T[]; has_more: boolean }
 
 const page_books = 48;
+const page_topics = 200;
+/** The shop refuses a larger `limit`. */
+const limit_max = 1000;
 /** Below this, the page tells how many copies are left. */
 const few = 6;
 
@@ -71,63 +76,88 @@ function Books({books}: {books: Book[]}) {
     );
 }
 
-/** The first ones by name. Books link to every other topic. */
-const topics_shown = 200;
+/** Reads as many items as the `limit` in `path` says, in several requests if necessary. */
+async function read_list<T>(name: string, path: string, options: Options): Promise<List<T>> {
+    const address = new URL(path, location.href);
+    const wanted = Number(address.searchParams.get('limit'));
+    const items: T[] = [];
+    for (;;) {
+        address.searchParams.set('limit', String(Math.min(wanted - items.length, limit_max)));
+        const page = await request<Record<string, unknown>>(address.href, options);
+        items.push(...page[name] as T[]);
+        if (page['next'] === null || items.length >= wanted) return {items, has_more: page['next'] !== null};
+        address.searchParams.set('after', String(page['next']));
+    }
+}
+
+/** A list that grows by `step` items on request. The browser's history keeps its length. */
+function useList<T>(name: 'books' | 'topics', step: number, filter: Record<string, string> = {}) {
+    const [, redraw] = useState({});
+    const wanted = kept<number>(`${name} wanted`) ?? step;
+    const answer = useAnswer(`v1/${name}?${new URLSearchParams({limit: String(wanted), ...filter})}`, (path, options) => read_list<T>(name, path, options));
+    const list = useKept(name, answer);
+    const show_more = () => {
+        keep(`${name} wanted`, list!.items.length + step);
+        redraw({});
+    };
+    return {...answer, list, show_more};
+}
+
 /** As listed last, so that the list is there at once on the next page. */
-let last_topics: string[] = [];
+let last_topics: List<string> = {items: [], has_more: false};
 
 function Topics({chosen, all}: {chosen: string | null; all: boolean}) {
-    last_topics = useAnswer<{topics: string[]}>(`/v1/topics?limit=${topics_shown}`).value?.topics ?? last_topics;
-    const topics = [...last_topics].sort((a, b) => a.localeCompare(b));
+    const {list, show_more} = useList<string>('topics', page_topics);
+    last_topics = list ?? last_topics;
+    const topics = [...last_topics.items].sort((a, b) => a.localeCompare(b));
     if (chosen && !topics.includes(chosen)) topics.unshift(chosen);
+    const box = useRef<HTMLUListElement>(null);
+    useLayoutEffect(() => {
+        // Not scrollIntoView(), which would also move the page.
+        const current = box.current?.querySelector<HTMLElement>('[aria-current]');
+        if (current) box.current!.scrollTo(current.offsetLeft - (box.current!.clientWidth - current.offsetWidth) / 2, current.offsetTop - current.offsetHeight);
+    }, [chosen, topics.indexOf(chosen ?? ''), topics.length < 2]);
     if (topics.length < 2) return null;
     const chip = (label: string, address: string, current: boolean) =>
         <li key={address}><a class="chip" href={address} aria-current={current ? 'page' : undefined}>{label}</a></li>;
     return (
         <nav aria-label={t.topics}>
-            <ul class="topics">
+            <ul ref={box} class="topics">
                 {chip(t.all_books, location.pathname, all)}
                 {topics.map(topic => chip(topic, link({topic}), topic === chosen))}
+                {list?.has_more && <li key="more"><button type="button" class="button" onClick={show_more}>{t.more_topics}</button></li>}
             </ul>
         </nav>
     );
 }
 
 export function Catalogue({topic, words}: {topic: string | null; words: string | null}) {
-    const query = new URLSearchParams({limit: String(page_books)});
-    if (topic) query.set('topic', topic);
-    if (words) query.set('q', words);
-    const path = `/v1/books?${query}`;
-    const {value: first, refused, trouble} = useAnswer<Page>(path);
-    const [more, setMore] = useState(new Map<number, Page>()); // by what they begin after
-    const [after, setAfter] = useState<number | null>(null);
-    const {value: added, trouble: trouble_with_more} = useAnswer<Page>(after === null ? null : `${path}&after=${after}`);
-    useEffect(() => { setMore(new Map()); setAfter(null); }, [path]);
-    useEffect(() => { if (after !== null && added) setMore(old => new Map(old).set(after, added)); }, [added]);
-
-    const pages = first ? [first, ...more.values()] : [];
-    const books = pages.flatMap(page => page.books);
-    const next = pages.at(-1)?.next;
-
+    const {list, show_more, refused, trouble} = useList<Book>('books', page_books, {...topic && {topic}, ...words && {q: words}});
+    useLayoutEffect(() => {
+        // After Back, the keyboard continues at the book that was opened.
+        const followed = [...document.querySelectorAll<HTMLAnchorElement>('.book-link')].find(anchor => anchor.search === kept('followed'));
+        followed?.focus({preventScroll: true});
+    }, [route.value]);
+    const is_long = list !== undefined && list.items.length >= page_books;
     return (
         <>
             <Topics chosen={topic} all={!topic && !words} />
             <Heading unseen={!words}>{words ? t.found(words) : topic ?? t.all_books}</Heading>
             <Trouble shown={trouble} />
             {refused && <p role="alert">{refused.detail}</p>}
-            <Books books={books} />
-            {first && books.length === 0 && <p class="empty">{words ? t.nothing_found : t.no_books}</p>}
-            {next != null && (
-                <p class="more"><button type="button" class="button" onClick={() => setAfter(next)}>{t.more}</button></p>
-            )}
-            <Trouble shown={trouble_with_more} />
+            <Books books={list?.items ?? []} />
+            {list?.items.length === 0 && <p class="empty">{words ? t.nothing_found : t.no_books}</p>}
+            {list?.has_more && <p class="more"><button type="button" class="button" onClick={show_more}>{t.more}</button></p>}
+            <Trouble shown={trouble && is_long} />
         </>
     );
 }
 
 export function BookPage({id}: {id: string}) {
-    const {value: book, refused, trouble} = useAnswer<Book>(`/v1/books/${encodeURIComponent(id)}`);
-    const {value: others} = useAnswer<Page>(book ? `/v1/books?${new URLSearchParams({topic: book.topic, limit: '7'})}` : null);
+    const answer = useAnswer<Book>(`v1/books/${encodeURIComponent(id)}`);
+    const {refused, trouble} = answer;
+    const book = useKept('book', answer);
+    const others = useKept('related', useAnswer<{books: Book[]}>(book ? `v1/books?${new URLSearchParams({topic: book.topic, limit: '7'})}` : null));
     if (refused) return <><Heading>{t.no_such_book}</Heading><p><a href={location.pathname}>{t.browse}</a></p></>;
     if (!book) return <Trouble shown={trouble} />;
     const related = others?.books.filter(other => other.id !== book.id).slice(0, 6) ?? [];

@@ -8,7 +8,7 @@ import {Notice} from './parts';
 import {CartPage, OrderPage, OrdersPage} from './purchases';
 import {go, link, route} from './route';
 import {name} from '../common/settings';
-import {cart, copies} from './stored';
+import {adopt_bare_names, cart, copies} from './stored';
 import {t} from './texts';
 
 const search_pause_ms = 150;
@@ -57,7 +57,7 @@ function Shop() {
             </header>
             <main>
                 {elsewhere && purchase.state === 'sent' && <Notice kind="info">{purchase.attempts > 0 ? t.still_buying : t.buying}</Notice>}
-                {elsewhere && purchase.state === 'refused' && <Notice kind="bad">{t.refused} <a href="?cart">{t.cart}</a></Notice>}
+                {elsewhere && (purchase.state === 'refused' || purchase.state === 'repriced') && <Notice kind="bad">{t.refused} <a href="?cart">{t.cart}</a></Notice>}
                 {purchase.state === 'bought' && !query.has('order') && elsewhere && (
                     <Notice kind="info">{t.thanks}: <a href={link({order: purchase.order})}>{t.order(purchase.order)}</a></Notice>
                 )}
@@ -67,5 +67,6 @@ function Shop() {
     );
 }
 
+adopt_bare_names();
 resume();
 render(<Shop />, document.getElementById('page')!);

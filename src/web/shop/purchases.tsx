@@ -1,18 +1,21 @@
 /** The cart with its checkout, an order, and all orders of this browser. */
-import {useEffect} from 'preact/hooks';
+import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import {Book} from './books';
 import {Order, buy, progress} from './checkout';
 import {Cover} from './cover';
 import {Heading, Notice, Stepper, Trouble} from './parts';
 import {link} from './route';
+import {request} from '../common/request';
 import {date, price} from '../common/settings';
 import {Line, cart, orders, purchase, set_cost, set_quantity, total} from './stored';
 import {t} from './texts';
 
 function CartLine({line}: {line: Line}) {
-    const {value: book} = useAnswer<Book>(`/v1/books/${line.item}`);
-    useEffect(() => { if (book && book.cost !== line.cost) set_cost(line.item, book.cost); }, [book, line.cost]);
+    const {value: book} = useAnswer<Book>(`v1/books/${line.item}`);
+    // Only when the book was read: a refused purchase or another tab may know a newer price.
+    useEffect(() => { if (book && book.cost !== line.cost) set_cost(line.item, book.cost); }, [book]);
+    const [first_cost] = useState(line.cost);
     const stock = book?.stock ?? Infinity;
     return (
         <li class="line">
@@ -20,6 +23,7 @@ function CartLine({line}: {line: Line}) {
             <div>
                 <h2 class="line-title"><a href={link({book: line.item})}>{line.title}</a></h2>
                 <p class="soft number">{price(line.cost)}</p>
+                {line.cost !== first_cost && <p class="stock low number">{t.former_price(price(first_cost))}</p>}
                 {stock < line.quantity && <p class="stock none">{stock === 0 ? t.sold_out : t.few_left(stock)}</p>}
             </div>
             <Stepper title={line.title} quantity={line.quantity} most={stock} change={quantity => set_quantity(line.item, quantity)} />
@@ -34,6 +38,8 @@ function Outcome() {
     const {lines} = cart.use();
     if (now.state === 'sent' && now.attempts > 0) return <Notice kind="info">{t.still_buying}</Notice>;
     if (now.state === 'unknown') return <Notice kind="warn">{t.unknown} <span class="mono">{now.key}</span></Notice>;
+    if (now.state === 'repriced' && now.problem.total === total(lines))
+        return <Notice kind="warn"><p><strong>{t.refused}</strong></p><p>{t.new_total(price(total(lines)), price(now.before))}</p></Notice>;
     if (now.state !== 'refused') return null;
     const title = (item: number) => lines.find(line => line.item === item)?.title ?? String(item);
     return (
@@ -48,7 +54,7 @@ export function CartPage() {
     const {lines} = cart.use();
     const pending = purchase.use();
     const buying = progress.use().state === 'sent';
-    const shown = buying && pending ? pending.lines : lines;
+    const shown = pending?.lines ?? lines; // the button continues a purchase of another tab
     // A line that was removed had the focus.
     useEffect(() => { if (document.activeElement === document.body) document.querySelector('h1')!.focus({preventScroll: true}); }, [shown.length]);
     return (
@@ -59,10 +65,13 @@ export function CartPage() {
                 ? <p class="empty">{t.empty_cart} <a href={location.pathname}>{t.browse}</a></p>
                 : (
                     <div class="checkout">
-                        <ul class="card lines" inert={buying}>{shown.map(line => <CartLine key={line.item} line={line} />)}</ul>
+                        <ul class="card lines" inert={buying || pending !== null}>{shown.map(line => <CartLine key={line.item} line={line} />)}</ul>
                         <section class="card summary">
                             <p class="sum"><span>{t.total}</span><span class="number">{price(total(shown))}</span></p>
-                            <button type="button" class="button main" disabled={buying} onClick={buy}>
+                            {/* The second click of a double click, or a key that is held, must not accept a new total. */}
+                            <button type="button" class="button main" disabled={buying}
+                                onClick={event => { if (event.detail < 2) buy(); }}
+                                onKeyDown={event => { if (event.repeat && event.key === 'Enter') event.preventDefault(); }}>
                                 {buying ? t.buying : t.buy(price(total(shown)))}
                             </button>
                         </section>
@@ -74,7 +83,8 @@ export function CartPage() {
 
 export function OrderPage({number}: {number: number}) {
     const known = orders.use().find(order => order.order === number);
-    const {value: order, refused, trouble} = useAnswer<Order>(known ? `/v1/orders/${number}` : null, {'Idempotency-Key': known?.key ?? ''});
+    const {value: order, refused, trouble} = useAnswer<Order>(known ? `v1/orders/${number}` : null,
+        (path, options) => request(path, {...options, headers: {'Idempotency-Key': known!.key}}));
     const now = progress.use();
     const is_new = now.state === 'bought' && now.order === number;
     useEffect(() => () => { if (progress.value.state === 'bought') progress.value = {state: 'idle'}; }, []);

@@ -1,5 +1,7 @@
 /** The address bar: what is shown is in the query, as in /?book=3, so that every page has an address and the browser's
  *  buttons work. */
+import {useLayoutEffect} from 'preact/hooks';
+import {Answer} from '../common/answer';
 import {signal} from '../common/signal';
 
 const parse = () => new URLSearchParams(location.search);
@@ -15,6 +17,22 @@ export function go(address: string, {replace = false} = {}) {
     route.value = parse();
 }
 
+/** What `keep` has stored with the present entry of the browser's history. */
+export const kept = <T>(name: string) => (history.state as Record<string, T> | null)?.[name];
+
+export function keep(name: string, value: unknown) {
+    try {
+        history.replaceState({...history.state, [name]: value}, '');
+    } catch { /* browsers limit the size and the rate */ }
+}
+
+/** The value of an answer; until it comes, the one that this entry of the history had. After Back or a reload, the page
+ *  thus has its former height at once, which the browser needs to scroll to the former place. */
+export function useKept<T>(name: string, {value, current}: Answer<T>) {
+    useLayoutEffect(() => { if (current) keep(name, value); }, [value, current, route.value]);
+    return current ? value : kept<T>(name) ?? value;
+}
+
 addEventListener('popstate', () => { route.value = parse(); });
 
 /** Links within the shop do not load the page again. */
@@ -23,6 +41,7 @@ addEventListener('click', event => {
     if (!anchor || anchor.origin !== location.origin || anchor.pathname !== location.pathname || anchor.hash) return;
     if (event.defaultPrevented || event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return;
     event.preventDefault();
+    keep('followed', anchor.search);
     go(anchor.search || anchor.pathname);
     scrollTo(0, 0);
 });

@@ -1,5 +1,6 @@
 /** What this browser remembers: the cart, a purchase that has no answer yet, and past orders. */
-import {stored} from '../common/signal';
+import {random_key} from '../common/request';
+import {prefix, read_storage, storage_name, stored} from '../common/signal';
 
 export interface Line {
     item: number;
@@ -15,6 +16,11 @@ export interface Cart {
     lines: Line[];
 }
 
+/** A purchase that was sent at the time `since`. */
+export interface Purchase extends Cart {
+    since: number;
+}
+
 export interface Bought {
     order: number;
     key: string;
@@ -26,14 +32,35 @@ export interface Bought {
 
 const orders_max = 200;
 
-export const cart = stored<Cart>('cart', {key: '', lines: []});
-/** A purchase that was sent at the time `since`. */
-export const purchase = stored<Cart & {since: number} | null>('purchase', null);
-export const orders = stored<Bought[]>('orders', []);
+/** Whether `value` is an object whose members have these types. */
+function has(value: unknown, types: Record<string, 'number' | 'string'>): value is Record<string, unknown> {
+    return value instanceof Object && Object.entries(types).every(([name, type]) => typeof Reflect.get(value, name) === type);
+}
 
-/** 128 random bits. crypto.randomUUID() exists only on pages that came over TLS. */
-function random_key() {
-    return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('');
+const is_line = (value: unknown) => has(value, {item: 'number', title: 'string', cost: 'number', quantity: 'number'});
+const is_cart = (value: unknown): value is Cart => has(value, {key: 'string'}) && Array.isArray(value['lines']) && value['lines'].every(is_line);
+const is_purchase = (value: unknown): value is Purchase => has(value, {since: 'number'}) && is_cart(value);
+const is_bought = (value: unknown): value is Bought =>
+    has(value, {order: 'number', key: 'string', at: 'string', total: 'number', expected: 'number'}) && Array.isArray(value['titles']);
+
+export const cart = stored<Cart>('cart', {key: '', lines: []}, is_cart);
+export const purchase = stored<Purchase | null>('purchase', null, is_purchase);
+export const orders = stored<Bought[]>('orders', [], value => Array.isArray(value) && value.every(is_bought));
+
+/** Takes over what earlier releases stored under the bare names, which they did only at the path /. Values of another shape
+ *  belong to other programs and stay. */
+export function adopt_bare_names() {
+    if (prefix !== '/') return;
+    for (const [name, state, valid] of [['cart', cart, is_cart], ['purchase', purchase, is_purchase]] as const) {
+        const value = read_storage(name);
+        if (!valid(value) || value.lines.length === 0 || state.value?.lines.length) continue;
+        state.value = value;
+        if (valid(read_storage(storage_name(name)))) localStorage.removeItem(name); // unless the storage is full
+    }
+    const listed = read_storage('orders');
+    const is_new = ({key}: Bought) => !orders.value.some(known => known.key === key);
+    const added = Array.isArray(listed) ? listed.filter(is_bought).filter(is_new) : [];
+    if (added.length > 0) orders.value = [...orders.value, ...added].sort((a, b) => b.at.localeCompare(a.at)).slice(0, orders_max);
 }
 
 export function set_lines(lines: Line[]) {
