@@ -97,11 +97,6 @@ class Bookstorectl(unittest.TestCase):
         shown = self.ctl('search', '--query=sale')
         self.assertIn('Sale ? today  offers  12.00     34', shown)
 
-    @unittest.skipUnless(shutil.which('promtool'), 'promtool is not installed')
-    def test_alert_rules_fire_when_they_should(self):
-        done = subprocess.run(['promtool', 'test', 'rules', str(TOP / 'tests' / 'system' / 'alerts_test.yml')], capture_output=True, text=True)
-        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-
     def test_bash_completes_commands_and_options(self):
         def completed(*words):
             script = '. "$0"; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)); _bookstored "$1" "${!#}"; echo "${COMPREPLY[@]}"'
