@@ -95,7 +95,7 @@ class DemoTest(unittest.TestCase):
     def test_the_page_opens_on_a_desktop(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         opener, opened = folder / 'xdg-open', folder / 'opened'
-        opener.write_text(f'#!/bin/sh\ncd {folder}; (echo "$1"; ls -l /proc/self/fd) >new; mv new opened\n')
+        opener.write_text('#!/bin/sh\ncd "${0%/*}"; (echo "$1"; ls -l /proc/self/fd) >new; mv new opened\n')
         opener.chmod(0o700)
         _, terminal = (self.enterContext(open(end, 'rb')) for end in os.openpty())
         desktop = {**os.environ, 'DISPLAY': ':0', 'PATH': f'{folder}:{os.environ["PATH"]}'}
