@@ -118,6 +118,7 @@ json::object to_json(const offline::BackupContents& contents) {
             {"bytes", contents.bytes},
             {"books", contents.books},
             {"orders", contents.orders},
+            {"sales", contents.keys},
             {"unrecorded", contents.unrecorded},
             {"order", to_json(contents.summary.order)},
             {"catalog", to_json(contents.summary.catalog)}};
@@ -213,10 +214,9 @@ const Command backup_command{
         "answered before the command began, and some of those that were answered meanwhile. See restore, "
         "and\n"
         "verify FILE.\n"
-        "FILE may be -: the backup is verified in $TMPDIR or /var/tmp and then written to the standard "
-        "output,\n"
-        "and the summary goes to the standard error. Doctor and the metrics count only a backup that "
-        "succeeded.\n"
+        "FILE may be -: the backup is verified in $TMPDIR or /var/tmp, then written to the standard\n"
+        "output; the summary goes to the standard error. Doctor and the metrics count a backup when it is\n"
+        "on the disk, or when the reader of the pipe has taken it: check that reader's exit status, too.\n"
         "\nExit status: 0 done; 1 failed, nothing is kept; 2 bad usage.\n",
     .options = backup_options,
     .arguments_min = 1,

@@ -183,6 +183,7 @@ BackupReader::BackupReader(const std::filesystem::path& file)
         if (!catalog_.tables()[table].archived) catalog_.load(table, row);
     });
     contents_.books = catalog_.size();
+    contents_.keys = catalog_.outcome_count();
 }
 
 void BackupReader::visit_catalog(const VisitRow& visit) {

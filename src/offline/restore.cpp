@@ -89,12 +89,24 @@ std::uint64_t write_state(const std::filesystem::path& folder, BackupReader& bac
     return write(*state, backup, {part.version, part.term});
 }
 
+/// A service of another user has to pass through them, whatever the umask is.
+void create_parents(const std::filesystem::path& directory) {
+    namespace fs = std::filesystem;
+    const fs::path parent = (directory.has_filename() ? directory : directory.parent_path()).parent_path();
+    if (fs::exists(parent)) return;
+    create_parents(parent);
+    storage::create_directory_durably(parent);
+    fs::permissions(parent, fs::perms::group_read | fs::perms::group_exec | fs::perms::others_read | fs::perms::others_exec,
+                    fs::perm_options::add);
+}
+
 } // namespace
 
 Restored restore_backup(const std::filesystem::path& file, const std::filesystem::path& directory,
                         const RestoreTarget& target) {
     BackupReader backup(file);
     const PrivateUmask private_files;
+    create_parents(std::filesystem::absolute(directory));
     const storage::DataDirectory data(
         std::filesystem::absolute(directory));           // SQLite reads "file:..." as a URI
     give_to_owner_of(data.path(), data.path() / "lock"); // it stays, also after a failure

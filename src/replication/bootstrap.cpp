@@ -339,6 +339,7 @@ void Bootstrap::ask(unsigned slot) {
 
 void Bootstrap::answered(unsigned slot, const base::result<std::string>& answer) {
     others_[slot].asking = false;
+    others_[slot].failed = answer.has_error();
     if (answer.has_error() && answer.error() == base::Errc::invalid_argument)
         warn(slot, "a peer refuses this replica's configuration: compare the configuration files");
     if (answer.has_value()) {
@@ -394,14 +395,30 @@ void Bootstrap::learn(const PeerInfo& info) {
     if (decided_) return;
     if (info.initial_members.empty()) return form_if_agreed();
     if (info.initial_members.size() != others_.size()) return;
+    const bool is_member = info.initial_members[node_.options.slot] == node_.identity.node;
+    const bool refuses = !is_member && node_.options.first_start.value_or(false);
+    if (!is_member && !refuses && !info.has_leader && !is_only_founder(info)) return;
     decided_ = true;
-    if (info.initial_members[node_.options.slot] != node_.identity.node &&
-        node_.options.first_start.value_or(false))
+    if (refuses)
         return node_.fail_fatally(
             "the " + node_.options.group +
             " group exists already, without this replica: start it with --first-start=0 to have it "
             "brought up to date by the others");
     found_group(info.initial_members, info.generation);
+}
+
+/// Joining cannot be undone, so the choice between rivals is left to the operator.
+bool Bootstrap::is_only_founder(const PeerInfo& info) const {
+    const auto is_founder = [](const PeerInfo& peer) {
+        return peer.generation > 0 && peer.slot < peer.initial_members.size() &&
+               peer.initial_members[peer.slot] == peer.node;
+    };
+    for (unsigned slot = 0; slot < others_.size(); ++slot) {
+        const Other& other = others_[slot];
+        if (slot == node_.options.slot || slot == info.slot || other.failed) continue;
+        if (!other.info || (is_founder(*other.info) && other.info->generation >= info.generation)) return false;
+    }
+    return is_founder(info);
 }
 
 /// All members have to agree on the same list. A replica that knows only an old node id of a member, whose
@@ -493,8 +510,8 @@ bool Bootstrap::founder_may_lead(const Survey& found) {
 std::string Bootstrap::held_reason(const Survey& found) const {
     if (!found.rivals.empty())
         return "the " + node_.options.group + " group has other data at " + found.rivals +
-               ": restore or recover only one replica. Keep the data directory of one, move those of the "
-               "others away, and start them again";
+               ": restore or recover only one replica. Choose the one to keep. Stop all others, then move their "
+               "data directories away, then start them again";
     if (!node_.identity.only_voter) return "no leader";
     if (!node_.identity.provisional)
         return "asking the other replicas whether the group runs without this one";
@@ -575,7 +592,7 @@ std::string Bootstrap::superseded_reason() const {
     if (node_.identity.provisional)
         return "the " + node_.options.group +
                " group runs with the data of another replica: to join it, move this data directory away and "
-               "start with --first-start=0";
+               "start with --first-start=0. To keep this data instead, stop all replicas and run bookstorectl recover";
     return "the " + node_.options.group +
            " group was recovered as a new cluster without this replica (generation " +
            std::to_string(node_.identity.superseded_by) + ", this one is of " +
@@ -584,6 +601,9 @@ std::string Bootstrap::superseded_reason() const {
 }
 
 std::string Bootstrap::waiting_reason() const {
+    const auto has_group = [](const Other& other) { return other.info && !other.info->initial_members.empty(); };
+    if (std::ranges::any_of(others_, has_group))
+        return "the group has no leader yet: see /readyz of the replicas that have data";
     std::string missing;
     for (unsigned slot = 0; slot < others_.size(); ++slot) {
         if (slot == node_.options.slot || others_[slot].info) continue;

@@ -61,7 +61,7 @@ base::result<PeerInfo> decode_peer_info(std::string_view bytes);
 /// formed group, and every one has heard of exactly the same nodes, these nodes form the group. All replicas
 /// come to the same list, because a node id is durable before it is sent. A replica that knows a formed group
 /// sends its initial members, so no second group forms; a replica that is not among them joins as a new
-/// member.
+/// member, when that group has a leader or a founder without a known rival.
 ///
 /// `restore` and `recover` make a group of one voter, the founder. An operator can run them on several
 /// replicas, whose groups are then rivals. So a founder is held back from Raft until it has asked every other
@@ -88,6 +88,7 @@ private:
     struct Other {
         std::optional<PeerInfo> info;
         bool asking = false;
+        bool failed = false; ///< the last call, for any reason
         bool absent = false; ///< a call has failed, and not by a time-out
         base::TimePoint told_at{};
         std::string problem; ///< logged last, so that it is logged once
@@ -108,6 +109,7 @@ private:
     bool leads_alone() const;
     bool group_has_leader() const;
     bool has_nothing() const;
+    bool is_only_founder(const PeerInfo& info) const;
     PeerInfo own_info() const;
     std::vector<consensus::NodeId> candidates() const;
 

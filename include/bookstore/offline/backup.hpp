@@ -37,6 +37,7 @@ struct BackupContents {
     std::uint64_t orders = 0;     ///< that are restored
     std::uint64_t unrecorded = 0; ///< sales without an order; a restored shop records the orders
     std::uint64_t bytes = 0;
+    std::uint64_t keys = 0; ///< that are remembered
 };
 
 /// Thread: any one at a time; blocks. Failures throw std::runtime_error (or derived) that names the file.

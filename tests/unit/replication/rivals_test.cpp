@@ -126,6 +126,36 @@ TEST_CASE("replicas that were all restored wait until the operator keeps one") {
     CHECK(group.add(1, "a").value().outcome == "2");
 }
 
+TEST_CASE("an empty replica does not choose between rivals") {
+    Rivals group;
+    for (unsigned slot = 0; slot < 3; ++slot) {
+        group.restore(slot);
+        group.start(slot);
+    }
+    for (const unsigned slot : {1U, 0U}) { // host by host
+        CHECK(group.nobody_leads());
+        group.crash(slot);
+        group.lose_disk(slot);
+        group.start(slot);
+    }
+    REQUIRE(group.run_until_voter(0));
+    REQUIRE(group.run_until_voter(1));
+    CHECK(group.identity(0).initial_members[2] == group.identity(2).node);
+}
+
+TEST_CASE("a data directory of the former group does not keep a restored one from starting") {
+    Rivals group;
+    group.restore(0);
+    group.lose_disk(1);
+    group.start(2);
+    group.start(1);
+    CHECK(group.nobody_leads());
+    CHECK_THAT(group.reason(1), Contains("no leader"));
+    group.start(0);
+    REQUIRE(group.run_until_voter(1));
+    CHECK(group.add(0, "a").value().outcome == "2");
+}
+
 TEST_CASE("a restored replica that lost to another one does not win the next empty disk") {
     Rivals group;
     group.lose_all_disks();
