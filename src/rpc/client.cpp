@@ -82,7 +82,7 @@ void Client::notify(Method method, std::string_view message) {
     frame.kind = FrameKind::message;
     frame.method = method;
     frame.payload = message;
-    if (!send(frame)) context_->metrics.messages_dropped.Increment();
+    if (!send(frame)) context_->metrics.count_dropped_message();
 }
 
 void Client::call(Method method, std::string_view request, base::TimePoint deadline,

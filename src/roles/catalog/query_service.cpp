@@ -187,6 +187,7 @@ http::Response resync_response(const http::Request& request, const shop::Catalog
     }
     auto response = http::json_response(body + "]");
     response.with("Bookstore-Unconfirmed", std::to_string(state.unconfirmed_count()));
+    response.with("Bookstore-Unsettled", std::to_string(state.unconfirmed_count())); // its obsolete name
     if (state.size() + state.outcome_count() <= resync_digest_rows_max)
         response.with("Bookstore-Digest", json::hex(state.recompute_digest()));
     return response;
