@@ -6,7 +6,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, STEADY, TIMEOUT_S, UNHURRIED, Shop, wait_until
 
 
 def order(shop, total, key=None, frontend=0):
@@ -25,6 +25,12 @@ class YenShop(unittest.TestCase):
         cls.shop.start()
         for frontend in (0, 1):
             wait_until(lambda: order(cls.shop, 0, frontend=frontend).status == 409, what='the newest feature level')
+        wait_until(cls.matches_quoted_keys, what='the catalog knowing keys in quotes')
+
+    @classmethod
+    def matches_quoted_keys(cls):
+        key = str(uuid.uuid4())
+        return cls.shop.bought((2, 1), key=key) == cls.shop.bought((2, 1), key=f'"{key}"')
 
     def setUp(self):
         self.set_cost(200)
@@ -91,6 +97,32 @@ class YenShop(unittest.TestCase):
             bought = self.shop.bought((2, 1), key=first)
             self.assertEqual(bought, self.shop.bought((2, 1), key=second, frontend=1))
             self.assertEqual(before - 1, self.stock())
+
+
+class FailingLeaders(unittest.TestCase):
+    def test_each_key_buys_once_and_at_its_total_while_prices_change_and_leaders_die(self):
+        books = [{'id': 2, 'title': 'Knots', 'topic': 'sea', 'cost': 200, 'stock': 1000}]
+        with Shop(3, 3, 2, UNHURRIED, books=books) as shop, ThreadPoolExecutor(8) as buyers:
+            def decided(total, key, frontend):
+                return wait_until(lambda: (answer := order(shop, total, key, frontend)).status != 503 and answer)
+
+            shop.start()
+            asked = {}
+            for turn in range(12):
+                for n in range(8):
+                    total, key = 200 + n % 2, f'{turn}-{n}'
+                    asked[key] = total, buyers.submit(decided, total, key, n // 4)
+                if turn in (4, 8):
+                    asked[f'{turn}-0'][1].result()
+                    shop.wait_leader('catalog' if turn == 4 else 'order').kill()
+                wait_until(lambda: shop.patch('/v1/books/2', {'cost': 200 + turn % 2}).status == 200)
+            answers = {key: (total, answer.result()) for key, (total, answer) in asked.items()}
+            self.assertEqual({201, 409}, {answer.status for _, answer in answers.values()})
+            for key, (total, answer) in answers.items():
+                self.assertEqual(answer.status == 201, answer.json()['total'] == total)
+                self.assertEqual(answer.json(), decided(total, f'"{key}"', 0).json())
+            sold = sum(answer.status == 201 for _, answer in answers.values())
+            self.assertEqual(1000 - sold, wait_until(lambda: shop.get('/v1/books/2').json().get('stock')))
 
 
 class ShopBeforeItsUpgrade(unittest.TestCase):

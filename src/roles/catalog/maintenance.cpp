@@ -46,7 +46,10 @@ void CatalogMaintenance::stop() {
 
 void CatalogMaintenance::schedule() {
     if (stopped_) return;
-    const bool opening = !replica_.state().open() && problem_.empty();
+    // The rules for keys should be in place before the first sale.
+    const shop::CatalogState& state = replica_.state();
+    const bool opening =
+        state.open() ? state.waits_for_order_number() && !state.matches_quoted_keys() : problem_.empty();
     timer_ = context_.scheduler.after(opening ? interval_until_open : interval, [this] {
         net::spawn(context_.executor, "catalog maintenance", [this] { return run(); });
     });
@@ -151,6 +154,9 @@ std::optional<shop::CatalogCommand> CatalogMaintenance::next_key_command(base::T
         return shop::LimitMemory{context_.config.remembered_bytes_max};
     if (!state.hashes_keys() && replica_.status().feature_level >= shop::HashKeys::feature_level)
         return shop::HashKeys{};
+    if (!state.matches_quoted_keys() &&
+        replica_.status().feature_level >= shop::MatchQuotedKeys::feature_level)
+        return shop::MatchQuotedKeys{};
     if (const auto old = state.forgettable(expired_keys(now), keys_per_command); old != shop::ForgetKeys{})
         return old;
     return next_key_age(now);
