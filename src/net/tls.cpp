@@ -101,13 +101,15 @@ Validity validity_of(const X509* certificate) {
 std::vector<Validity> verify_chain(SSL_CTX* context, const TlsFiles& files, int purpose,
                                    std::optional<base::WallTime> now = std::nullopt) {
     X509* certificate = SSL_CTX_get0_certificate(context);
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get0_chain_certs(context, &chain);
     if (files.authority.empty()) {
         if (X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) != 1)
             refuse(files.certificate, "it is not a certificate for servers");
+        // Only the issuer: browsers may have another path above it.
+        if (sk_X509_num(chain) > 0) return {validity_of(certificate), validity_of(sk_X509_value(chain, 0))};
         return {validity_of(certificate)};
     }
-    STACK_OF(X509)* chain = nullptr;
-    SSL_CTX_get0_chain_certs(context, &chain);
     const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),
                                                                                 &X509_STORE_CTX_free);
     if (!check || X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context), certificate, chain) != 1)
@@ -190,8 +192,8 @@ std::string why_invalid_at(const Tls& tls, base::WallTime now) {
          verify_chain(&tls.context(), tls.files(), X509_PURPOSE_SSL_SERVER, now)) {
         if (now >= until) return subject + " has expired; it was valid until " + base::to_iso8601(until);
         if (now < from) return subject + " is not yet valid; it is valid from " + base::to_iso8601(from);
-        subject = tls.files().certificate.string() + ": its authority, judging by " +
-                  tls.files().authority.string() + ",";
+        subject = tls.files().certificate.string() + ": its authority";
+        if (!tls.files().authority.empty()) subject += ", judging by " + tls.files().authority.string() + ",";
     }
     return "";
 }

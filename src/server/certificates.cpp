@@ -47,6 +47,15 @@ std::vector<net::WatchedTls*> Certificates::all() {
 }
 
 std::vector<std::string> check_certificates(const cluster::Config& config, base::WallTime now) {
+    std::error_code ignored;
+    if (!names_a_process(config) && !config.public_cert_file.empty() &&
+        !std::filesystem::exists(config.public_cert_file, ignored)) {
+        cluster::Config without = config; // this host may have no frontend
+        without.public_cert_file.clear();
+        auto warnings = check_certificates(without, now);
+        warnings.push_back(config.public_cert_file.string() + ": there is no such file; frontends need it");
+        return warnings;
+    }
     Certificates certificates(config);
     for (const net::WatchedTls* tls : certificates.all())
         if (const std::string fault = net::why_invalid_at(tls->current(), now); !fault.empty())

@@ -261,6 +261,9 @@ class PublicCertificates(WithFiles):
         self.refuses('public_cert.pem: it has expired', public_cert=expired.certificate, public_key=expired.key)
         self.assertIn('public_cert.pem: it has expired', self.check().stderr)
         self.assertIn('public_cert.pem: it has expired', self.findings('certificates')[0]['problem'])
+        expired_issuer = Pair(self.public_root, AUTHORITY, dates=EXPIRED, again=self.issuer)
+        self.refuses('its authority has expired', public_cert=new.certificate + expired_issuer.certificate,
+                     public_key=new.key)
         self.assertEqual(self.first.certificate, shown_at(self.public, self.public_root.certificate))
         self.put(public_cert=new.certificate + self.issuer.certificate, public_key=new.key)
         self.wait_shown(new, self.public, self.public_root)
@@ -284,6 +287,10 @@ class PublicCertificates(WithFiles):
             self.assertEqual(2, done.returncode)
             self.assertIn('public_key.pem: it cannot be read: No such file', done.stderr)
         self.assertEqual(0, self.check(self.shop['catalog', 0]).returncode)
+        (self.shop.folder / 'public_cert.pem').unlink()
+        without_role = run(BIN / 'bookstored', '--check-config', f'--config={self.shop.config}')
+        self.assertEqual(0, without_role.returncode)
+        self.assertIn('frontends need it', without_role.stderr)
 
 
 class Init(unittest.TestCase):
