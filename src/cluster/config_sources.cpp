@@ -251,6 +251,10 @@ CommandLine settings_of_command_line(int argc, const char* const* argv) {
     for (const po::option& option : parse_arguments(argc, argv)) {
         const std::string value = option.value.empty() ? "" : option.value.front();
         const std::string& name = option.string_key;
+        if (option.position_key != -1 && value == "-h") {
+            result.help = true;
+            continue;
+        }
         if (option.position_key != -1)
             throw ConfigError("'" + spelled_out(value) + "': not an option; allowed is what --help lists");
         const auto* flag =

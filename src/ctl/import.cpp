@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -184,7 +185,8 @@ struct Decimals {
 
 awaitable<Decimals> find_decimals(Context& context) {
     Decimals decimals;
-    if (const auto currency = context.options.setting("currency")) {
+    if (auto currency = context.options.setting("currency")) {
+        boost::to_upper(*currency, std::locale::classic());
         if (!context.options.has("dry-run") || !base::is_currency(*currency))
             throw UsageError("--currency=" + *currency +
                              ": allowed is a code of ISO 4217, e.g. JPY, with --dry-run");

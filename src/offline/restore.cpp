@@ -96,7 +96,9 @@ void create_parents(const std::filesystem::path& directory) {
     if (fs::exists(parent)) return;
     create_parents(parent);
     storage::create_directory_durably(parent);
-    fs::permissions(parent, fs::perms::group_read | fs::perms::group_exec | fs::perms::others_read | fs::perms::others_exec,
+    fs::permissions(parent,
+                    fs::perms::group_read | fs::perms::group_exec | fs::perms::others_read |
+                        fs::perms::others_exec,
                     fs::perm_options::add);
 }
 

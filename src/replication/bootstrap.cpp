@@ -416,7 +416,8 @@ bool Bootstrap::is_only_founder(const PeerInfo& info) const {
     for (unsigned slot = 0; slot < others_.size(); ++slot) {
         const Other& other = others_[slot];
         if (slot == node_.options.slot || slot == info.slot || other.failed) continue;
-        if (!other.info || (is_founder(*other.info) && other.info->generation >= info.generation)) return false;
+        if (!other.info || (is_founder(*other.info) && other.info->generation >= info.generation))
+            return false;
     }
     return is_founder(info);
 }
@@ -510,7 +511,8 @@ bool Bootstrap::founder_may_lead(const Survey& found) {
 std::string Bootstrap::held_reason(const Survey& found) const {
     if (!found.rivals.empty())
         return "the " + node_.options.group + " group has other data at " + found.rivals +
-               ": restore or recover only one replica. Choose the one to keep. Stop all others, then move their "
+               ": restore or recover only one replica. Choose the one to keep. Stop all others, then move "
+               "their "
                "data directories away, then start them again";
     if (!node_.identity.only_voter) return "no leader";
     if (!node_.identity.provisional)
@@ -592,7 +594,8 @@ std::string Bootstrap::superseded_reason() const {
     if (node_.identity.provisional)
         return "the " + node_.options.group +
                " group runs with the data of another replica: to join it, move this data directory away and "
-               "start with --first-start=0. To keep this data instead, stop all replicas and run bookstorectl recover";
+               "start with --first-start=0. To keep this data instead, stop all replicas and run "
+               "bookstorectl recover";
     return "the " + node_.options.group +
            " group was recovered as a new cluster without this replica (generation " +
            std::to_string(node_.identity.superseded_by) + ", this one is of " +
@@ -601,7 +604,9 @@ std::string Bootstrap::superseded_reason() const {
 }
 
 std::string Bootstrap::waiting_reason() const {
-    const auto has_group = [](const Other& other) { return other.info && !other.info->initial_members.empty(); };
+    const auto has_group = [](const Other& other) {
+        return other.info && !other.info->initial_members.empty();
+    };
     if (std::ranges::any_of(others_, has_group))
         return "the group has no leader yet: see /readyz of the replicas that have data";
     std::string missing;

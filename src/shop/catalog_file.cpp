@@ -67,9 +67,18 @@ std::string allowed_price(int decimals) {
 /// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value
 /// does not tell 15.00 from 15.0.
 std::optional<std::string> written_fraction(std::string_view json, const std::string& member) {
-    const std::size_t name = json.find('"' + member + '"');
-    if (name == std::string_view::npos) return std::nullopt;
-    json.remove_prefix(std::min(json.find_first_not_of(": \t\r\n", name + member.size() + 2), json.size()));
+    const std::string name = '"' + member + '"';
+    const auto skip_blanks = [&] {
+        json.remove_prefix(std::min(json.find_first_not_of(" \t\r\n"), json.size()));
+    };
+    do { // a value may have the same text
+        const std::size_t at = json.find(name);
+        if (at == std::string_view::npos) return std::nullopt;
+        json.remove_prefix(at + name.size());
+        skip_blanks();
+    } while (!json.starts_with(':'));
+    json.remove_prefix(1);
+    skip_blanks();
     const std::string_view number = json.substr(0, json.find_first_not_of("0123456789.eE+-"));
     if (number.find('.') == std::string_view::npos || number.find_first_of("eE") != std::string_view::npos)
         return std::nullopt;

@@ -220,6 +220,10 @@ class TwoOfEach(ShopTest):
         self.lose_everything()
         self.shop.folder.chmod(0o755)
         self.shop.config.chmod(0o644)
+        on_new_host = self.shop.folder / 'lib' / 'bookstored' / 'order-0'
+        self.ctl('restore', self.file, on_new_host, '--role=order', umask=0o077)
+        self.assertEqual([0o700, 0o755, 0o755],
+                         [folder.stat().st_mode & 0o777 for folder in (on_new_host, *on_new_host.parents[:2])])
         replica = self.shop['order', 0]
         (replica.data / 'lost+found').mkdir(parents=True)
         os.chown(replica.data, NOBODY, NOBODY)

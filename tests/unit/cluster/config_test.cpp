@@ -206,6 +206,7 @@ TEST_CASE("--print-config says where each value comes from, and can be read in a
 
 TEST_CASE("--help and --version answer whatever else is asked", "[cluster][config]") {
     CHECK_THROWS_AS(read({"--help", "--role=catalog"}), HelpAsked);
+    CHECK_THROWS_AS(read({"-h"}), HelpAsked);
     try {
         read({"--version"});
         FAIL("no answer");

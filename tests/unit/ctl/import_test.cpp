@@ -126,7 +126,7 @@ TEST_CASE("a dry run without a shop says which decimals it has used", "[ctl][imp
     const ctl::TempFile file(".csv", "id,title,topic,price,stock\n1,a,t,1500,5\n");
     CHECK_THAT(ctl::at(ctl::nowhere, {"import", file.path(), "--dry-run"}).out,
                Contains("1,500.00 ") && Contains("see --currency"));
-    CHECK_THAT(ctl::at(ctl::nowhere, {"import", file.path(), "--dry-run", "--currency=JPY"}).out,
+    CHECK_THAT(ctl::at(ctl::nowhere, {"import", file.path(), "--dry-run", "--currency=jpy"}).out,
                Contains("1,500 ") && !Contains("see --currency"));
     CHECK(ctl::at(ctl::nowhere, {"import", file.path(), "--dry-run", "--currency=YEN"}).status == 2);
     CHECK(ctl::at(ctl::nowhere, {"import", file.path(), "--currency=JPY"}).status == 2);

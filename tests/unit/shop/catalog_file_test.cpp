@@ -207,7 +207,7 @@ TEST_CASE("a price in the column of smallest units is refused", "[shop][catalog_
     const std::string file =
         GENERATE(header + "1,Sails,sea,15.00,5\n", header + "1,Sails,sea,\"15,0\",5\n",
                  header + "1,Sails,sea,15.5,5\n",
-                 R"({"id": 1, "title": "Sails", "topic": "sea", "Cost" : 15.00, "stock": 5})"s);
+                 R"({"id": 1, "title": "Sails", "topic": "Cost", "Cost" : 15.00, "stock": 5})"s);
     CHECK_THAT(contents(file).problems.at(0), Contains("need a column named price"));
 }
 
