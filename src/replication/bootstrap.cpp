@@ -247,6 +247,8 @@ void Bootstrap::listen() {
 
 void Bootstrap::start() {
     decided_ = node_.identity.formed();
+    for (Other& other : others_)
+        other.heard_at = node_.env.scheduler.now();
     if (is_initial_member()) node_.membership.joined();
     if (decided_)
         enter_group();
@@ -293,6 +295,8 @@ PeerInfo Bootstrap::own_info() const {
     info.initial_members = node_.identity.initial_members;
     info.generation = node_.identity.generation;
     info.candidates = candidates();
+    if (held_ && node_.identity.only_voter && node_.identity.superseded_by == 0)
+        info.candidates[node_.options.slot] = node_.identity.node;
     info.has_leader = group_has_leader();
     return info;
 }
@@ -339,7 +343,9 @@ void Bootstrap::ask(unsigned slot) {
 
 void Bootstrap::answered(unsigned slot, const base::result<std::string>& answer) {
     others_[slot].asking = false;
-    others_[slot].failed = answer.has_error();
+    others_[slot].failed =
+        answer.has_error() && (answer.error() != base::Errc::timed_out ||
+                               node_.env.scheduler.now() >= others_[slot].heard_at + survey_time);
     if (answer.has_error() && answer.error() == base::Errc::invalid_argument)
         warn(slot, "a peer refuses this replica's configuration: compare the configuration files");
     if (answer.has_value()) {
@@ -390,6 +396,8 @@ void Bootstrap::warn(unsigned slot, const std::string& problem) {
 
 void Bootstrap::learn(const PeerInfo& info) {
     others_[info.slot].info = info;
+    others_[info.slot].heard_at = node_.env.scheduler.now();
+    others_[info.slot].failed = false;
     if (held_) return release_if_decided();
     if (node_.identity.formed() && !info.initial_members.empty()) compare_groups(info);
     if (decided_) return;
@@ -410,8 +418,8 @@ void Bootstrap::learn(const PeerInfo& info) {
 /// Joining cannot be undone, so the choice between rivals is left to the operator.
 bool Bootstrap::is_only_founder(const PeerInfo& info) const {
     const auto is_founder = [](const PeerInfo& peer) {
-        return peer.generation > 0 && peer.slot < peer.initial_members.size() &&
-               peer.initial_members[peer.slot] == peer.node;
+        return !peer.initial_members.empty() && peer.slot < peer.candidates.size() &&
+               peer.candidates[peer.slot] == peer.node;
     };
     for (unsigned slot = 0; slot < others_.size(); ++slot) {
         const Other& other = others_[slot];
@@ -511,9 +519,8 @@ bool Bootstrap::founder_may_lead(const Survey& found) {
 std::string Bootstrap::held_reason(const Survey& found) const {
     if (!found.rivals.empty())
         return "the " + node_.options.group + " group has other data at " + found.rivals +
-               ": restore or recover only one replica. Choose the one to keep. Stop all others, then move "
-               "their "
-               "data directories away, then start them again";
+               ": restore or recover only one replica. Choose the one to keep. Stop all others, "
+               "then move their data directories away, then start them again";
     if (!node_.identity.only_voter) return "no leader";
     if (!node_.identity.provisional)
         return "asking the other replicas whether the group runs without this one";

@@ -46,7 +46,8 @@ struct PeerInfo {
     bool may_form = false;                          ///< has no group and may form one
     std::vector<consensus::NodeId> initial_members; ///< by slot; empty: knows no formed group
     std::uint64_t generation = 0;                   ///< of that group
-    /// The nodes that may form a group, by slot, as far as the sender knows; nobody where it does not.
+    /// The nodes that may form a group, by slot, as far as the sender knows; nobody where it does not. A
+    /// founder that is held back names itself.
     std::vector<consensus::NodeId> candidates;
     bool has_leader = false; ///< the sender's group has a leader, or had one a moment ago
 };
@@ -88,8 +89,9 @@ private:
     struct Other {
         std::optional<PeerInfo> info;
         bool asking = false;
-        bool failed = false; ///< the last call, for any reason
-        bool absent = false; ///< a call has failed, and not by a time-out
+        base::TimePoint heard_at{}; ///< or when this replica started
+        bool failed = false;        ///< the last call; a time-out counts only after a longer silence
+        bool absent = false;        ///< a call has failed, and not by a time-out
         base::TimePoint told_at{};
         std::string problem; ///< logged last, so that it is logged once
     };

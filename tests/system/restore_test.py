@@ -84,19 +84,25 @@ class Rivals(ShopTest):
             self.numbers.append(answer.json()['order'])
         return answer.status
 
-    def keep_one(self, chance):
-        """The operator's decision when all were restored."""
-        replicas = [p for role in GROUPS for p in self.shop.of(role)]
-        for process in replicas:
-            wait_until(lambda: says(process, 'restore or recover only one'), what=f'{process.name} seeing a rival')
-        self.assertEqual([], self.numbers)
-        kept = chance.randrange(3)
-        others = [p for p in replicas if p.id != kept]
-        for process in others:
-            process.kill()
-            shutil.rmtree(process.data)
-        for process in others:
-            process.start('--first-start=0')
+    def keep_one(self, chance, restored):
+        """The operator's decision in each group where no replica has won a majority."""
+        for role in GROUPS:
+            replicas = self.shop.of(role)
+
+            def waits():
+                return (all(says(p, 'restore or recover only one') for p in replicas[:restored])
+                        and all(says(p, 'has no leader yet') for p in replicas[restored:]))
+            wait_until(lambda: waits() or self.shop.leader(role), what=f'the {role} group leading or waiting')
+            if self.shop.leader(role):
+                self.assertLess(restored, len(replicas))
+                continue
+            kept = chance.randrange(restored)
+            others = [p for p in replicas if p.id != kept]
+            for process in others:
+                process.kill()
+                shutil.rmtree(process.data)
+            for process in others:
+                process.start('--first-start=0')
 
     def test_a_backup_that_is_restored_on_several_replicas_sells_each_copy_once(self):
         seed = int(os.environ.get('RESTORE_SEED', random.randrange(1 << 32)))
@@ -112,7 +118,8 @@ class Rivals(ShopTest):
             self.restore(*range(3 if on_all else 2))
             self.start_at_random_times(chance)
             if on_all:
-                self.keep_one(chance)
+                self.assertEqual([], self.numbers)
+            self.keep_one(chance, 3 if on_all else 2)
             for frontend in self.shop.of('frontend'):
                 wait_until(frontend.ready, what='the frontends')
             for _ in range(20):

@@ -140,6 +140,14 @@ TEST_CASE("a new member that only knew the former group joins the new cluster") 
     group.lose_disk(2);
     group.start(1);
     group.start(2, false);
+    group.crash(2);
+    // It has joined a moment before the leader was lost.
+    auto& log = group[2].disks.log.content;
+    auto identity = replication::decode_identity(log.metadata).value();
+    identity.initial_members =
+        replication::decode_identity(group[1].disks.log.content.metadata)->initial_members;
+    log.metadata = encode(identity);
+    group.start(2, false);
     REQUIRE(group.run(
         [&] { return group.replica(2).status().reason == "no leader"; })); // it knows the former group
     group.crash(1);

@@ -145,7 +145,16 @@ TEST_CASE("an empty replica does not choose between rivals") {
 
 TEST_CASE("a data directory of the former group does not keep a restored one from starting") {
     Rivals group;
-    group.restore(0);
+    if (GENERATE(false, true)) { // the directory is that of a former founder
+        group.lose_all_disks();
+        group.restore(2);
+        group.start_all();
+        REQUIRE(group.run_until_voter(0));
+        REQUIRE(group.run_until_voter(1));
+        for (unsigned slot = 0; slot < 3; ++slot)
+            group.crash(slot);
+    }
+    group.restore(0, 1);
     group.lose_disk(1);
     group.start(2);
     group.start(1);
