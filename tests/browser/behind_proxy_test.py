@@ -157,6 +157,23 @@ class BehindProxy(unittest.TestCase):
         self.browser.driver.refresh()
         self.assert_bought_once()
 
+    def test_a_purchase_that_is_too_old_to_repeat_is_reported_until_the_customer_confirms(self):
+        self.browser.store('bookstored:/books/purchase', {'key': 'long-ago', 'lines': [LINE], 'since': 1})
+        for path in ('/books/', '/books/?cart'):
+            self.browser.open(path)
+            self.browser.find('[role=alert]', 'long-ago')
+        self.browser.click('[role=alert] button', 'OK')
+        wait_until(lambda: not self.browser.all('[role=alert]'), what='the notice going away')
+        self.assertEqual([], self.proxy.keys)
+
+    def test_a_purchase_keeps_its_total_after_the_shop_has_forgotten_the_key(self):
+        purchase = {'key': 'forgotten', 'lines': [{**LINE, 'cost': 5}], 'since': self.browser.now_ms()}
+        self.browser.store('bookstored:/books/purchase', purchase)
+        self.proxy.faults['POST'].extend([problem(422, 'urn:bookstored:key-reused'), problem(503)])
+        self.browser.open('/books/')
+        self.browser.find('[role=alert]', 'Nothing was bought.')
+        self.assertEqual(0, self.stock_change())
+
     def test_a_refused_first_attempt_is_shown_and_keeps_the_key(self):
         self.browser.put_in_cart('/books/?book=1')
         self.proxy.faults['POST'].append(problem(400))

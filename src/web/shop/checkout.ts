@@ -4,7 +4,7 @@
 import {Problem, Refusal, backOff, pause, request} from '../common/request';
 import {signal} from '../common/signal';
 import {retention_ms} from '../common/settings';
-import {Purchase, cart, purchase, remember, set_cost, set_lines, total} from './stored';
+import {Purchase, cart, purchase, remember, set_cost, set_lines, total, unanswered} from './stored';
 
 export interface Order {
     order: number;
@@ -19,8 +19,7 @@ export type Progress =
     | {state: 'sent'; attempts: number}
     | {state: 'bought'; order: number}
     | {state: 'refused'; problem: Problem}
-    | {state: 'repriced'; before: number; problem: Problem}
-    | {state: 'unknown'; key: string}; ///< the shop has forgotten the key: a repetition could buy a second time
+    | {state: 'repriced'; before: number; problem: Problem};
 
 export const progress = signal<Progress>({state: 'idle'});
 
@@ -43,9 +42,13 @@ export function resume() {
 
 async function finish({key, lines, since}: Purchase, sent_before: boolean) {
     const expected = total(lines);
-    const body: {lines: unknown; expected_total?: number} = {lines: lines.map(({item, quantity}) => ({item, quantity})), expected_total: expected};
+    const asked = {lines: lines.map(({item, quantity}) => ({item, quantity}))};
+    let key_is_known = false; // to the shop, as of the last answer: it then buys nothing new with this key
     for (let attempts = 0; Date.now() - since < retention_ms; ++attempts) {
         progress.value = {state: 'sent', attempts};
+        const without_total: boolean = key_is_known;
+        key_is_known = false;
+        const body = without_total ? asked : {...asked, expected_total: expected};
         try {
             const order = await request<Order>('v1/orders', {method: 'POST', headers: {'Idempotency-Key': key}, body});
             if (order.key !== key) throw new Error('This answer is not from the shop.');
@@ -55,9 +58,9 @@ async function finish({key, lines, since}: Purchase, sent_before: boolean) {
             if (failure instanceof Refusal && !failure.temporary) {
                 const {problem} = failure;
                 if (problem.type === 'urn:bookstored:total-changed') return end(key, {state: 'repriced', before: expected, problem});
-                if (problem.type === 'urn:bookstored:key-reused' && 'expected_total' in body) {
+                if (problem.type === 'urn:bookstored:key-reused' && !without_total) {
                     // The page of an earlier release has sent this key without a total. The same request gets its outcome.
-                    delete body.expected_total;
+                    key_is_known = true;
                     continue;
                 }
                 if (failure.decided) return end(key, {state: 'refused', problem});
@@ -67,7 +70,9 @@ async function finish({key, lines, since}: Purchase, sent_before: boolean) {
         }
         await pause(backOff(attempts));
     }
-    end(key, {state: 'unknown', key});
+    // The shop has forgotten the key: a repetition could buy a second time.
+    unanswered.value = key;
+    end(key, {state: 'idle'});
 }
 
 function end(key: string, outcome: Progress, {keep_key = false} = {}) {

@@ -8,7 +8,7 @@ import {Notice} from './parts';
 import {CartPage, OrderPage, OrdersPage} from './purchases';
 import {go, link, route} from './route';
 import {name} from '../common/settings';
-import {adopt_bare_names, cart, copies} from './stored';
+import {adopt_bare_names, cart, copies, unanswered} from './stored';
 import {t} from './texts';
 
 const search_pause_ms = 150;
@@ -39,6 +39,16 @@ function Page({query}: {query: URLSearchParams}) {
     return <Catalogue topic={query.get('topic')} words={query.get('q')} />;
 }
 
+function Unanswered() {
+    const key = unanswered.use();
+    return key === '' ? null : (
+        <Notice kind="warn">
+            <p>{t.unknown} <span class="mono">{key}</span></p>
+            <p><button type="button" class="button compact" onClick={() => { unanswered.value = ''; }}>OK</button></p>
+        </Notice>
+    );
+}
+
 function Shop() {
     const query = route.use();
     const count = copies(cart.use().lines);
@@ -56,6 +66,7 @@ function Shop() {
                 </nav>
             </header>
             <main>
+                <Unanswered />
                 {elsewhere && purchase.state === 'sent' && <Notice kind="info">{purchase.attempts > 0 ? t.still_buying : t.buying}</Notice>}
                 {elsewhere && (purchase.state === 'refused' || purchase.state === 'repriced') && <Notice kind="bad">{t.refused} <a href="?cart">{t.cart}</a></Notice>}
                 {purchase.state === 'bought' && !query.has('order') && elsewhere && (

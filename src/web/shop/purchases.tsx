@@ -37,15 +37,15 @@ function Outcome() {
     const now = progress.use();
     const {lines} = cart.use();
     if (now.state === 'sent' && now.attempts > 0) return <Notice kind="info">{t.still_buying}</Notice>;
-    if (now.state === 'unknown') return <Notice kind="warn">{t.unknown} <span class="mono">{now.key}</span></Notice>;
     if (now.state === 'repriced' && now.problem.total === total(lines))
         return <Notice kind="warn"><p><strong>{t.refused}</strong></p><p>{t.new_total(price(total(lines)), price(now.before))}</p></Notice>;
     if (now.state !== 'refused') return null;
+    const reason = now.problem.type === 'urn:bookstored:key-reused' ? t.try_again : now.problem.detail;
     const title = (item: number) => lines.find(line => line.item === item)?.title ?? String(item);
     return (
         <Notice kind="bad">
             <p><strong>{t.refused}</strong></p>
-            {now.problem.short?.map(({item, stock}) => <p key={item}>{t.short_of(title(item), stock)}</p>) ?? <p>{now.problem.detail}</p>}
+            {now.problem.short?.map(({item, stock}) => <p key={item}>{t.short_of(title(item), stock)}</p>) ?? <p>{reason}</p>}
         </Notice>
     );
 }

@@ -45,6 +45,8 @@ const is_bought = (value: unknown): value is Bought =>
 
 export const cart = stored<Cart>('cart', {key: '', lines: []}, is_cart);
 export const purchase = stored<Purchase | null>('purchase', null, is_purchase);
+/** The key of a purchase that had no answer for as long as the shop remembers keys. It stays until the customer has read that. */
+export const unanswered = stored<string>('unanswered', '', value => typeof value === 'string');
 export const orders = stored<Bought[]>('orders', [], value => Array.isArray(value) && value.every(is_bought));
 
 /** Takes over what earlier releases stored under the bare names, which they did only at the path /. Values of another shape
