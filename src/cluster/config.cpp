@@ -9,6 +9,7 @@
 #include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/money.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/cluster/secret_file.hpp>
 
 #include "cluster/config_keys.hpp"
@@ -74,6 +75,10 @@ std::vector<std::string> warnings_about(const Config& config, const InForce& in_
     for (const Key& key : retired_keys())
         if (const auto found = in_force.find(&key); found != in_force.end())
             warnings.push_back(found->second.as_written + ": ignored; " + std::string(key.help));
+    if (const auto name = in_force.find(&key_named("shop.name"));
+        name != in_force.end() && base::normalise(name->second.values.front()) == "")
+        warnings.push_back(name->second.as_written + ": the name is empty, so pages show " +
+                           config.shop_name);
     if (!base::is_currency(config.currency))
         warnings.push_back(as_written(in_force, "shop.currency") +
                            ": not a currency of ISO 4217, so prices have " +

@@ -132,9 +132,9 @@ void set_shop_name(Config& config, const std::string& text) {
     constexpr std::size_t bytes_max = 100;
     const auto name = base::normalise(text);
     const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
-    if (!name || name->empty() || name->size() > bytes_max || std::ranges::any_of(*name, is_control))
+    if (!name || name->size() > bytes_max || std::ranges::any_of(*name, is_control))
         throw std::invalid_argument(text);
-    config.shop_name = *name;
+    config.shop_name = name->empty() ? Config().shop_name : *name; // with a warning (config.cpp)
 }
 
 /// Codes that ISO 4217 does not have get a warning (config.cpp).

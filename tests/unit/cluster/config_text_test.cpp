@@ -60,6 +60,8 @@ TEST_CASE("quotes around a whole value are not part of it", "[cluster][config]")
         CHECK(with_shop("name = " + name + " # it's ours").shop_name == name);
     CHECK(with_shop("name = \"Books #1\" # ours").shop_name == "Books #1");
     CHECK(with_shop("name = '\"Books\"'").shop_name == "\"Books\"");
+    CHECK(with_shop("name = ''").shop_name == "Bookshop");
+    CHECK_THAT(with_shop("name = ''").warnings.at(0), Contains("the name is empty"));
     CHECK(with_shop("remembered-mb = \"16\"").remembered_bytes_max == 16u << 20);
     for (const std::string list : {"\"[::1]:1, [::1]:2\"", "\"[::1]:1\", '[::1]:2'", "[::1]:1,\u00a0[::1]:2"})
         CHECK(checked(one_host + "public = " + list).public_addresses.size() == 2);
