@@ -80,9 +80,8 @@ const Command upgrade_command{
     .synopsis = "--to=FILE SOURCE...",
     .summary = "Turns data of the first release into a backup.",
     .details =
-        "SOURCE is a backup of the first release (commit c3dabca), or the data directories of its stopped "
-        "or\n"
-        "killed shop, or folders that hold them. Name those of all processes, frontends too: the command\n"
+        "SOURCE is a backup of the first release (commit c3dabca), or the data directories of its stopped\n"
+        "or killed shop, or folders that hold them. Name those of all processes, frontends too: the command\n"
         "needs a majority of each group. FILE gets every book, every answered order under its number, and\n"
         "the idempotency keys. No source is changed. Then restore FILE. Later releases need no conversion.\n"
         "\nExit status: 0 done; 1 refused or failed, nothing is kept; 2 bad usage.\n",

@@ -23,7 +23,8 @@ asio::awaitable<base::result<Stream>> connect(asio::io_context& loop, base::Sche
 asio::ip::address remote_address(Stream& stream);
 
 /// Whether the name of `to` has lost the `address` that connect() has used. Another host may have that
-/// address by now, so whoever keeps a connection asks this now and then. Does not block.
+/// address by now, so whoever keeps a connection asks this now and then. Does not block. A name is
+/// looked up after each connect() until a look-up succeeds, so a later change shows only after the next one.
 bool has_moved(asio::io_context& loop, const ConnectOptions& options, const Endpoint& to,
                const asio::ip::address& address, base::TimePoint now);
 

@@ -143,7 +143,7 @@ void Client::on_opened(OpenedStream stream) {
     const auto level =
         std::exchange(last_connect_failed_, false) ? base::log::Level::info : base::log::Level::debug;
     base::log::write(level, "peer connected", {{"peer", to_string(peer_)}});
-    watch_address(net::remote_address(stream.stream));
+    if (!net::is_numeric(peer_)) watch_address(net::remote_address(stream.stream));
     connection_ = std::make_shared<Connection>(context_, std::move(stream.stream), to_string(peer_),
                                                std::move(stream.read_ahead), std::exchange(queued_, {}));
     const auto on_frame = [weak = weak_from_this()](const Frame& frame) {
@@ -157,7 +157,7 @@ void Client::on_opened(OpenedStream stream) {
     report_state(true);
 }
 
-/// Ends the stream when the peer's name has lost its address.
+/// Ends the stream when a look-up shows that the peer's name has lost its address; see net::has_moved().
 void Client::watch_address(const asio::ip::address& address) {
     address_timer_ = context_->scheduler.after(address_check_interval, [this, address] {
         if (!net::has_moved(context_->loop, context_->connect, peer_, address, context_->scheduler.now()))
