@@ -51,6 +51,7 @@ ACCESS = {
                  'POST /v1/books': 'administrator',
                  'GET /v1/books/{id}': 'public',
                  'GET /v1/topics': 'public',
+                 'GET /v1/shop': 'public',
                  'PATCH /v1/books/{id}': 'administrator',
                  'POST /v1/orders': 'public',
                  'GET /v1/orders/{number}': 'public',   # for who knows its key

@@ -41,6 +41,8 @@ REFUSALS = [
     ('addBook', 422, {'body': {**BOOK, 'stock': 3}, 'Idempotency-Key': 'key-of-addBook'}),
     ('getShop', 304, {'If-None-Match': '*'}),
     ('getConsole', 304, {'If-None-Match': '*'}),
+    ('getShop', 431, dict(headers={'Cookie': 'a' * 40_000})),
+    ('getConsole', 431, dict(headers={'Cookie': 'a' * 40_000})),
     ('getWebFile', 304, {'If-None-Match': '*'}),
     ('getWebFile', 404, dict(file='none')),
     ('getBook', 304, {'If-None-Match': '*'}),

@@ -54,14 +54,14 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(503, shop.get('/v1/topics').status)
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
-            wait_until(lambda: levels() == [4, 4], what='the new feature level')
+            wait_until(lambda: levels() == [5, 5], what='the new feature level')
             self.assertEqual(['ds'], shop.get('/v1/topics').json()['topics'])
 
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
             self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
-            self.assertIn('its group uses feature level 4, and this process supports 1', catalog.log_tail())
+            self.assertIn('its group uses feature level 5, and this process supports 1', catalog.log_tail())
 
 
 class PlannedStop(unittest.TestCase):

@@ -439,14 +439,13 @@ TEST_CASE("a large response must be read at the minimum rate", "[http][limits]")
 TEST_CASE("malformed requests are refused, and the connection closed", "[http][hostile]") {
     ServerFixture shop;
     const std::string request = GENERATE(
-        as<std::string>(), "\r\n\r\n\r\n", "nonsense\r\n\r\n", "GET\r\n\r\n", "GET /hello\r\n\r\n",
+        as<std::string>(), "\r\n \r\n\r\n", "nonsense\r\n\r\n", "GET\r\n\r\n", "GET /hello\r\n\r\n",
         "GET /hello HTTP/2.0\r\nHost: shop\r\n\r\n", "GET /hello HTTP/1.1\nHost: shop\n\n\r\n\r\n",
         "GET  /hello HTTP/1.1\r\nHost: shop\r\n\r\n", "GET hello HTTP/1.1\r\nHost: shop\r\n\r\n",
         "GET /he%zzo HTTP/1.1\r\nHost: shop\r\n\r\n", "GET /he%00o HTTP/1.1\r\nHost: shop\r\n\r\n",
-        "GET /hello?q=%f HTTP/1.1\r\nHost: shop\r\n\r\n", "GET /hello#part HTTP/1.1\r\nHost: shop\r\n\r\n",
-        "GET * HTTP/1.1\r\nHost: shop\r\n\r\n", "GET /hello HTTP/1.1\r\n\r\n",
-        "GET /hello HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n", "GET /hello HTTP/1.1\r\nHost : shop\r\n\r\n",
-        "GET /hello HTTP/1.1\r\n: value\r\nHost: shop\r\n\r\n",
+        "GET /hello#part HTTP/1.1\r\nHost: shop\r\n\r\n", "GET * HTTP/1.1\r\nHost: shop\r\n\r\n",
+        "GET /hello HTTP/1.1\r\n\r\n", "GET /hello HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n",
+        "GET /hello HTTP/1.1\r\nHost : shop\r\n\r\n", "GET /hello HTTP/1.1\r\n: value\r\nHost: shop\r\n\r\n",
         "GET /hello HTTP/1.1\r\nHost: shop\r\nX\r\n\r\n",
         "\x16\x03\x01\x02\x01\x01\xfc\x03\x03 a TLS client hello\r\n\r\n");
     CAPTURE(request);
@@ -516,7 +515,7 @@ TEST_CASE("a chunk's line without end is refused", "[http][hostile]") {
     const auto scenario = [&]() -> awaitable<void> {
         auto client = shop.connect();
         const auto answer = co_await client.ask(post_head + "Transfer-Encoding: chunked\r\n\r\n5;" +
-                                                std::string(20'000, 'x'));
+                                                std::string(80'000, 'x'));
         CHECK(answer.status == 400);
     };
     shop.run(scenario);

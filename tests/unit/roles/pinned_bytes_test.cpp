@@ -97,6 +97,11 @@ TEST_CASE("purchases and their answers keep their bytes", "[roles][pinned]") {
     repeated.result = Result::repeated;
     repeated.order.number = OrderNumber{200};
     pin_answer(repeated, "010004c8010000000000000000");
+    PurchaseAnswer changed;
+    changed.result = Result::total_changed;
+    changed.order.lines = pinned_order().lines;
+    changed.order.total = pinned_order().total;
+    pin_answer(changed, "01000500000001ac02074772c3b6c39f6504c413882700000000");
     pin_answer(base::Errc::outcome_unknown, "010b");
 }
 

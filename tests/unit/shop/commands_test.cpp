@@ -96,11 +96,6 @@ TEST_CASE("the encoding in existing logs does not change", "[shop][codec]") {
     CHECK(encode(CatalogCommand{ForgetKeys{OrderNumber{7}, 5, 6}}) == std::string("\x06\x07\x05\x06"));
     CHECK(encode(CatalogCommand{KeyAge{OrderNumber{7}, 5, 6}}) == std::string("\x0a\x07\x05\x06"));
     CHECK(encode(CatalogCommand{HashKeys{}}) == std::string("\x0b"));
-    CHECK(encode(CatalogCommand{SellAtTotal{{"k", {{ItemId{3}, 1}}, base::WallTime{1}}, 5}}) ==
-          std::string("\x0c\x01k\x01\x03\x02\x02\x0a"));
-    CHECK(encode(CatalogCommand{MatchQuotedKeys{}}) == std::string("\x0d"));
-    CHECK(encode(CatalogOutcome{TotalChanged{{{ItemId{3}, "T", 1, 5}}}}) ==
-          std::string("\x0e\x01\x03\x01T\x02\x0a"));
     CHECK(encode(CatalogOutcome{NotReady{}}) == std::string("\x0b"));
     CHECK(encode(OrderCommand{
               RecordOrder{{OrderNumber{9}, "k", base::WallTime{1}, {{ItemId{3}, "T", 1, 5}}, 5}}}) ==

@@ -1,4 +1,4 @@
-// The bytes of every command and outcome of ce5ceac. No two members of a value are equal, so that a change of
+// The bytes of every command and outcome. No two members of a value are equal, so that a change of
 // their order shows.
 #include "support/pinned_bytes.hpp"
 
@@ -6,6 +6,10 @@
 
 namespace bookstore::shop {
 namespace {
+
+static_assert(std::variant_size_v<CatalogCommand> == 13 && std::variant_size_v<CatalogOutcome> == 14 &&
+                  std::variant_size_v<OrderCommand> == 1 && std::variant_size_v<OrderOutcome> == 2,
+              "pin the bytes of the new command or outcome here");
 
 constexpr base::WallTime pinned_time{1'800'000'000'123};
 
@@ -24,6 +28,8 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     pin(LoadCatalog{2, true, {pinned_book()}, false}, "01020101ac02074772c3b6c39f65026473c4130e2900");
     pin(LoadCatalog{0, false, {}, true}, "0100000001");
     pin(Sell{"key", {{ItemId{300}, 2}, {ItemId{1}, 3}}, pinned_time}, "02036b657902ac02040106f6c1e285e368");
+    pin(SellAtTotal{{"key", {{ItemId{300}, 2}}, pinned_time}, 2500}, "0c036b657901ac0204f6c1e285e3688827");
+    pin(MatchQuotedKeys{}, "0d");
     pin(Update{ItemId{300}, -2, std::nullopt}, "03ac02010300");
     pin(Update{ItemId{300}, std::nullopt, 1250}, "03ac0202c41300");
     pin(Update{ItemId{300}, 5, 1250, {"key", pinned_time, std::vector<std::uint64_t>{41, 42}}},
@@ -58,6 +64,7 @@ TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
     pin(InvalidCommand{}, "0a");
     pin(NotReady{}, "0b");
     pin(MemoryFull{}, "0c");
+    pin(TotalChanged{pinned_lines()}, "0e02ac02074772c3b6c39f6504c4130101520600");
     pin(ConditionFailed{41}, "0d29");
 }
 
