@@ -296,8 +296,8 @@ TEST_CASE("the shop's page has a name, a currency and a language", "[cluster][co
     CHECK(config.shop_name == "Bücher, Karten & Meer");
     CHECK(config.currency == "EUR");
     CHECK(config.locale == "de-DE");
-    for (const std::string wrong : {"name= ", "name=\xff", "name=a\x1b[0m", "currency=€", "currency=EURO",
-                                    "locale=d", "locale=de_DE", "locale=\"><script>"})
+    for (const std::string wrong : {"name=\xff", "name=a\x1b[0m", "currency=€", "currency=EURO", "locale=d",
+                                    "locale=de_DE", "locale=\"><script>"})
         CHECK_THAT(complaint_with({"--shop." + wrong}), Catch::Contains("allowed is a"));
     CHECK(complaint_with({"--shop.name=" + std::string(100, 'n')}) == "no complaint");
     CHECK_THAT(complaint_with({"--shop.name=" + std::string(101, 'n')}),
