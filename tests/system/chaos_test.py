@@ -1,7 +1,7 @@
 """Processes are killed, paused and restarted at random, under clients that record everything they see. Afterwards the history must be
 linearizable, every answered order on record, and stock and orders consistent.
 
-    CHAOS_SECONDS=60 CHAOS_SEED=7 CHAOS_KEEP=/tmp/why python3 -m unittest -v chaos_test      # scripts/bench/chaos does this
+    CHAOS_SECONDS=60 CHAOS_SEED=7 CHAOS_KEEP=/tmp/why python3 -m unittest -v chaos_test
 
 The seed is printed; the same seed draws the same faults and the same operations again. CHAOS_KEEP names a folder for what is
 needed to find out why a run failed: logs, data, history and orders.
