@@ -70,7 +70,7 @@ if(on_disk)
   message(FATAL_ERROR "tests in no target: ${on_disk}")
 endif()
 
-# For scripts/bench/orders.
+# For tests/bench/orders.
 add_executable(make_orders tools/make_orders.cpp)
 target_link_libraries(make_orders PRIVATE bookstore_replication bookstore_shop bookstore_storage bookstore_options)
 set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

@@ -1,4 +1,4 @@
-"""scripts/bench/growth runs: every kind of request is answered at every size."""
+"""tests/bench/growth runs: every kind of request is answered at every size."""
 import subprocess
 import unittest
 
@@ -7,7 +7,7 @@ from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, environment
 
 class BenchGrowth(unittest.TestCase):
     def test_a_table_can_be_pasted(self):
-        done = subprocess.run([TOP / 'scripts' / 'bench' / 'growth', f'--bin={BIN}', '--sizes=7,60', '--seconds=0.3', '--layout=1+1'],
+        done = subprocess.run([TOP / 'tests' / 'bench' / 'growth', f'--bin={BIN}', '--sizes=7,60', '--seconds=0.3', '--layout=1+1'],
                               capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment(UNHURRIED))
         self.assertEqual(0, done.returncode, done.stderr)
         rows = [line.strip('| ').split(' | ') for line in done.stdout.splitlines() if line.startswith('| ')]

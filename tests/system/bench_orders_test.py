@@ -1,4 +1,4 @@
-"""scripts/bench/orders runs: every shop sells, is backed up and restored, and gets its other replicas."""
+"""tests/bench/orders runs: every shop sells, is backed up and restored, and gets its other replicas."""
 import subprocess
 import unittest
 
@@ -7,7 +7,7 @@ from support.shop import BIN, STEADY, TIMEOUT_S, TOP, environment
 
 class BenchOrders(unittest.TestCase):
     def test_every_row_has_a_figure_for_every_shop(self):
-        done = subprocess.run([TOP / 'scripts' / 'bench' / 'orders', f'--bin={BIN}', '--sizes=100', '--keys=2000', '--refusals=3000',
+        done = subprocess.run([TOP / 'tests' / 'bench' / 'orders', f'--bin={BIN}', '--sizes=100', '--keys=2000', '--refusals=3000',
                                '--clients=4', '--rounds=5', '--seconds=0.2', '--pause=0'],
                               capture_output=True, text=True, timeout=5 * TIMEOUT_S, env=environment(STEADY))
         self.assertEqual(0, done.returncode, done.stderr)

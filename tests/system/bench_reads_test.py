@@ -1,4 +1,4 @@
-"""scripts/bench/reads runs, and each peer answers."""
+"""tests/bench/reads runs, and each peer answers."""
 import re
 import shutil
 import subprocess
@@ -10,7 +10,7 @@ from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, environment
 @unittest.skipUnless(shutil.which('wrk'), 'there is no wrk here; scripts/setup installs it')
 class BenchReads(unittest.TestCase):
     def test_a_table_can_be_pasted(self):
-        done = subprocess.run([TOP / 'scripts' / 'bench' / 'reads', f'--bin={BIN}', '--only=bookstored,epoll', '--clients=1,8',
+        done = subprocess.run([TOP / 'tests' / 'bench' / 'reads', f'--bin={BIN}', '--only=bookstored,epoll', '--clients=1,8',
                                '--at-once=1,4', '--seconds=1', '--rounds=1'], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment(UNHURRIED))
         self.assertEqual(0, done.returncode, done.stderr)
         for peer in 'bookstored', 'a bare epoll loop':

@@ -1,4 +1,4 @@
-"""scripts/bench/writes runs, and its load generator counts only answered purchases."""
+"""tests/bench/writes runs, and its load generator counts only answered purchases."""
 import re
 import subprocess
 import sys
@@ -6,14 +6,14 @@ import unittest
 
 from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, Shop, environment, free_ports
 
-sys.path.append(str(TOP / 'scripts' / 'lib'))
+sys.path.append(str(TOP / 'tests' / 'bench' / 'lib'))
 from peers.base import LeftOut, Tools, need  # noqa: E402
 from peers.shops import Bookstored, catalogue  # noqa: E402
 
 
 class BenchWrites(unittest.TestCase):
     def test_a_table_can_be_pasted(self):
-        done = subprocess.run([TOP / 'scripts' / 'bench' / 'writes', f'--bin={BIN}', '--only=bookstored-2', '--clients=1,8', '--load=hot', '--seconds=2',
+        done = subprocess.run([TOP / 'tests' / 'bench' / 'writes', f'--bin={BIN}', '--only=bookstored-2', '--clients=1,8', '--load=hot', '--seconds=2',
                                '--rounds=1'], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment(UNHURRIED))
         self.assertEqual(0, done.returncode, done.stderr)
         rows = re.findall(r'^\| (\d+) \| bookstored, 2 catalogs, 2 orders \| .* \| ([\d,]+) \| 1\.00 \|', done.stdout, re.MULTILINE)

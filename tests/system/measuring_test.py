@@ -1,4 +1,4 @@
-"""The statistics and charts of scripts/reproduce and scripts/bench, without any process."""
+"""The statistics and charts of scripts/reproduce and tests/bench, without any process."""
 import math
 import random
 import sys
@@ -7,7 +7,7 @@ import xml.dom.minidom
 
 from support.shop import TOP
 
-sys.path.append(str(TOP / 'scripts' / 'lib'))
+sys.path.append(str(TOP / 'tests' / 'bench' / 'lib'))
 from measuring import charts, page  # noqa: E402
 from measuring.charts import Series  # noqa: E402
 from measuring.statistics import percentile, ratio_of_means, summary, t_quantile  # noqa: E402

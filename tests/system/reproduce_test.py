@@ -10,7 +10,7 @@ from pathlib import Path
 
 from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, Shop, environment
 
-sys.path.append(str(TOP / 'scripts' / 'lib'))
+sys.path.append(str(TOP / 'tests' / 'bench' / 'lib'))
 from reproduction.experiments import BOOKS  # noqa: E402
 
 FEW = ('--requests=12', '--seconds=1')

@@ -8,7 +8,7 @@ import tempfile
 import time
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parents[2] / 'bench' / 'peers'
+HERE = Path(__file__).resolve().parents[2] / 'peers'
 
 
 class LeftOut(Exception):
