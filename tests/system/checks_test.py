@@ -13,7 +13,7 @@ BAD_CPP = 'inline int* nothing() { return 0; }\n'
 BAD_PYTHON = '#!/usr/bin/env python3\nimport os\n\n\ndef untyped(x):\n    return x\n'
 BAD_TYPESCRIPT = 'export const anything: any = 1;\n'
 OLD = {'src/old.cpp': '// A source.\nint* none() { return 0; }\n', 'include/bookstore/old.hpp': BAD_CPP,
-       'scripts/lib/old.py': ''.join(f'def old_{n}(x): return x\n' for n in range(9)),
+       'tests/bench/lib/old.py': ''.join(f'def old_{n}(x): return x\n' for n in range(9)),
        'src/web/old.ts': 'export let old: any;\n'}
 COPIED = ('.clang-tidy', 'tests/.clang-tidy', '.gitignore', 'setup.cfg', 'scripts/check-new-code',
           'src/web/eslint.config.js', 'src/web/package.json', 'src/web/package-lock.json')
@@ -54,7 +54,7 @@ class NewCode(unittest.TestCase):
         return done.stdout + done.stderr
 
     def test_old_files_stay_out_when_they_are_moved_and_rewritten(self):
-        self.git('mv', 'scripts/lib/old.py', 'scripts/moved.py')
+        self.git('mv', 'tests/bench/lib/old.py', 'scripts/moved.py')
         self.write({'committed.py': BAD_PYTHON})
         self.commit()
         self.write({'scripts/moved.py': 'import nothing_like_before\n'})
