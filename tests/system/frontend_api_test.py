@@ -3,7 +3,7 @@ import unittest
 import uuid
 
 from support import http
-from support.shop import STEADY, Shop, wait_until
+from support.shop import STEADY, Shop, wait_until, whole
 
 TITLES = {1: 'How to get a good grade in 677 in 20 minutes a day', 2: 'RPCs for Dummies', 5: 'How to finish Project 3 on time'}
 PAGE = 'http://localhost:5173'      # serves a web shop of its own
@@ -142,6 +142,7 @@ class FrontendApi(unittest.TestCase):
         self.assertEqual(404, http.request(frontend, 'GET', '/v1/books/99', headers={'Origin': PAGE}).status)
 
     def test_getcatalog_and_getorder_go_round(self):
+        whole(self.shop)
         for path in ('/getcatalog', '/getorder'):
             answers = [self.shop.get(path) for _ in range(4)]
             self.assertEqual({200}, {a.status for a in answers})
