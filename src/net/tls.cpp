@@ -107,7 +107,9 @@ std::vector<Validity> verify_chain(SSL_CTX* context, const TlsFiles& files, int 
         if (X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) != 1)
             refuse(files.certificate, "it is not a certificate for servers");
         // Only the issuer: browsers may have another path above it.
-        if (sk_X509_num(chain) > 0) return {validity_of(certificate), validity_of(sk_X509_value(chain, 0))};
+        for (int i = 0; i < sk_X509_num(chain); ++i)
+            if (X509* entry = sk_X509_value(chain, i); X509_check_issued(entry, certificate) == X509_V_OK)
+                return {validity_of(certificate), validity_of(entry)};
         return {validity_of(certificate)};
     }
     const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> check(X509_STORE_CTX_new(),

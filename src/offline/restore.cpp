@@ -108,9 +108,10 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
                         const RestoreTarget& target) {
     BackupReader backup(file);
     const PrivateUmask private_files;
-    create_parents(std::filesystem::absolute(directory));
-    const storage::DataDirectory data(
-        std::filesystem::absolute(directory));           // SQLite reads "file:..." as a URI
+    // Absolute, because SQLite reads "file:..." as a URI.
+    const auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(directory));
+    create_parents(path);
+    const storage::DataDirectory data(path);
     give_to_owner_of(data.path(), data.path() / "lock"); // it stays, also after a failure
     const UnfinishedFolder folder(data);
 

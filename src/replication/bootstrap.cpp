@@ -343,9 +343,9 @@ void Bootstrap::ask(unsigned slot) {
 
 void Bootstrap::answered(unsigned slot, const base::result<std::string>& answer) {
     others_[slot].asking = false;
-    others_[slot].failed =
-        answer.has_error() && (answer.error() != base::Errc::timed_out ||
-                               node_.env.scheduler.now() >= others_[slot].heard_at + survey_time);
+    const bool is_late = answer.has_error() && answer.error() == base::Errc::timed_out;
+    // learn() clears it for a valid answer.
+    others_[slot].failed = !is_late || node_.env.scheduler.now() >= others_[slot].heard_at + survey_time;
     if (answer.has_error() && answer.error() == base::Errc::invalid_argument)
         warn(slot, "a peer refuses this replica's configuration: compare the configuration files");
     if (answer.has_value()) {
@@ -601,8 +601,8 @@ std::string Bootstrap::superseded_reason() const {
     if (node_.identity.provisional)
         return "the " + node_.options.group +
                " group runs with the data of another replica: to join it, move this data directory away and "
-               "start with --first-start=0. To keep this data instead, stop all replicas and run "
-               "bookstorectl recover";
+               "start with --first-start=0. To keep this data instead, and lose the orders of the running "
+               "group, see Restore in the operator's guide";
     return "the " + node_.options.group +
            " group was recovered as a new cluster without this replica (generation " +
            std::to_string(node_.identity.superseded_by) + ", this one is of " +

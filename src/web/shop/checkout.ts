@@ -71,7 +71,7 @@ async function finish({key, lines, since}: Purchase, sent_before: boolean) {
         await pause(backOff(attempts));
     }
     // The shop has forgotten the key: a repetition could buy a second time.
-    unanswered.value = key;
+    if (purchase.value?.key === key) unanswered.value = key; // else another tab has had the answer
     end(key, {state: 'idle'});
 }
 
