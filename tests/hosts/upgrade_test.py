@@ -38,7 +38,7 @@ class Upgrade(unittest.TestCase):
         wait_until(lambda: feature_levels() == [5, 5], 'the new feature level')
 
         on(3, 'apt-get install -y --allow-downgrades ./bookstored_*.deb')
-        refusal = 'its group uses feature level 4, and this process supports 1'
+        refusal = 'its group uses feature level 5, and this process supports 1'
         wait_until(lambda: refusal in on(3, 'journalctl -q -o cat -p err -u bookstored@catalog-2'), 'the refusal')
 
 
