@@ -50,7 +50,8 @@ class Recover(unittest.TestCase):
             self.shop[role, 0].start()
         self.shop.bought((2, 1), key='after')
         # Far above all that those who are lost can have used.
-        self.assertGreater(self.shop.get('/v1/books/2').json()['version'], version + 1_000_000)
+        shown = wait_until(lambda: (answer := self.shop.get('/v1/books/2')).status != 503 and answer, what='the frontend serving reads')
+        self.assertGreater(shown.json()['version'], version + 1_000_000)
         for role in ('catalog', 'order'):
             self.rejoin(role, 1, 2)
         self.assertEqual([f'key-{i}' for i in range(5)] + ['after'],
