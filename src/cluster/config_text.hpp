@@ -23,7 +23,7 @@ std::string_view before_comment(std::string_view value);
 /// `value` as a file must have it: in quotes if it would be read differently without them.
 std::string quoted_if_needed(std::string_view value);
 
-/// Which characters spelled_out() replaces.
+/// The characters that spelled_out() replaces.
 enum class Spell { invisible, all_but_ascii };
 
 /// `text` for a message, with characters that a reader would miss or mistake as "<U+00A0 NO-BREAK SPACE>".

@@ -325,7 +325,7 @@ bool prepare_second_attempt(const http::Request& request, std::string_view outco
     if (failed == nullptr || request.header("If-Match").value_or("*") != "*" ||
         http::is_not_modified(request, entity_tag(failed->change_number)))
         return false;
-    terms.expected.reset(); // versions never recur, so the condition stays true
+    terms.expected.reset(); // the book never returns to a version that a client has seen
     return true;
 }
 
