@@ -1,7 +1,7 @@
 // Files of books, in any state: whatever is read as a book may be in the catalogue, and every row has an end.
 #include <algorithm>
 
-#include <bookstore/shop/catalog_file.hpp>
+#include <bookstore/import/catalog_file.hpp>
 
 #include "fuzz/target.hpp"
 

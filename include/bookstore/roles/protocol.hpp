@@ -16,7 +16,7 @@
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/time.hpp>
 #include <bookstore/rpc/transport.hpp>
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/shop/order.hpp>
 

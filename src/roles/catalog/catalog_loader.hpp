@@ -8,12 +8,12 @@
 #include <vector>
 
 #include <bookstore/shop/book.hpp>
-#include <bookstore/shop/catalog_file.hpp>
+#include <bookstore/import/catalog_file.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::roles::catalog {
 
-/// Reads a catalogue file (bookstore/shop/catalog_file.hpp) or the default catalogue. A file always gives the
+/// Reads a catalogue file (bookstore/import/catalog_file.hpp) or the default catalogue. A file always gives the
 /// same parts, so that a new leader can continue. A book without an id gets the highest id before it plus 1.
 class CatalogLoader {
 public:

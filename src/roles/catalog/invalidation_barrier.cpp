@@ -7,7 +7,7 @@
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {

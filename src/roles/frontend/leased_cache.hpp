@@ -16,7 +16,7 @@
 #include <bookstore/net/promise.hpp>
 #include <bookstore/roles/node.hpp>
 #include <bookstore/roles/protocol.hpp>
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/status.hpp"

@@ -14,7 +14,7 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/endpoint.hpp>
 #include <bookstore/roles/json.hpp>
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/leased_cache.hpp"

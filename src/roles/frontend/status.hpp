@@ -12,7 +12,7 @@
 #include <bookstore/http/message.hpp>
 #include <bookstore/roles/node.hpp>
 #include <bookstore/roles/protocol.hpp>
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -1,4 +1,4 @@
-/** Everything that has happened so far, as the demo program reports it: src/ctl/demo_timeline.hpp. */
+/** Everything that has happened so far, as the demo program reports it: src/ctl/demo/demo_timeline.hpp. */
 import {pause, request} from '../common/request';
 import {signal} from '../common/signal';
 

@@ -6,7 +6,7 @@
 
 #include <boost/json/parse.hpp>
 
-#include "ctl/workload.hpp"
+#include "ctl/bench/workload.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 using namespace bookstore;

@@ -11,9 +11,9 @@
 #include <bookstore/roles/protocol.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
-#include "ctl/demo_cluster.hpp"
-#include "ctl/demo_messages.hpp"
-#include "ctl/demo_timeline.hpp"
+#include "ctl/demo/demo_cluster.hpp"
+#include "ctl/demo/demo_messages.hpp"
+#include "ctl/demo/demo_timeline.hpp"
 
 using namespace bookstore;
 using namespace bookstore::ctl;

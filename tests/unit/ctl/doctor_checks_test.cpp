@@ -2,7 +2,7 @@
 
 #include <boost/json/parse.hpp>
 
-#include "ctl/doctor_checks.hpp"
+#include "ctl/admin/doctor_checks.hpp"
 
 namespace bookstore::ctl::doctor {
 namespace {

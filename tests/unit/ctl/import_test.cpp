@@ -1,5 +1,5 @@
 // `bookstorectl import`: requests, and the outcome of each row. File formats are tested in
-// tests/unit/shop/catalog_file_test.cpp.
+// tests/unit/import/catalog_file_test.cpp.
 #include <atomic>
 
 #include <catch2/catch.hpp>

@@ -10,7 +10,7 @@
 
 #include <bookstore/ctl/shop_client.hpp>
 
-#include "ctl/torture_faults.hpp"
+#include "ctl/torture/torture_faults.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 namespace bookstore::ctl::torture {

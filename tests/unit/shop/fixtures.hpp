@@ -10,7 +10,7 @@
 
 #include <bookstore/base/random.hpp>
 #include <bookstore/base/state_machine.hpp>
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
 namespace bookstore::shop::test {

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 
 #include "roles/frontend/leased_cache.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"

@@ -1,4 +1,4 @@
-#include "shop/text_records.hpp"
+#include "import/text_records.hpp"
 
 #include <algorithm>
 #include <array>

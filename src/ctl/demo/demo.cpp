@@ -23,9 +23,9 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/roles/http_api.hpp>
 
-#include "ctl/demo_cluster.hpp"
-#include "ctl/demo_customers.hpp"
-#include "ctl/demo_timeline.hpp"
+#include "ctl/demo/demo_cluster.hpp"
+#include "ctl/demo/demo_customers.hpp"
+#include "ctl/demo/demo_timeline.hpp"
 #include "ctl/shop_api.hpp"
 #include "net/asio.hpp"
 

@@ -1,4 +1,4 @@
-#include <bookstore/shop/catalog_file.hpp>
+#include <bookstore/import/catalog_file.hpp>
 
 #include <algorithm>
 #include <filesystem>

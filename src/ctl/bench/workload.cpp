@@ -1,4 +1,4 @@
-#include "ctl/workload.hpp"
+#include "ctl/bench/workload.hpp"
 
 #include <algorithm>
 #include <bit>

@@ -11,7 +11,7 @@
 
 #include <unicode/ucnv.h>
 
-#include <bookstore/shop/catalog_file.hpp>
+#include <bookstore/import/catalog_file.hpp>
 
 namespace bookstore::shop {
 

@@ -1,4 +1,4 @@
-#include "ctl/demo_timeline.hpp"
+#include "ctl/demo/demo_timeline.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -13,7 +13,7 @@
 #include <bookstore/net/loop.hpp>
 
 #include "ctl/shop_api.hpp"
-#include "ctl/workload.hpp"
+#include "ctl/bench/workload.hpp"
 
 namespace bookstore::ctl {
 namespace {

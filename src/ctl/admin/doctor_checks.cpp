@@ -1,4 +1,4 @@
-#include "ctl/doctor_checks.hpp"
+#include "ctl/admin/doctor_checks.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "ctl/check_history.hpp"
+#include "ctl/torture/check_history.hpp"
 
 #include <cerrno>
 #include <cstring>

@@ -1,4 +1,4 @@
-#include <bookstore/shop/catalog_file.hpp>
+#include <bookstore/import/catalog_file.hpp>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -18,7 +18,7 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 
-#include "shop/text_records.hpp"
+#include "import/text_records.hpp"
 
 namespace bookstore::shop {
 namespace {

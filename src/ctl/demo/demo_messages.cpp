@@ -1,4 +1,4 @@
-#include "ctl/demo_messages.hpp"
+#include "ctl/demo/demo_messages.hpp"
 
 #include <algorithm>
 #include <cstring>

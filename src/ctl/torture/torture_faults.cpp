@@ -1,4 +1,4 @@
-#include "ctl/torture_faults.hpp"
+#include "ctl/torture/torture_faults.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "ctl/demo_customers.hpp"
+#include "ctl/demo/demo_customers.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "ctl/audit_check.hpp"
+#include "ctl/admin/audit_check.hpp"
 
 #include <algorithm>
 #include <numeric>

@@ -1,4 +1,4 @@
-#include "ctl/demo_network.hpp"
+#include "ctl/demo/demo_network.hpp"
 
 #include <list>
 #include <string>

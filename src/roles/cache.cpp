@@ -1,4 +1,4 @@
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 
 #include <algorithm>
 #include <functional>

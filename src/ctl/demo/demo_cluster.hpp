@@ -18,7 +18,7 @@
 #include <bookstore/cluster/config.hpp>
 
 #include "ctl/command.hpp"
-#include "ctl/demo_network.hpp"
+#include "ctl/demo/demo_network.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -3,7 +3,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "ctl/doctor_checks.hpp"
+#include "ctl/admin/doctor_checks.hpp"
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl {

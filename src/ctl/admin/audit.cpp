@@ -4,7 +4,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "ctl/audit_check.hpp"
+#include "ctl/admin/audit_check.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 

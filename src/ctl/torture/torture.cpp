@@ -14,11 +14,11 @@
 
 #include <bookstore/net/loop.hpp>
 
-#include "ctl/check_history.hpp"
+#include "ctl/torture/check_history.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
-#include "ctl/torture_clients.hpp"
-#include "ctl/torture_faults.hpp"
+#include "ctl/torture/torture_clients.hpp"
+#include "ctl/torture/torture_faults.hpp"
 
 namespace bookstore::ctl {
 namespace torture {

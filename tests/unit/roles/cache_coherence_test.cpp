@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/random.hpp>
-#include <bookstore/shop/cache.hpp>
+#include <bookstore/roles/cache.hpp>
 
 #include "unit/shop/fixtures.hpp"
 

@@ -15,7 +15,7 @@
 #include <boost/json/value_from.hpp>
 
 #include <bookstore/base/money.hpp>
-#include <bookstore/shop/catalog_file.hpp>
+#include <bookstore/import/catalog_file.hpp>
 
 #include "ctl/shop_api.hpp"
 

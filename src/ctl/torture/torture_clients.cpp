@@ -1,4 +1,4 @@
-#include "ctl/torture_clients.hpp"
+#include "ctl/torture/torture_clients.hpp"
 
 #include <algorithm>
 #include <iterator>
