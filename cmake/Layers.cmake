@@ -2,7 +2,7 @@
 #
 # A layer is the folder pair include/bookstore/<name> and src/<name>, built as the static library
 # bookstore_<name>. NEEDS are the layers whose headers it may include. Each call also appends a line
-# "<name>: <needs>" to layers.txt in the build folder, which scripts/check-layers reads.
+# "<name>: <needs>" to layers.txt in the build folder, which tests/checks/check-layers reads.
 
 set(BOOKSTORE_LAYERS_FILE ${CMAKE_BINARY_DIR}/layers.txt)
 file(WRITE ${BOOKSTORE_LAYERS_FILE} "")

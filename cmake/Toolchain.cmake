@@ -10,7 +10,8 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
 endif()
 
-# What is shipped has the flags of Debian 13's dpkg-buildflags with hardening=+all. scripts/check-hardening checks them.
+# What is shipped has the flags of Debian 13's dpkg-buildflags with hardening=+all.
+# tests/checks/check-hardening checks them.
 if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
   include(CheckPIESupported)
   check_pie_supported()

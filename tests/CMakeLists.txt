@@ -75,7 +75,7 @@ add_executable(make_orders tools/make_orders.cpp)
 target_link_libraries(make_orders PRIVATE bookstore_replication bookstore_shop bookstore_storage bookstore_options)
 set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
-add_test(NAME layering COMMAND ${CMAKE_SOURCE_DIR}/scripts/check-layers ${CMAKE_BINARY_DIR}/layers.txt)
+add_test(NAME layering COMMAND ${CMAKE_SOURCE_DIR}/tests/checks/check-layers ${CMAKE_BINARY_DIR}/layers.txt)
 set_tests_properties(layering PROPERTIES LABELS style)
 
 add_test(NAME format WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}

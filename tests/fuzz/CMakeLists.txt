@@ -1,4 +1,4 @@
-# Each *_fuzz.cpp is a target for libFuzzer (preset asan-ubsan; scripts/fuzz runs them). In every build it is also a
+# Each *_fuzz.cpp is a target for libFuzzer (preset asan-ubsan; tests/fuzz/fuzz runs them). In every build it is also a
 # test that gives it what was found and kept: tests/fuzz/corpus/<target>.
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cpp)
 foreach(source ${targets})

@@ -15,7 +15,7 @@ BAD_TYPESCRIPT = 'export const anything: any = 1;\n'
 OLD = {'src/old.cpp': '// A source.\nint* none() { return 0; }\n', 'include/bookstore/old.hpp': BAD_CPP,
        'tests/bench/lib/old.py': ''.join(f'def old_{n}(x): return x\n' for n in range(9)),
        'src/web/old.ts': 'export let old: any;\n'}
-COPIED = ('.clang-tidy', 'tests/.clang-tidy', '.gitignore', 'setup.cfg', 'scripts/check-new-code',
+COPIED = ('.clang-tidy', 'tests/.clang-tidy', '.gitignore', 'setup.cfg', 'tests/checks/check-new-code',
           'src/web/eslint.config.js', 'src/web/package.json', 'src/web/package-lock.json')
 
 
@@ -48,19 +48,20 @@ class NewCode(unittest.TestCase):
         self.git('commit', '--message=Change')
 
     def check(self, *arguments, status):
-        done = subprocess.run([sys.executable, self.top / 'scripts/check-new-code', '--since', self.since, *arguments],
+        script = self.top / 'tests/checks/check-new-code'
+        done = subprocess.run([sys.executable, script, '--since', self.since, *arguments],
                               env=self.environment, capture_output=True, text=True, timeout=10 * TIMEOUT_S)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
     def test_old_files_stay_out_when_they_are_moved_and_rewritten(self):
-        self.git('mv', 'tests/bench/lib/old.py', 'scripts/moved.py')
+        self.git('mv', 'tests/bench/lib/old.py', 'src/moved.py')
         self.write({'committed.py': BAD_PYTHON})
         self.commit()
-        self.write({'scripts/moved.py': 'import nothing_like_before\n'})
+        self.write({'src/moved.py': 'import nothing_like_before\n'})
         self.git('mv', 'committed.py', 'still new.py')
         self.commit()
-        self.git('mv', 'scripts/moved.py', 'scripts/moved again.py')
+        self.git('mv', 'src/moved.py', 'src/moved again.py')
         self.git('mv', 'src/old.cpp', 'src/moved.cpp')
         self.write({'untracked.py': ''})
         self.assertEqual(['still new.py', 'untracked.py'], self.check('--list', status=0).splitlines())
@@ -122,13 +123,13 @@ class NewCode(unittest.TestCase):
 
 class Skipped(unittest.TestCase):
     def status_after(self, body):
-        """Of scripts/check-skipped, after CTest has passed a Python test with this body."""
+        """Of tests/checks/check-skipped, after CTest has passed a Python test with this body."""
         folder = odd_folder(self)
         (folder / 'a_test.py').write_text(
             f'import unittest\nclass A(unittest.TestCase):\n def test_skipped(self):\n  {body}\n')
         (folder / 'CTestTestfile.cmake').write_text(f'add_test(a [[{sys.executable}]] -m unittest -v a_test)\n')
         subprocess.run(['ctest'], cwd=folder, check=True, capture_output=True, timeout=TIMEOUT_S)
-        return subprocess.run([TOP / 'scripts' / 'check-skipped', folder], capture_output=True).returncode
+        return subprocess.run([TOP / 'tests/checks/check-skipped', folder], capture_output=True).returncode
 
     def test_a_skipped_test_is_a_failure(self):
         self.assertEqual(0, self.status_after('pass'))

@@ -24,7 +24,7 @@ int main(int, char** argv) {
 
 class Hardening(unittest.TestCase):
     def check_with(self, preset):
-        """What scripts/check-hardening says about a small program that is built as those of this preset are."""
+        """What tests/checks/check-hardening says about a small program that is built as those of this preset are."""
         presets = json.loads((TOP / 'CMakePresets.json').read_text())['configurePresets']
         variables = next(p['cacheVariables'] for p in presets if p['name'] == preset)
         variables['TOOLCHAIN'] = TOP / 'cmake' / 'Toolchain.cmake'
@@ -35,7 +35,7 @@ class Hardening(unittest.TestCase):
                         ['ninja']):
             done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=TIMEOUT_S)
             self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-        return subprocess.run([TOP / 'scripts' / 'check-hardening', folder / 'probe'], capture_output=True, text=True)
+        return subprocess.run([TOP / 'tests/checks/check-hardening', folder / 'probe'], capture_output=True, text=True)
 
     def test_the_release_preset_is_hardened(self):
         done = self.check_with('release')
@@ -45,7 +45,7 @@ class Hardening(unittest.TestCase):
         folder = odd_folder(self)
         subprocess.run(['c++', '-xc++', '-', '-no-pie', '-fno-stack-protector', '-Wl,-z,norelro,-z,lazy'], cwd=folder,
                        input=PROBE, text=True, check=True, timeout=TIMEOUT_S)
-        done = subprocess.run([TOP / 'scripts' / 'check-hardening', folder / 'a.out'], capture_output=True, text=True)
+        done = subprocess.run([TOP / 'tests/checks/check-hardening', folder / 'a.out'], capture_output=True, text=True)
         self.assertEqual((1, 5), (done.returncode, done.stderr.count(' has no ')), done.stderr)
 
 

@@ -153,9 +153,9 @@ class Scripts(unittest.TestCase):
 
     @unittest.skipUnless(shutil.which('shellcheck'), 'shellcheck is not installed')
     def test_scripts_pass_shellcheck(self):
-        scripts = [f for folder in ('packaging', 'scripts', 'tests/hosts') for f in (TOP / folder).rglob('*')
+        scripts = [f for folder in ('packaging', 'scripts', 'tests/checks', 'tests/hosts') for f in (TOP / folder).rglob('*')
                    if f.is_file() and f.read_bytes()[:9] in (b'#!/bin/sh', b'# shellch')]
-        scripts += (TOP / 'tests' / 'sim').rglob('hunt-mutants')
+        scripts += [TOP / 'tests' / name for name in ('fuzz/fuzz', 'sim/hunt-mutants', 'sim/simulate')]
         self.assertGreater(len(scripts), 28)
         done = subprocess.run(['shellcheck', '-x', *map(str, scripts), str(TOP / '.ci' / 'run')], cwd=TOP, capture_output=True, text=True)
         self.assertEqual('', done.stdout)
