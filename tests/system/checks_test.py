@@ -108,6 +108,8 @@ class NewCode(unittest.TestCase):
         errors = [line for line in self.check('mypy', status=1).splitlines() if ': error: ' in line]
         self.assertEqual(1, len(errors), errors)
         self.assertRegex(errors[0], r'^scripts/tool:5: .*no-untyped-def')
+        self.write({'tests/checks/tool': BAD_PYTHON})
+        self.assertRegex(self.check('mypy', status=1), r'tests/checks/tool:5: .*no-untyped-def')
 
     @needs('npm')
     def test_eslint_checks_pages_and_tests_but_not_built_files(self):
