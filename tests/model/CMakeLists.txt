@@ -1,4 +1,4 @@
-# The protocols of docs/architecture/cache.md, explored exhaustively; without Spin the tests count as skipped.
+# The protocols of the cache and the journal, explored exhaustively; without Spin the tests count as skipped.
 file(GLOB models CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.pml)
 foreach(model ${models})
   get_filename_component(name ${model} NAME_WE)
