@@ -42,7 +42,7 @@ function(bookstore_tests name)
 endfunction()
 
 add_custom_target(unit_tests) # what scripts/test -L unit builds
-foreach(layer base shop import verify consensus storage net http rpc cluster replication offline roles server ctl)
+foreach(layer base record shop import verify consensus storage net http rpc cluster replication offline roles server ctl)
   file(GLOB_RECURSE found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${layer}/*_test.cpp)
   if(found)
     bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${layer} LABEL unit)

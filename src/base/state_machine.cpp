@@ -73,12 +73,33 @@ RowChanges::ValueView RowChanges::view(const Cell& cell) const {
 bool RowChanges::less(const Entry& a, const Entry& b) const {
     if (a.table != b.table) return a.table < b.table;
     if (a.number_key != b.number_key) return a.number_key < b.number_key;
-    return view(cells_[a.first]) < view(cells_[b.first]);
+    return std::pair(view(cells_[a.first]), a.first) < std::pair(view(cells_[b.first]), b.first);
+}
+
+void RowChanges::append(const RowChanges& more) {
+    INVARIANT(cells_.size() + more.cells_.size() <= std::numeric_limits<std::uint32_t>::max());
+    for (const Entry& entry : more.entries_)
+        entries_.emplace_back(entry).first += static_cast<std::uint32_t>(cells_.size());
+    for (const Cell& cell : more.cells_)
+        cells_.emplace_back(cell).number += cell.is_text ? static_cast<std::int64_t>(texts_.size()) : 0;
+    texts_ += more.texts_;
 }
 
 void RowChanges::sort() {
     std::ranges::sort(entries_, [this](const Entry& a, const Entry& b) { return less(a, b); });
 }
+
+void Selection::sort_and_cut(std::vector<Row>& rows) const {
+    const auto key = [](const Row& row) { return std::get<std::int64_t>(row.front()); };
+    std::ranges::sort(rows, {}, key);
+    rows.erase(std::ranges::unique(rows, {}, key).begin(), rows.end());
+    if (rows.size() > limit) rows.resize(limit);
+}
+
+UnknownCommand::UnknownCommand(std::string_view command)
+    : std::runtime_error("cannot decode a command of kind " +
+                         std::to_string(command.empty() ? 0 : static_cast<unsigned char>(command.front())) +
+                         " with " + std::to_string(command.size()) + " bytes") {}
 
 Value RowChanges::Change::key() const {
     return copy_of((*this)[0]);

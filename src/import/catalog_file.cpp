@@ -329,16 +329,17 @@ void CatalogFile::Reader::fill_book(BookRow& row) {
     };
     Book& book = row.book;
     book.title = text_in(row, title);
-    check(title, problem_with_title(book.title));
+    check(title, record::check(book.title, "title", title_rules));
     book.topic = text_in(row, topic);
-    check(topic, problem_with_topic(book.topic));
+    check(topic, record::check(book.topic, "topic", topic_rules));
     const Field money = !cells_[price].empty() ? price : !cells_[cost].empty() ? cost : money_;
     if (!cells_[price].empty() && !cells_[cost].empty())
         check(price, "there is a cost and a price; one of them is needed");
     book.cost = number_in(row, money);
-    check(money, problem_with_amount(money == cost ? "cost" : "price, in the smallest unit,", book.cost));
+    check(money,
+          record::check(book.cost, money == cost ? "cost" : "price, in the smallest unit,", amount_rules));
     book.stock = number_in(row, stock);
-    check(stock, problem_with_amount("stock", book.stock));
+    check(stock, record::check(book.stock, "stock", amount_rules));
     if (base::normalise(cells_[id]) != "") {
         const std::int64_t given = number_in(row, id);
         check(id, given > 0 ? std::nullopt : std::optional<std::string>("id must be a positive number"));

@@ -126,7 +126,7 @@ void OldCatalog::apply(ByteReader& command) {
 }
 
 bool OldCatalog::can_add(const shop::Book& book) const {
-    return number(book.id) >= 1 && number(book.id) <= shop::item_number_max && !problem_with(book) &&
+    return number(book.id) >= 1 && number(book.id) <= shop::item_number_max && !record::check(book) &&
            !books_.contains(book.id);
 }
 
@@ -222,7 +222,7 @@ void OldCatalog::load(std::uint8_t table, const base::Row& row) {
 }
 
 void OldCatalog::load_book(const base::Row& row) {
-    shop::RowReader in(catalog_tables[books_table], row);
+    record::RowReader in(catalog_tables[books_table], row);
     OldBook loaded{{shop::ItemId{in.number()}, in.text(), in.text(), in.integer(), in.integer()}};
     if (!can_add(loaded.book)) in.reject("or another column is invalid");
     loaded.sold = in.integer(0, counter_max);
@@ -231,7 +231,7 @@ void OldCatalog::load_book(const base::Row& row) {
 }
 
 void OldCatalog::load_sale(const base::Row& row) {
-    shop::RowReader in(catalog_tables[sales_table], row);
+    record::RowReader in(catalog_tables[sales_table], row);
     OldPurchase sale;
     last_sale_ = sale.number = in.integer(last_sale_ + 1, counter_max);
     const std::string& key = in.text();
@@ -251,7 +251,7 @@ void OldCatalog::load_sale(const base::Row& row) {
 }
 
 void OldCatalog::load_counter(const base::Row& row) {
-    shop::RowReader in(catalog_tables[counters_table], row);
+    record::RowReader in(catalog_tables[counters_table], row);
     const std::string& name = in.text();
     if (name == "parts")
         parts_ = in.integer(1, counter_max);
@@ -315,7 +315,7 @@ std::span<const base::Table> OldOrders::tables() const {
 }
 
 void OldOrders::load(std::uint8_t /*table*/, const base::Row& row) {
-    shop::RowReader in(order_tables[orders_table], row);
+    record::RowReader in(order_tables[orders_table], row);
     if (in.number() != orders_.size() + 1) in.reject("is not the next one");
     const std::string& key = in.text();
     OldPurchase order;

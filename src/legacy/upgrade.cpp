@@ -10,6 +10,7 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/offline/backup.hpp>
 #include <bookstore/offline/backup_file.hpp>
+#include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
 #include <bookstore/storage/file.hpp>
 
@@ -123,15 +124,14 @@ private:
 
 void write_orders(const OldShop& old, SnapshotFile& file) {
     std::uint64_t digest = 0;
-    base::RowHasher hash;
     for (const auto* entry : by_number(old.orders.orders())) {
         const auto& [key, order] = *entry;
-        const auto row = std::tie(order.number, key, order.at, order.total, order.lines);
+        const base::Row row{order.number, key, order.at, order.total, order.lines};
         file.put(shop::OrderState::orders_table, row);
-        digest += hash(shop::OrderState::orders_table, row);
+        digest += base::row_hash(shop::OrderState::orders_table, row);
     }
     if (const std::size_t count = old.orders.orders().size(); count > 0)
-        file.put(shop::recorded_table, std::int64_t{1}, "1-" + std::to_string(count),
+        file.put(shop::OrderState::recorded_table, std::int64_t{1}, "1-" + std::to_string(count),
                  static_cast<std::int64_t>(digest));
 }
 
@@ -182,9 +182,9 @@ Upgraded upgrade(const UpgradeRequest& request) {
         throw IncompleteSources(reasons);
     }
 
-    SnapshotFile orders(scratch.path() / "order", shop::order_tables);
+    SnapshotFile orders(scratch.path() / "order", shop::OrderState().tables());
     write_orders(old, orders);
-    SnapshotFile catalog(scratch.path() / "catalog", shop::catalog_tables);
+    SnapshotFile catalog(scratch.path() / "catalog", shop::CatalogState().tables());
     upgraded.refusals = write_catalog(old, catalog);
     offline::BackupSummary summary;
     summary.at = old.at;

@@ -129,15 +129,21 @@ struct BackupWriter::Impl {
             .bind_text(0, catalog.path().native())
             .run();
         const shop::CatalogState state; // owns the tables
-        for (const base::Table& table : state.tables()) {
-            const auto name = quoted(table.name);
+        for (const base::Table& known : state.tables()) {
+            const base::Table table = storage::as_stored(database, known, "catalog");
+            if (table.columns.empty()) continue;
             database.execute("join", storage::create_table_sql(table));
-            Statement insert(database, "join", "INSERT INTO main." + name + " SELECT * FROM catalog." + name);
+            Statement insert(database, "join",
+                             "INSERT INTO main." + quoted(table.name) + ' ' +
+                                 storage::select_sql(table, "catalog"));
             insert.run_while([this] {
                 order.sync_stepwise();
                 return true;
             });
         }
+        const auto version = std::max(database.integer("join", "PRAGMA main.user_version"),
+                                      database.integer("join", "PRAGMA catalog.user_version"));
+        database.execute("join", "PRAGMA main.user_version = " + std::to_string(version));
         write_summary(database, summary);
     }
 

@@ -89,7 +89,13 @@ void Applier::apply_some() {
         const auto entry = std::move(backlog_.front());
         backlog_.pop_front();
         backlog_bytes_ -= entry.payload->size();
-        apply(entry);
+        try {
+            apply(entry);
+        } catch (const base::UnknownCommand& unknown) {
+            halt();
+            return client_.state_failed("log entry " + std::to_string(number(entry.index)) + ": " +
+                                        unknown.what() + "; run the newest program of the group");
+        }
     }
     store_soon();
     if (!backlog_.empty() && machine_.changed_rows() < changed_rows_max && !turn_posted_) {

@@ -64,6 +64,7 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     /// Returns true if this program supports the feature level of `configuration`. Otherwise fails fatally:
     /// the group may use commands that this program does not know.
     bool require_feature_level(const consensus::Configuration& configuration);
+    std::uint64_t feature_level() const { return feature_level_; } ///< of the group
     /// The log on disk is older than what this replica has acknowledged. Renames the log and ends the
     /// process; the next start finds no log and joins anew.
     void log_lost_entries();

@@ -32,6 +32,10 @@ Node::Call<BatchResult> propose_here(Self self, PackedStrings commands, base::Ti
     if (const auto refusal = self->refusal()) co_return *refusal;
     if (!self->driver.next_index()) co_return base::Errc::not_leader;
     if (const auto refusal = self->health.write_refusal()) co_return *refusal;
+    for (const std::string_view command : commands) {
+        const auto level = self->machine.feature_level_of(command);
+        if (!level || *level > self->feature_level()) co_return base::Errc::invalid_argument;
+    }
     auto promise = self->batcher.add(std::move(commands), deadline);
     if (promise.has_error()) co_return promise.error();
     co_return co_await std::move(*promise).wait();
@@ -47,15 +51,15 @@ Node::Call<BatchResult> propose_anywhere(Self self, PackedStrings commands, base
     co_return decode_batch_result(*answer);
 }
 
-Node::Call<std::vector<base::Row>> read_stored(Self self, std::uint8_t table, std::int64_t after,
-                                               std::size_t limit, base::TimePoint deadline) {
+Node::Call<std::vector<base::Row>> read_stored(Self self, base::Selection selection,
+                                               base::TimePoint deadline) {
     if (self->absence() || self->contents.quarantined()) co_return base::Errc::not_ready;
     if (self->stored_reads >= stored_reads_max) co_return base::Errc::overloaded;
     ++self->stored_reads;
     net::Promise<base::result<std::vector<base::Row>>> promise;
     const auto rows = std::make_shared<std::vector<base::Row>>();
     self->env.state_worker.submit(
-        [&store = self->env.state, table, after, limit, rows] { *rows = store.read(table, after, limit); },
+        [&store = self->env.state, selection, rows] { *rows = store.read(selection); },
         [self, rows, promise](const std::exception_ptr& failure) {
             --self->stored_reads;
             if (!failure) return promise.set(std::move(*rows));
@@ -128,9 +132,13 @@ boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::wait_applied(std::
     return hold(node_, node_->reads.wait_applied(version, deadline));
 }
 
-boost::asio::awaitable<base::result<std::vector<base::Row>>>
-RaftNode::read_stored(std::uint8_t table, std::int64_t after, std::size_t limit, base::TimePoint deadline) {
-    return replication::read_stored(node_, table, after, limit, deadline);
+boost::asio::awaitable<base::result<std::vector<base::Row>>> RaftNode::read_stored(base::Selection selection,
+                                                                                   base::TimePoint deadline) {
+    return replication::read_stored(node_, std::move(selection), deadline);
+}
+
+std::uint64_t RaftNode::feature_level() const {
+    return node_->feature_level();
 }
 
 boost::asio::awaitable<base::result<std::vector<MemberStatus>>> RaftNode::members(base::TimePoint deadline) {

@@ -12,7 +12,7 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/mutant.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::roles {
 namespace {
 
 namespace intrusive = boost::intrusive;
@@ -288,7 +288,7 @@ const CacheStats& Cache::stats() const {
 
 // ---- Tags ----
 
-Tag item_tag(ItemId item) {
+Tag item_tag(shop::ItemId item) {
     return "item/" + std::to_string(number(item));
 }
 
@@ -303,52 +303,29 @@ Tag new_books_tag() {
 struct AffectedTags::Visitor {
     AffectedTags& tags;
 
-    void operator()(const LoadCatalog& load) const {
-        if (tags.state_.open() || load.books.empty()) return;
-        tags.others_.push_back(new_books_tag());
-        for (const Book& book : load.books)
-            add_new(book);
-    }
-    void operator()(const Sell& sell) const {
-        for (const Line& line : sell.lines)
-            add(line.item);
-    }
-    void operator()(const SellAtTotal& sale) const { (*this)(sale.sell); }
-    void operator()(const Update& update) const { add(update.item); }
-    void operator()(const AddBook& added) const {
-        tags.others_.push_back(new_books_tag());
-        if (number(added.book.id) != 0)
-            add_new(added.book);
-        else
-            tags.others_.push_back(topic_tag(added.book.topic));
-    }
-    void operator()(const ConfirmSales&) const {}
-    void operator()(const ForgetKeys&) const {}
-    void operator()(const KeyAge&) const {}
-    void operator()(const HashKeys&) const {}
-    void operator()(const MatchQuotedKeys&) const {}
-    void operator()(const LimitMemory&) const {}
-    void operator()(const RenumberChanges&) const {} // the group's first command: there are no readers yet
-    void operator()(const ContinueOrders&) const {}
-
-    void add_new(const Book& book) const {
-        tags.items_.push_back(book.id);
+    void operator()(const std::same_as<shop::Book> auto& book) const {
+        tags.places_books_ = true;
         tags.others_.push_back(topic_tag(book.topic));
+        if (number(book.id) != 0) (*this)(book.id);
     }
-    void add(ItemId item) const {
+
+    void operator()(shop::ItemId item) const {
         tags.items_.push_back(item);
-        if (const Book* book = tags.state_.find(item))
+        if (const shop::Book* book = tags.state_.find(item))
             tags.topics_.push_back(book->topic);
         else
             tags.others_.push_back(new_books_tag());
     }
 };
 
-void AffectedTags::add(const CatalogCommand& command) {
-    std::visit(Visitor{*this}, command);
+void AffectedTags::add(const shop::CatalogCommand& command) {
+    if (state_.open() && std::holds_alternative<shop::LoadCatalog>(command)) return; // it is ignored
+    const Visitor visitor{*this};
+    std::visit([&](const auto& specific) { record::walk(specific, visitor); }, command);
 }
 
 std::vector<Tag> AffectedTags::take() {
+    if (places_books_ || (!topics_current_ && !items_.empty())) others_.push_back(new_books_tag());
     // A batch sells many books of few topics: remove duplicates before building strings.
     remove_duplicates(items_);
     remove_duplicates(topics_);
@@ -357,10 +334,10 @@ std::vector<Tag> AffectedTags::take() {
     remove_duplicates(others_);
     std::vector<Tag> tags;
     tags.reserve(items_.size() + others_.size());
-    for (const ItemId item : items_)
+    for (const shop::ItemId item : items_)
         tags.push_back(item_tag(item));
     std::ranges::move(others_, std::back_inserter(tags));
     return tags;
 }
 
-} // namespace bookstore::shop
+} // namespace bookstore::roles

@@ -61,6 +61,22 @@ Readiness readiness_of(const replication::Status& status) {
     return {true, std::move(summary)};
 }
 
+boost::asio::awaitable<base::result<std::vector<base::Row>>> read_archive(replication::RaftNode& replica,
+                                                                          const record::Machine& state,
+                                                                          base::Selection selection,
+                                                                          base::TimePoint deadline) {
+    // Memory first: rows move from there to the disk.
+    std::vector<base::Row> rows = state.not_stored(selection);
+    if (rows.size() == selection.limit &&
+        (rows.empty() || std::get<std::int64_t>(rows.back().front()) - selection.after == std::ssize(rows)))
+        co_return rows;
+    auto stored = co_await replica.read_stored(selection, deadline);
+    if (!stored) co_return stored.error();
+    std::ranges::move(*stored, std::back_inserter(rows));
+    selection.sort_and_cut(rows);
+    co_return rows;
+}
+
 boost::asio::awaitable<base::result<replication::BatchResult>>
 propose_all_to(cluster::LeaderClient& group, std::uint16_t methods, replication::PackedStrings commands,
                base::TimePoint deadline, cluster::Repeat repeat) {

@@ -34,6 +34,13 @@ replication::Environment environment_of(const NodeContext& context, const GroupD
 /// A replica's part of its node's readiness.
 Readiness readiness_of(const replication::Status& status);
 
+/// Reads archived rows as far as `replica`, whose state is `state`, has applied them. Errors as
+/// RaftNode::read_stored().
+boost::asio::awaitable<base::result<std::vector<base::Row>>> read_archive(replication::RaftNode& replica,
+                                                                          const record::Machine& state,
+                                                                          base::Selection selection,
+                                                                          base::TimePoint deadline);
+
 /// Proposes `commands`, at least one, to the leader of another group.
 boost::asio::awaitable<base::result<replication::BatchResult>>
 propose_all_to(cluster::LeaderClient& group, std::uint16_t methods, replication::PackedStrings commands,

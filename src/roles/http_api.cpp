@@ -7,6 +7,7 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/json.hpp>
 
 namespace bookstore::roles {
@@ -50,6 +51,12 @@ std::variant<PageRequest, http::Response> parse_page(const http::Request& reques
     }
     if (auto refusal = read_limit(request, limit_max, page.limit)) return std::move(*refusal);
     return page;
+}
+
+http::Response refusal_response(const shop::Refusal& refusal, std::string_view members_json) {
+    auto response = http::problem(refusal.status, refusal.detail, refusal.type, members_json);
+    if (refusal.status == 503) response.with("Retry-After", "1");
+    return response;
 }
 
 http::Response disk_full_response(const std::string& shortage) {
@@ -139,11 +146,11 @@ http::Response bad_idempotency_key() {
 }
 
 /// With the client's key, or a random one.
-PurchaseRequest with_key(const http::Request& request, base::Random& random, json::OrderRequest order) {
+PurchaseRequest with_key(const http::Request& request, base::Random& random, Purchase purchase) {
     const auto given = request.header("Idempotency-Key");
     if (given && !shop::is_idempotency_key(*given)) return bad_idempotency_key();
-    return Purchase{given ? std::string(*given) : random.uuid(), std::move(order.lines),
-                    order.expected_total};
+    purchase.key = given ? std::string(*given) : random.uuid();
+    return purchase;
 }
 
 /// The answers that both surfaces have in common.
@@ -156,10 +163,8 @@ http::Response purchase_refusal(const base::result<PurchaseAnswer>& answer) {
         return http::problem_from(answer.error());
     }
     if (answer->result == PurchaseAnswer::Result::unknown_item)
-        return http::problem(404, "There is no item " + std::to_string(answer->item) + ".", "unknown-item");
-    return http::problem(
-        422, "This Idempotency-Key was used for another request. Use a new key for a new purchase.",
-        "key-reused");
+        return refusal_response(shop::UnknownItem{shop::ItemId{answer->item}}.refusal());
+    return refusal_response(shop::KeyReused{}.refusal());
 }
 
 } // namespace
@@ -169,11 +174,11 @@ PurchaseRequest parse_buy(const http::Request& request, base::Random& random) {
     if (!item) return http::problem(400, "The parameter \"item\" is missing: /buy?item=N.");
     const auto number = json::parse_positive(*item);
     if (!number) return http::problem(400, "The parameter \"item\" must be a positive integer.");
-    return with_key(request, random, {{shop::Line{shop::ItemId{*number}, 1}}, std::nullopt});
+    return with_key(request, random, {{}, {shop::Line{shop::ItemId{*number}, 1}}});
 }
 
 PurchaseRequest parse_order(const http::Request& request, base::Random& random) {
-    auto order = json::parse_order_request(request.body);
+    auto order = record::parse_json<Purchase>(request.body);
     if (!order.value) return http::problem(400, order.problem);
     return with_key(request, random, std::move(*order.value));
 }
@@ -194,19 +199,18 @@ http::Response buy_response(const base::result<PurchaseAnswer>& answer) {
 
 http::Response order_response(const base::result<PurchaseAnswer>& answer) {
     if (answer && answer->result == PurchaseAnswer::Result::bought)
-        return http::json_response(json::order(answer->order), 201)
+        return http::json_response(record::to_json(answer->order), 201)
             .with("Location", "/v1/orders/" + std::to_string(shop::number(answer->order.number)))
             .with("Idempotency-Key", answer->order.key);
-    if (answer && answer->result == PurchaseAnswer::Result::out_of_stock)
-        return http::problem(409, "Not enough copies in stock; nothing was taken.", "out-of-stock",
-                             json::short_member(answer->shortages));
-    if (answer && answer->result == PurchaseAnswer::Result::total_changed)
-        return http::problem(
-            409,
-            "The total is " + std::to_string(answer->order.total) +
-                ", not the expected one; nothing was bought. To buy at this total, use a new "
-                "Idempotency-Key.",
-            "total-changed", json::lines_and_total(answer->order));
+    if (answer && answer->result == PurchaseAnswer::Result::out_of_stock) {
+        const shop::OutOfStock refused{answer->shortages};
+        return refusal_response(refused.refusal(), record::to_members(refused));
+    }
+    if (answer && answer->result == PurchaseAnswer::Result::total_changed) {
+        const shop::TotalChanged refused{answer->order.lines};
+        return refusal_response(refused.refusal(), record::to_members(refused) + R"(,"total":)" +
+                                                       std::to_string(answer->order.total));
+    }
     return purchase_refusal(answer);
 }
 
@@ -219,7 +223,7 @@ std::variant<FindOrderRequest, http::Response> parse_find_order(const http::Requ
 http::Response find_order_response(const base::result<FindOrderAnswer>& answer) {
     if (!answer) return http::problem_from(answer.error());
     if (!answer->order) return http::problem(404, "There is no order with this number.", "unknown-order");
-    return http::json_response(json::order(*answer->order));
+    return http::json_response(record::to_json(*answer->order));
 }
 
 namespace {
@@ -236,49 +240,16 @@ std::optional<std::vector<std::uint64_t>> parse_if_match(std::string_view list) 
     return numbers;
 }
 
-struct ChangeResponse {
-    http::Response operator()(const shop::Updated& updated) const {
-        return http::json_response(json::book(updated.book))
-            .with("ETag", entity_tag(updated.book.change_number));
-    }
-    http::Response operator()(const shop::UpdateRefused& refused) const {
-        return http::problem(409,
-                             "The stock, " + std::to_string(refused.book.stock) +
-                                 ", would fall below zero or grow beyond " +
-                                 std::to_string(shop::amount_max) + "; nothing was changed.",
-                             "update-refused");
-    }
-    http::Response operator()(const shop::UnknownItem& unknown) const {
-        return http::problem(404, "There is no item " + std::to_string(shop::number(unknown.item)) + ".",
-                             "unknown-item");
-    }
-    http::Response operator()(const shop::IdTaken&) const {
-        return http::problem(409, "There is a book with this id already. Without an id it gets the next one.",
-                             "id-taken");
-    }
-    http::Response operator()(const shop::ConditionFailed& failed) const {
-        return http::problem(
-            412,
-            "The book is at version " + std::to_string(failed.change_number) +
-                ", which If-Match or If-None-Match rules out; nothing was changed. Read the book again.",
-            "version-mismatch");
-    }
-    http::Response operator()(const shop::KeyReused&) const {
-        return http::problem(422, "This Idempotency-Key was used for another request. Use a new key.",
-                             "key-reused");
-    }
-    http::Response operator()(const shop::MemoryFull&) const {
-        return http::problem_from(base::Errc::overloaded,
-                                  "Too many changes with an Idempotency-Key are remembered; nothing was "
-                                  "changed. Send it without a key, or later.");
-    }
-    http::Response operator()(const shop::NotReady&) const {
-        return http::problem_from(base::Errc::not_ready, "The shop is not open yet.");
-    }
-    http::Response operator()(const auto&) const {
+template <typename Outcome>
+http::Response response_to(const Outcome& outcome) {
+    if constexpr (std::is_same_v<Outcome, shop::Updated>)
+        return http::json_response(record::to_json(outcome.book))
+            .with("ETag", entity_tag(outcome.book.change_number));
+    else if constexpr (requires { outcome.refusal(); })
+        return refusal_response(outcome.refusal(), record::to_members(outcome));
+    else
         return http::problem(500, "The catalog gave an outcome that no change has.");
-    }
-};
+}
 
 } // namespace
 
@@ -295,33 +266,27 @@ std::variant<shop::ChangeTerms, http::Response> parse_change_terms(const http::R
         terms.at = now;
     }
     const auto condition = request.header("If-Match");
-    if (!condition || *condition == "*") return terms; // an unknown book is 404 anyway
-    terms.expected = parse_if_match(*condition);
-    if (!terms.expected)
-        return http::problem(400, "If-Match must be \"*\" or list entity tags in their quotes, as in ETag.",
-                             "bad-if-match");
-    return terms;
-}
-
-std::variant<shop::ChangeTerms, http::Response> parse_update_terms(const http::Request& request,
-                                                                   base::WallTime now) {
-    auto parsed = parse_change_terms(request, now);
-    auto* terms = std::get_if<shop::ChangeTerms>(&parsed);
+    if (condition && *condition != "*") { // an unknown book is 404 anyway
+        terms.expected = parse_if_match(*condition);
+        if (!terms.expected)
+            return http::problem(400,
+                                 "If-Match must be \"*\" or list entity tags in their quotes, as in ETag.",
+                                 "bad-if-match");
+    }
     const auto excluded = request.header("If-None-Match");
-    if (terms == nullptr || !excluded) return parsed;
+    if (!excluded) return terms;
     if (*excluded != "*" && !http::parse_entity_tags(*excluded))
         return http::problem(400,
                              "If-None-Match must be \"*\" or list entity tags in their quotes, as in ETag.");
-    if (!terms->expected) terms->expected.emplace(); // fails, and so finds out the book's version
-    std::erase_if(*terms->expected,
+    if (!terms.expected) terms.expected.emplace(); // fails, and so finds out the book's version
+    std::erase_if(*terms.expected,
                   [&](std::uint64_t number) { return http::is_not_modified(request, entity_tag(number)); });
-    return parsed;
+    return terms;
 }
 
-bool prepare_second_attempt(const http::Request& request, std::string_view outcome,
+bool prepare_second_attempt(const http::Request& request, const shop::CatalogOutcome& outcome,
                             shop::ChangeTerms& terms) {
-    const auto decoded = shop::decode_catalog_outcome(outcome);
-    const auto* failed = decoded ? std::get_if<shop::ConditionFailed>(&*decoded) : nullptr;
+    const auto* failed = std::get_if<shop::ConditionFailed>(&outcome);
     if (failed == nullptr || request.header("If-Match").value_or("*") != "*" ||
         http::is_not_modified(request, entity_tag(failed->change_number)))
         return false;
@@ -344,7 +309,8 @@ http::Response feature_level_response(std::uint64_t level) {
 }
 
 http::Response change_response(const shop::CatalogOutcome& outcome, std::uint64_t version) {
-    return std::visit(ChangeResponse{}, outcome).with("Bookstore-Version", std::to_string(version));
+    return std::visit([](const auto& specific) { return response_to(specific); }, outcome)
+        .with("Bookstore-Version", std::to_string(version));
 }
 
 http::Response change_failure(boost::system::error_code failure, bool has_key) {

@@ -8,6 +8,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/http/problem.hpp>
+#include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/json.hpp>
 
 namespace bookstore::roles {
@@ -100,7 +101,8 @@ awaitable<http::Response> list(replication::RaftNode& replica, const cluster::Gr
 
 awaitable<http::Response> add(replication::RaftNode& replica, const cluster::Group& group,
                               http::Request request) {
-    const auto slot = json::parse_slot(request.body).value;
+    const auto body = record::parse_json<json::NewMember>(request.body).value;
+    const auto slot = body ? std::optional(body->slot) : std::nullopt;
     if (!slot || *slot < 0 || static_cast<std::size_t>(*slot) >= group.slots.size())
         co_return http::problem(400, "Give {\"slot\": n}; this group has the slots 0 to " +
                                          std::to_string(group.slots.size() - 1) + ".");

@@ -58,16 +58,7 @@ bool same_lines(const std::vector<Line>& one, const std::vector<Line>& other) {
 }
 
 std::optional<std::string> problem_with(const std::vector<Line>& lines) {
-    if (lines.empty()) return "an order must have at least one line";
-    if (lines.size() > limits::lines_per_order_max)
-        return "an order must not have more than " + std::to_string(limits::lines_per_order_max) + " lines";
-
-    for (const Line& line : lines) {
-        if (number(line.item) == 0 || number(line.item) > item_number_max)
-            return "an item must be from 1 to " + std::to_string(item_number_max);
-        if (line.quantity < 1 || line.quantity > static_cast<std::int64_t>(limits::quantity_max))
-            return "a quantity must be from 1 to " + std::to_string(limits::quantity_max);
-    }
+    if (auto problem = record::check(lines, "lines", lines_rules)) return problem;
     if (lines.size() == 1) return std::nullopt;
     std::vector<ItemId> items;
     items.reserve(lines.size());
@@ -78,6 +69,12 @@ std::optional<std::string> problem_with(const std::vector<Line>& lines) {
     if (duplicate != items.end())
         return "item " + std::to_string(number(*duplicate)) + " must not be on more than one line";
     return std::nullopt;
+}
+
+record::Problem Order::problem() const {
+    if (!is_idempotency_key(key)) return "key is not an idempotency key";
+    if (total != total_of(lines)) return "total is not that of the lines";
+    return lines.size() == 1 ? std::nullopt : problem_with(lines_asked(lines));
 }
 
 bool is_idempotency_key(std::string_view key) {

@@ -17,18 +17,19 @@ constexpr std::int64_t hour_ms = 3'600'000;
 
 } // namespace
 
-auto RememberedOutcomes::row_of(Kind kind, const Record& record) {
+RememberedOutcomes::RememberedOutcomes(record::Tables& tables, ShopRow& shop)
+    : AnyTable(tables, {outcomes_table, "outcomes"}, record::columns_of<OutcomeRow>), shop_(shop) {}
+
+OutcomeRow RememberedOutcomes::row_of(Kind kind, const Record& record) {
     const Outcome& outcome = record.outcome->first;
-    return std::tuple(static_cast<std::int64_t>(record.number),
-                      record.is_hashed() ? to_text(KeyHash{record.hash}) : std::string(record.key()),
-                      static_cast<std::int64_t>(outcome.at), kind_names[static_cast<std::size_t>(kind)],
-                      outcome.text.value());
+    return {record.number, record.is_hashed() ? to_text(KeyHash{record.hash}) : std::string(record.key()),
+            outcome.at, kind_names[static_cast<std::size_t>(kind)], outcome.text.value()};
 }
 
 const RememberedOutcomes::Record* RememberedOutcomes::find(const Store& in, std::string_view key) const {
-    // Keys from before hash_keys() are whole. A key that equals the bytes of a hash is like a collision.
+    // Keys from before HashKeys are whole. A key that equals the bytes of a hash is like a collision.
     const Record* found = in.records.find(key);
-    return found == nullptr && hashes_keys_ ? in.records.find(as_key(base::hash64(key))) : found;
+    return found == nullptr && shop_.hash_keys ? in.records.find(as_key(base::hash64(key))) : found;
 }
 
 std::optional<RememberedOutcomes::Remembered> RememberedOutcomes::find(std::string_view key) const {
@@ -71,7 +72,7 @@ RememberedOutcomes::Remembered RememberedOutcomes::recall(Kind kind, const Recor
 void RememberedOutcomes::add_refusal(std::string_view key, base::WallTime at,
                                      const std::vector<RefusedLine>& lines) {
     // With their exact times, hardly any two refusals would be equal.
-    if (hashes_keys_) at = base::WallTime{static_cast<std::int64_t>(at) / hour_ms * hour_ms};
+    if (shop_.hash_keys) at = base::WallTime{static_cast<std::int64_t>(at) / hour_ms * hour_ms};
     add(refusals_, key, at, to_text(lines));
 }
 
@@ -80,8 +81,8 @@ void RememberedOutcomes::add_change(std::string_view key, base::WallTime at, con
 }
 
 void RememberedOutcomes::add(Store& to, std::string_view key, base::WallTime at, std::string_view text) {
-    const auto outcome = to.acquire({at, {hashes_keys_ ? std::string_view() : key, text}});
-    insert(to, {++last_, base::hash64(key), outcome});
+    const auto outcome = to.acquire({at, {shop_.hash_keys ? std::string_view() : key, text}});
+    insert(to, {++shop_.outcomes, base::hash64(key), outcome});
 }
 
 void RememberedOutcomes::renew_refusal(std::string_view key) {
@@ -89,7 +90,7 @@ void RememberedOutcomes::renew_refusal(std::string_view key) {
     INVARIANT(found != nullptr);
     const Record old = *found;
     erase(refusals_, old);
-    insert(refusals_, {++last_, old.hash, old.outcome});
+    insert(refusals_, {++shop_.outcomes, old.hash, old.outcome});
 }
 
 void RememberedOutcomes::forget(Kind kind, std::uint64_t until) {
@@ -103,11 +104,12 @@ void RememberedOutcomes::forget(Kind kind, std::uint64_t until) {
 
 void RememberedOutcomes::insert(Store& into, const Record& record) {
     into.records.push_back(record);
-    digest_ += hasher_(outcomes_table, row_of(into.kind, record));
+    if (record.number > reported_) ++added_;
+    digest_ += hash_of(row_of(into.kind, record));
 }
 
 void RememberedOutcomes::erase(Store& from, const Record& record) {
-    digest_ -= hasher_(outcomes_table, row_of(from.kind, record));
+    digest_ -= hash_of(row_of(from.kind, record));
     if (record.number <= reported_) erased_.push_back(record.number);
     from.records.erase(record.key());
 }
@@ -126,27 +128,24 @@ void RememberedOutcomes::Store::release(Outcomes::iterator shared) {
     outcomes.erase(shared);
 }
 
-void RememberedOutcomes::load(const base::Row& row) {
-    RowReader in(catalog_tables[outcomes_table], row);
-    const std::uint64_t number = in.number();
-    if (number <= last_) in.reject("is not in order");
-    const std::string_view key = in.text();
+void RememberedOutcomes::load(record::RowReader& in) {
+    const auto [number, key, at, kind_name, text] = in.record<OutcomeRow>();
+    if (number <= reported_) in.reject_row("number is not in order");
     const auto hash = parse_key_hash(key);
-    if (!hash && !is_idempotency_key(key)) in.reject("is not a valid key");
+    if (!hash && !is_idempotency_key(key)) in.reject_row("key is not a valid key");
     for (const Store* known : {&refusals_, &changes_})
-        if (known->records.find(hash ? as_key(hash->value) : key) != nullptr) in.reject("is a duplicate");
-    const base::WallTime at{in.integer()};
-    const auto name = std::ranges::find(kind_names, in.text());
-    if (name == kind_names.end()) in.reject("is neither \"refusal\" nor \"change\"");
+        if (known->records.find(hash ? as_key(hash->value) : key) != nullptr)
+            in.reject_row("key is a duplicate");
+    const auto name = std::ranges::find(kind_names, kind_name);
+    if (name == kind_names.end()) in.reject_row("kind is neither \"refusal\" nor \"change\"");
     const auto kind = static_cast<Kind>(name - kind_names.begin());
-    const std::string& text = in.text();
     Outcome outcome{at, {hash ? std::string_view() : key, text}};
     // A known outcome was already validated.
     const bool valid =
         of(kind).outcomes.contains(outcome) ||
         (kind == Kind::change ? parse_change(text).has_value() : parse_refused_lines(text).has_value());
     if (!valid) in.reject("is not in the format of its kind");
-    last_ = reported_ = number;
+    shop_.outcomes = reported_ = number;
     insert(of(kind), {number, hash ? hash->value : 0, of(kind).acquire(std::move(outcome))});
 }
 
@@ -155,16 +154,16 @@ void RememberedOutcomes::take_changes(base::RowChanges& into) {
         into.erase(outcomes_table, static_cast<std::int64_t>(number));
     for (const Store* in : {&refusals_, &changes_})
         for (const Record& record : in->records.after(reported_))
-            into.put(outcomes_table, row_of(in->kind, record));
-    reported_ = last_;
+            record::write_row(into, index_, row_of(in->kind, record));
+    reported_ = shop_.outcomes;
+    added_ = 0;
 }
 
 std::uint64_t RememberedOutcomes::recompute_digest() const {
-    base::RowHasher hasher;
     std::uint64_t sum = 0;
     for (const Store* in : {&refusals_, &changes_})
         for (const Record& record : in->records.all())
-            sum += hasher(outcomes_table, row_of(in->kind, record));
+            sum += hash_of(row_of(in->kind, record));
     return sum;
 }
 
@@ -176,14 +175,13 @@ void RememberedOutcomes::check_invariants() const {
         INVARIANT(bytes == in->bytes);
         INVARIANT(std::ranges::is_sorted(in->records.all(), {}, &Record::number));
         for (const Record& record : in->records.all()) {
-            INVARIANT(record.number <= last_ && in->records.find(record.key()) == &record);
+            INVARIANT(record.number <= shop_.outcomes && in->records.find(record.key()) == &record);
             const auto [lines, request, remembered] = recall(in->kind, record);
             INVARIANT(in->kind == Kind::change || !problem_with(lines));
             const auto* out_of_stock = std::get_if<OutOfStock>(&remembered);
             INVARIANT(out_of_stock == nullptr || !out_of_stock->items.empty());
         }
     }
-    INVARIANT(digest_ == recompute_digest());
 }
 
 std::size_t RememberedOutcomes::Outcome::bytes() const {

@@ -9,18 +9,31 @@
 #include <tuple>
 #include <vector>
 
-#include <bookstore/base/state_machine.hpp>
-#include <bookstore/shop/commands.hpp>
+#include <bookstore/shop/catalog_state.hpp>
 
 #include "shop/key_queue.hpp"
 #include "shop/rows.hpp"
 
 namespace bookstore::shop {
 
-/// After hash_keys(), each key takes 40 bytes and its outcome; equal outcomes are kept once.
+struct OutcomeRow {
+    std::uint64_t number = 0;
+    std::string key;
+    base::WallTime at{};
+    std::string_view kind, outcome;
+    static constexpr auto fields() {
+        return list(field("number", &OutcomeRow::number, {.min = 1}), field("key", &OutcomeRow::key),
+                    field("at", &OutcomeRow::at), field("kind", &OutcomeRow::kind),
+                    field("outcome", &OutcomeRow::outcome, {.free_text = true}));
+    }
+};
+
+/// After HashKeys, each key takes 40 bytes and its outcome; equal outcomes are kept once.
 /// Thread: the event loop. See CatalogState for its table `outcomes`.
-class RememberedOutcomes {
+class RememberedOutcomes final : record::AnyTable {
 public:
+    RememberedOutcomes(record::Tables& tables, ShopRow& shop);
+
     enum class Kind : std::uint8_t { refusal, change };
     struct Remembered {
         std::vector<Line> lines;                ///< requested; empty for a change
@@ -32,16 +45,10 @@ public:
     std::size_t count() const { return refusals_.records.size() + changes_.records.size(); }
     /// Approximate memory; the same on every replica.
     std::size_t bytes(Kind kind) const { return of(kind).bytes; }
-    /// Number of the last outcome added, forgotten or not.
-    std::uint64_t last() const { return last_; }
     /// See CatalogState::forgettable(); 0: none.
     std::uint64_t forgettable(Kind kind, std::uint64_t until, std::size_t limit) const {
         return of(kind).records.last_until(until, limit);
     }
-    bool hashes_keys() const { return hashes_keys_; }
-
-    /// See HashKeys.
-    void hash_keys() { hashes_keys_ = true; }
     // The key of an added outcome is new.
     void add_refusal(std::string_view key, base::WallTime at, const std::vector<RefusedLine>& lines);
     void add_change(std::string_view key, base::WallTime at, const RememberedChange& change);
@@ -49,14 +56,6 @@ public:
     void renew_refusal(std::string_view key);
     void forget(Kind kind, std::uint64_t until);
 
-    /// Rows come in the order of their numbers.
-    void load(const base::Row& row);
-    /// Call after load() of all rows; `number` is at least last().
-    void load_last(std::uint64_t number) { last_ = reported_ = number; }
-    void take_changes(base::RowChanges& into);
-    std::size_t changed_rows() const { return last_ - reported_ + erased_.size(); }
-    std::uint64_t digest() const { return digest_; }
-    std::uint64_t recompute_digest() const;
     /// Aborts when the outcomes are inconsistent.
     void check_invariants() const;
 
@@ -93,7 +92,13 @@ private:
     Store& of(Kind kind) { return kind == Kind::refusal ? refusals_ : changes_; }
     const Store& of(Kind kind) const { return kind == Kind::refusal ? refusals_ : changes_; }
     const Record* find(const Store& in, std::string_view key) const;
-    static auto row_of(Kind kind, const Record& record);
+    void load(record::RowReader& in) override;
+    void take_changes(base::RowChanges& into) override;
+    std::size_t changed_rows() const override { return added_ + erased_.size(); }
+    std::uint64_t digest() const override { return digest_; }
+    std::uint64_t recompute_digest() const override;
+
+    static OutcomeRow row_of(Kind kind, const Record& record);
     static Remembered recall(Kind kind, const Record& record);
     void add(Store& to, std::string_view key, base::WallTime at, std::string_view text);
     void insert(Store& into, const Record& record);
@@ -101,13 +106,12 @@ private:
 
     Store refusals_{Kind::refusal};
     Store changes_{Kind::change};
-    bool hashes_keys_ = false;
-    std::uint64_t last_ = 0;
+    ShopRow& shop_;
     std::uint64_t digest_ = 0;
-    base::RowHasher hasher_;
 
     // Since take_changes().
     std::uint64_t reported_ = 0; ///< rows with higher numbers are new
+    std::size_t added_ = 0;
     std::vector<std::uint64_t> erased_;
 };
 

@@ -7,15 +7,10 @@
 #include <utility>
 #include <variant>
 
-#include <bookstore/base/error.hpp>
+#include <boost/algorithm/hex.hpp>
 
 namespace bookstore::shop {
 namespace {
-
-std::string quoted(const base::Value& value) {
-    if (const auto* number = std::get_if<std::int64_t>(&value)) return std::to_string(*number);
-    return '"' + std::get<std::string>(value) + '"';
-}
 
 void append(std::string& text, auto integer) {
     constexpr std::size_t digits_max = 20;
@@ -108,39 +103,15 @@ std::optional<std::vector<T>> parse_lines(std::string_view text, T (*scan)(Scann
 
 } // namespace
 
-RowReader::RowReader(const base::Table& table, const base::Row& row) : table_(table), row_(row) {
-    if (row.size() != table.columns.size())
-        throw std::runtime_error("table " + std::string(table.name) + ": a row has " +
-                                 std::to_string(row.size()) + " columns instead of " +
-                                 std::to_string(table.columns.size()));
+SaleRow SaleRow::of(const Order& order) {
+    return {order.number, order.key, order.at, order.total, to_text(order.lines)};
 }
 
-std::int64_t RowReader::integer() {
-    const auto* value = std::get_if<std::int64_t>(&row_[next_++]);
-    if (value == nullptr) reject("is not an integer");
-    return *value;
-}
-
-std::int64_t RowReader::integer(std::int64_t min, std::int64_t max) {
-    const std::int64_t value = integer();
-    if (value < min || value > max) reject("is out of range");
-    return value;
-}
-
-std::uint64_t RowReader::number() {
-    return static_cast<std::uint64_t>(integer(1, std::numeric_limits<std::int64_t>::max()));
-}
-
-const std::string& RowReader::text() {
-    const auto* value = std::get_if<std::string>(&row_[next_++]);
-    if (value == nullptr) reject("is not a text");
-    return *value;
-}
-
-void RowReader::reject(const char* reason) const {
-    const std::size_t column = next_ == 0 ? 0 : next_ - 1;
-    throw std::runtime_error("table " + std::string(table_.name) + ", row " + quoted(row_.front()) + ": " +
-                             std::string(table_.columns[column].name) + ' ' + reason);
+Order SaleRow::order() const {
+    Order order{number, key, at, parse_sold_lines(lines).value_or(std::vector<SoldLine>()), total};
+    if (const auto problem = record::check(order))
+        throw std::runtime_error("sale " + std::to_string(shop::number(number)) + ": " + *problem);
+    return order;
 }
 
 std::string to_text(const std::vector<SoldLine>& lines) {
@@ -195,9 +166,10 @@ std::string to_text(const RememberedChange& change) {
     } else if (const auto* unknown = std::get_if<UnknownItem>(&change.outcome)) {
         append(text, number(unknown->item));
         text += " unknown";
-    } else {
-        INVARIANT(std::holds_alternative<IdTaken>(change.outcome));
+    } else if (std::holds_alternative<IdTaken>(change.outcome)) {
         text += "id taken";
+    } else {
+        text += "bytes " + boost::algorithm::hex_lower(encode(change.outcome));
     }
     return text;
 }
@@ -240,6 +212,13 @@ std::optional<RememberedChange> parse_change(std::string_view text) {
     in.expect(": ");
     if (in.skip("id taken")) {
         change.outcome = IdTaken{};
+    } else if (in.skip("bytes ")) {
+        const std::string hex = in.rest();
+        if (hex.size() % 2 != 0 || hex.find_first_not_of("0123456789abcdef") != std::string::npos)
+            return std::nullopt;
+        auto outcome = decode_catalog_outcome(boost::algorithm::unhex(hex));
+        if (!outcome) return std::nullopt;
+        change.outcome = std::move(*outcome);
     } else {
         Book book;
         book.id = ItemId{in.integer<std::uint64_t>()};

@@ -1,93 +1,59 @@
 #pragma once
 /// \file
-/// The stored form of the shop: tables and columns, checked access to a stored row, and the text form of a
-/// purchase's lines, of a remembered change, of a set of orders and of a hashed key.
-#include <array>
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
+/// The rows that both groups store, and the text form of a purchase's lines, of a remembered change, of a set
+/// of orders and of a hashed key. CatalogState and OrderState document the tables.
 
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/record/table.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {
 
-// ---- Tables. CatalogState and OrderState document the columns. ----
+/// A sale in the catalog, or an order.
+struct SaleRow {
+    OrderNumber number{};
+    std::string key;
+    base::WallTime at{};
+    std::int64_t total = 0;
+    std::string lines;
+    static constexpr auto fields() {
+        return list(field("number", &SaleRow::number, {.min = 1}), field("key", &SaleRow::key),
+                    field("at", &SaleRow::at), field("total", &SaleRow::total),
+                    field("lines", &SaleRow::lines, {.free_text = true}));
+    }
 
-inline constexpr std::uint8_t books_table = 0; ///< index into catalog_tables
-inline constexpr std::uint8_t sales_table = 1;
-inline constexpr std::uint8_t confirmed_table = 2;
-inline constexpr std::uint8_t sold_keys_table = 3;
-inline constexpr std::uint8_t outcomes_table = 4;
-inline constexpr std::uint8_t shop_table = 5;
-inline constexpr std::uint8_t recorded_table = 1; ///< index into order_tables
-
-inline constexpr std::array books_columns{
-    base::Column{"id", base::ColumnType::integer},       base::Column{"title", base::ColumnType::text},
-    base::Column{"topic", base::ColumnType::text},       base::Column{"cost", base::ColumnType::integer},
-    base::Column{"stock", base::ColumnType::integer},    base::Column{"sold", base::ColumnType::integer},
-    base::Column{"received", base::ColumnType::integer}, base::Column{"version", base::ColumnType::integer},
-};
-inline constexpr std::array sale_columns{
-    // and of orders
-    base::Column{"number", base::ColumnType::integer}, base::Column{"key", base::ColumnType::text},
-    base::Column{"at", base::ColumnType::integer},     base::Column{"total", base::ColumnType::integer},
-    base::Column{"lines", base::ColumnType::text},
-};
-inline constexpr std::array sold_keys_columns{
-    base::Column{"number", base::ColumnType::integer},
-    base::Column{"hash", base::ColumnType::integer},
-};
-inline constexpr std::array outcomes_columns{
-    base::Column{"number", base::ColumnType::integer}, base::Column{"key", base::ColumnType::text},
-    base::Column{"at", base::ColumnType::integer},     base::Column{"kind", base::ColumnType::text},
-    base::Column{"outcome", base::ColumnType::text},
-};
-inline constexpr std::array shop_columns{
-    base::Column{"name", base::ColumnType::text},
-    base::Column{"value", base::ColumnType::integer},
-};
-inline constexpr std::array recorded_columns{
-    base::Column{"id", base::ColumnType::integer},
-    base::Column{"numbers", base::ColumnType::text},
-    base::Column{"digest", base::ColumnType::integer},
-};
-inline constexpr std::array catalog_tables{
-    base::Table{"books", books_columns},
-    base::Table{"sales", sale_columns},
-    base::Table{"confirmed_sales", sale_columns, true, false},
-    base::Table{"sold_keys", sold_keys_columns},
-    base::Table{"outcomes", outcomes_columns},
-    base::Table{"shop", shop_columns},
-};
-inline constexpr std::array order_tables{
-    base::Table{"orders", sale_columns, true},
-    base::Table{"recorded", recorded_columns},
+    static SaleRow of(const Order& order);
+    /// Throws std::runtime_error when the row is invalid.
+    Order order() const;
 };
 
-/// Reads a stored row value by value. Errors are std::runtime_error and name the table, the row and the
-/// column.
-class RowReader {
-public:
-    /// Throws when the number of values is wrong. `table` and `row` outlive the reader.
-    RowReader(const base::Table& table, const base::Row& row);
+/// The catalog's table `shop`.
+struct ShopRow {
+    enum class Open : std::uint8_t { no, yes, waiting };
 
-    std::int64_t integer();
-    std::int64_t integer(std::int64_t min, std::int64_t max);
-    /// A positive integer.
-    std::uint64_t number();
-    const std::string& text();
+    std::uint64_t parts = 0;
+    Open open = Open::no;
+    OrderNumber orders{};
+    std::uint64_t outcomes = 0;
+    std::uint64_t changes = 0;
+    std::uint64_t memory = 0;
+    bool hash_keys = false;
+    bool quoted_keys = false;
+    std::optional<OrderNumber> age_sales;
+    std::optional<std::uint64_t> age_outcomes, age_seconds;
 
-    /// Reports that the value read last is invalid; `reason` follows the column's name.
-    [[noreturn]] void reject(const char* reason) const;
+    static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
-private:
-    const base::Table& table_;
-    const base::Row& row_;
-    std::size_t next_ = 0;
+    static constexpr auto fields() {
+        using S = ShopRow;
+        constexpr record::Rules counter{.min = 1, .max = change_number_max}, flag{.min = 1, .max = 1};
+        constexpr record::Rules aged{.min = 0, .max = change_number_max};
+        return list(field("parts", &S::parts, counter), field("open", &S::open, {.min = 1, .max = 2}),
+                    field("orders", &S::orders, counter), field("outcomes", &S::outcomes, counter),
+                    field("changes", &S::changes, counter), field("memory", &S::memory, {.min = 1}),
+                    field("hash_keys", &S::hash_keys, flag), field("quoted_keys", &S::quoted_keys, flag),
+                    field("age_sales", &S::age_sales, aged), field("age_outcomes", &S::age_outcomes, aged),
+                    field("age_seconds", &S::age_seconds, {.min = 0, .max = age_seconds_max}));
+    }
 };
 
 // ---- Text forms ----
@@ -101,6 +67,7 @@ private:
 // A change has one line, "request <hash>: ", then
 //     made       "<item> x <stock> @ <cost>, version <change number>"
 //     refused    the same with ", refused", or "<item> unknown", or "id taken"
+//     any other  "bytes <its encoding in hexadecimal>"
 // A set of orders is the list of its ranges, "1-1204 1207-1207".
 // The hash of an idempotency key is "hash <number>". No idempotency key has a space.
 
@@ -119,7 +86,7 @@ struct RefusedLine {
 /// Outcome of a change that had an idempotency key.
 struct RememberedChange {
     std::uint64_t request = 0; ///< hash of the request
-    CatalogOutcome outcome; ///< Updated, UpdateRefused (both without title and topic), UnknownItem or IdTaken
+    CatalogOutcome outcome;    ///< of the book in Updated and UpdateRefused, only the numbers are kept
 };
 
 std::string to_text(const std::vector<SoldLine>& lines);

@@ -141,6 +141,12 @@ Statement& Statement::bind_text(int at, std::string_view value) {
     return *this;
 }
 
+Statement& Statement::bind_blob(int at, std::string_view value) {
+    const char* data = value.empty() ? "" : value.data();
+    check_bound(sqlite3_bind_blob64(handle_.get(), at + 1, data, value.size(), SQLITE_STATIC));
+    return *this;
+}
+
 bool Statement::next() {
     const int code = sqlite3_step(handle_.get());
     if (code == SQLITE_ROW) return true;

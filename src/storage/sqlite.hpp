@@ -84,6 +84,7 @@ public:
 
     Statement& bind(int at, std::int64_t value);
     Statement& bind_text(int at, std::string_view value);
+    Statement& bind_blob(int at, std::string_view value);
 
     /// Runs to the end and ignores rows.
     void run();

@@ -1,9 +1,11 @@
 #include "storage/state_schema.hpp"
 
+#include <algorithm>
 #include <array>
 #include <vector>
 
 #include <bookstore/base/bytes.hpp>
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/state_machine.hpp>
 #include <bookstore/storage/file.hpp>
@@ -13,8 +15,6 @@ namespace {
 
 using base::ColumnType;
 using sqlite::quoted;
-
-constexpr int schema_version = 1;
 
 constexpr std::array position_columns{
     base::Column{"id", ColumnType::integer}, base::Column{"applied_index", ColumnType::integer},
@@ -36,7 +36,25 @@ std::string definition(std::string_view name, std::string_view type) {
 }
 
 std::string definition(const base::Column& column) {
-    return definition(column.name, column.type == ColumnType::integer ? "INTEGER" : "TEXT");
+    constexpr std::array types{"INTEGER", "TEXT", "BLOB"};
+    return definition(column.name, types.at(static_cast<std::size_t>(column.type)));
+}
+
+base::Table with_columns(base::Table table, std::size_t count) {
+    table.columns = table.columns.first(count);
+    return table;
+}
+
+std::size_t original_columns(const base::Table& table) {
+    return static_cast<std::size_t>(std::ranges::count(table.columns, 0u, &base::Column::since));
+}
+
+/// Leaves out the rows with 0, which nobody selects.
+std::string index_sql(const base::Table& table, const base::Column& column) {
+    if (!column.indexed) return {};
+    const std::string name = quoted(column.name);
+    return "CREATE INDEX " + sqlite::quoted(std::string(table.name) + " by " + std::string(column.name)) +
+           " ON " + quoted(table.name) + "(" + name + ") WHERE " + name + " != 0;";
 }
 
 /// With the one that the state machine does not know.
@@ -56,23 +74,9 @@ std::string column_list(const base::Table& table) {
 std::string create_sql(std::span<const base::Table> tables) {
     std::string sql;
     for (const base::Table& table : tables)
-        sql += create_table_sql(table);
+        if (table.since == 0) sql += create_table_sql(with_columns(table, original_columns(table)));
     return sql + create_table_sql(position_table) + "INSERT INTO applied_position VALUES(1, 0, 0, 0, " +
            std::to_string(checksum({})) + ");";
-}
-
-void check_columns(sqlite::Database& database, const base::Table& table) {
-    std::string expected;
-    for (const base::Column& column : columns_of(table))
-        expected += (expected.empty() ? "" : ", ") + definition(column);
-    std::string found;
-    sqlite::Statement columns(database, "read the schema", "SELECT name, type FROM pragma_table_info(?)");
-    columns.bind_text(0, table.name).each([&](const sqlite::Statement& row) {
-        found += (found.empty() ? "" : ", ") + definition(row.text(0), row.text(1));
-    });
-    if (found != expected)
-        throw sqlite::Error(database.path() + ": table " + std::string(table.name) + " has columns (" +
-                            found + ") where this program needs (" + expected + ")");
 }
 
 /// The first read decides which version the transaction sees.
@@ -99,9 +103,9 @@ void StateFiles::finish_install() const {
 
 int read_schema_version(sqlite::Database& database) {
     const auto found = database.integer("read the schema version", "PRAGMA user_version");
-    if (found > schema_version)
+    if (std::cmp_greater(found, base::feature_level))
         throw sqlite::Error(database.path() + ": schema version " + std::to_string(found) +
-                            " is newer than this program knows (" + std::to_string(schema_version) +
+                            " is newer than this program knows (" + std::to_string(base::feature_level) +
                             "); run the newer program that wrote it");
     return static_cast<int>(found);
 }
@@ -114,19 +118,60 @@ void prepare_schema(sqlite::Database& database, std::span<const base::Table> tab
                                 ": has tables but no schema version: not made by bookstored");
         sqlite::Transaction transaction(database, operation);
         database.execute(operation, create_sql(tables));
-        database.execute(operation, "PRAGMA user_version = " + std::to_string(schema_version));
+        database.execute(operation, "PRAGMA user_version = 1");
         transaction.commit();
     }
     require_schema(database, tables);
 }
 
 void require_schema(sqlite::Database& database, std::span<const base::Table> tables) {
-    if (const auto found = read_schema_version(database); found != schema_version)
-        throw sqlite::Error(database.path() + ": schema version " + std::to_string(found) +
-                            " where this program needs " + std::to_string(schema_version));
-    check_columns(database, position_table);
+    if (read_schema_version(database) < 1)
+        throw sqlite::Error(database.path() + ": schema version 0 where this program needs 1 or higher");
+    as_stored(database, position_table);
     for (const base::Table& table : tables)
-        check_columns(database, table);
+        as_stored(database, table);
+}
+
+base::Table as_stored(sqlite::Database& database, const base::Table& table, std::string_view schema) {
+    std::string found;
+    std::size_t count = 0;
+    // Columns that were added to an archived table follow its checksum.
+    sqlite::Statement columns(
+        database, "read the schema",
+        "SELECT name, type FROM pragma_table_info(?, ?) ORDER BY name = 'checksum', cid");
+    columns.bind_text(0, table.name).bind_text(1, schema).each([&](const sqlite::Statement& row) {
+        found += (count++ == 0 ? "" : ", ") + definition(row.text(0), row.text(1));
+    });
+    if (count == 0 && table.since > 0) return with_columns(table, 0);
+    if (table.archived && count > 0) --count;
+    const base::Table stored =
+        with_columns(table, std::clamp(count, original_columns(table), table.columns.size()));
+    std::string expected;
+    for (const base::Column& column : columns_of(stored))
+        expected += (expected.empty() ? "" : ", ") + definition(column);
+    if (found != expected)
+        throw sqlite::Error(database.path() + ": table " + std::string(table.name) + " has columns (" +
+                            found + ") where this program needs (" + expected + ")");
+    return stored;
+}
+
+void extend_table(sqlite::Database& database, const base::Table& table, std::size_t columns) {
+    const std::size_t present = as_stored(database, table).columns.size();
+    std::string sql = present == 0 ? create_table_sql(with_columns(table, columns)) : "";
+    auto version = std::max(static_cast<std::uint64_t>(read_schema_version(database)), table.since);
+    for (std::size_t i = present; i < columns; ++i) {
+        const base::Column& column = table.columns[i];
+        version = std::max(version, column.since);
+        if (present == 0) continue;
+        constexpr std::array defaults{"0", "''", "x''"};
+        sql += "ALTER TABLE " + quoted(table.name) + " ADD COLUMN " + definition(column) +
+               " NOT NULL DEFAULT " + defaults.at(static_cast<std::size_t>(column.type)) + ";" +
+               index_sql(table, column);
+    }
+    const std::string operation = "extend " + std::string(table.name);
+    sqlite::Transaction transaction(database, operation);
+    database.execute(operation, sql + "PRAGMA user_version = " + std::to_string(version));
+    transaction.commit();
 }
 
 std::string create_table_sql(const base::Table& table) {
@@ -136,8 +181,11 @@ std::string create_table_sql(const base::Table& table) {
                                    : ", " + definition(column) + " NOT NULL";
     // An integer key is the row id itself. WITHOUT ROWID avoids a second tree for a text key.
     const bool integer_key = table.columns.front().type == ColumnType::integer;
-    return "CREATE TABLE " + quoted(table.name) + "(" + columns + ") STRICT" +
-           (integer_key ? "" : ", WITHOUT ROWID") + ";";
+    std::string sql = "CREATE TABLE " + quoted(table.name) + "(" + columns + ") STRICT" +
+                      (integer_key ? "" : ", WITHOUT ROWID") + ";";
+    for (const base::Column& column : table.columns)
+        sql += index_sql(table, column);
+    return sql;
 }
 
 std::string put_sql(const base::Table& table, std::size_t rows) {
@@ -157,34 +205,43 @@ std::string erase_sql(const base::Table& table) {
 
 int bind_change(sqlite::Statement& statement, int at, const base::RowChanges::Change& change,
                 const base::Table& table) {
-    for (std::size_t i = 0; i < change.size(); ++i, ++at) {
-        const auto value = change[i];
+    const bool is_put = change.kind() == base::RowChanges::Kind::put;
+    for (std::size_t i = 0; i < (is_put ? table.columns.size() : 1); ++i, ++at) {
+        const ColumnType type = table.columns[i].type;
+        base::RowChanges::ValueView value = std::int64_t{0};
+        if (i < change.size())
+            value = change[i];
+        else if (type != ColumnType::integer)
+            value = std::string_view();
         if (const auto* number = std::get_if<std::int64_t>(&value))
             statement.bind(at, *number);
+        else if (type == ColumnType::blob)
+            statement.bind_blob(at, std::get<std::string_view>(value));
         else
             statement.bind_text(at, std::get<std::string_view>(value));
     }
-    if (table.archived && change.kind() == base::RowChanges::Kind::put)
-        statement.bind(at++, static_cast<std::int64_t>(base::row_hash(change)));
+    if (table.archived && is_put) statement.bind(at++, static_cast<std::int64_t>(base::row_hash(change)));
     return at;
 }
 
-std::string select_sql(const base::Table& table) {
-    return "SELECT " + column_list(table) + " FROM " + quoted(table.name);
+std::string select_sql(const base::Table& table, std::string_view schema) {
+    return "SELECT " + column_list(table) + " FROM " + quoted(schema) + '.' + quoted(table.name);
 }
 
-base::Row read_row(const sqlite::Statement& select, std::span<const base::Table> tables, std::uint8_t table) {
+base::Row read_row(const sqlite::Statement& select, const base::Table& table, std::uint8_t index) {
     base::Row row;
-    row.reserve(tables[table].columns.size());
+    row.reserve(table.columns.size());
     int at = 0;
-    for (const base::Column& column : tables[table].columns) {
+    for (const base::Column& column : table.columns) {
         if (column.type == ColumnType::integer)
             row.emplace_back(select.integer(at++));
         else
             row.emplace_back(std::string(select.text(at++)));
     }
-    if (tables[table].archived)
-        require_checksum(tables[table], table, row, checksum_of(select, tables[table]));
+    while (table.columns[row.size() - 1].since > 0 &&
+           (row.back() == base::Value(std::int64_t{0}) || row.back() == base::Value(std::string())))
+        row.pop_back();
+    if (table.archived) require_checksum(table, index, row, checksum_of(select, table));
     return row;
 }
 
@@ -222,12 +279,16 @@ bool RowReader::next() {
     for (; table_ < tables_.size(); ++table_, select_.reset()) {
         const base::Table& table = tables_[table_];
         if (table.archived && contents_ == Contents::loadable) continue;
-        if (!select_)
-            select_.emplace(database_, "read " + std::string(table.name), select_sql(table) + " ORDER BY 1");
+        if (!select_) {
+            stored_ = as_stored(database_, table);
+            if (stored_.columns.empty()) continue;
+            select_.emplace(database_, "read " + std::string(table.name),
+                            select_sql(stored_) + " ORDER BY 1");
+        }
         if (!select_->next()) continue;
-        row_ = read_row(*select_, tables_, table_);
+        row_ = read_row(*select_, stored_, table_);
         if (table.in_digest)
-            digest_ += table.archived ? checksum_of(*select_, table) : base::row_hash(table_, row_);
+            digest_ += table.archived ? checksum_of(*select_, stored_) : base::row_hash(table_, row_);
         return true;
     }
     return false;

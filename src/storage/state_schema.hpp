@@ -2,6 +2,10 @@
 /// \file
 /// The layout of `state.db`: a state machine's tables in SQL, and a row that says which version they hold.
 /// Every column is stored as itself, so `sqlite3` shows an operator what the state machine knows.
+///
+/// The layout only grows. A file may lack added tables and columns (`since`): they read as empty, and are
+/// created when a row needs them. So earlier programs can open the file until the group's feature level has
+/// risen. The schema version of a file is 1, or the highest feature level of what was added to it.
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -40,24 +44,32 @@ inline constexpr const char* state_page_size_sql = "PRAGMA page_size = 2048";
 /// Creates the tables in an empty file. Throws when the file has a newer schema, was made by another program,
 /// or has other columns.
 void prepare_schema(sqlite::Database& database, std::span<const base::Table> tables);
-/// Throws unless the file has this program's schema version and exactly the columns of `tables`.
+/// Throws unless the file has a schema version that this program knows, the original tables and columns of
+/// `tables`, and no unknown column.
 void require_schema(sqlite::Database& database, std::span<const base::Table> tables);
 /// The schema version of the file, 0 when it is empty. Throws when it is newer than this program's.
 int read_schema_version(sqlite::Database& database);
+
+/// `table` with the columns that the file has; none when it lacks an added table. `schema` names an attached
+/// file.
+base::Table as_stored(sqlite::Database& database, const base::Table& table, std::string_view schema = "main");
+
+/// Gives the file the first `columns` columns of `table`, and the table itself if it is missing.
+void extend_table(sqlite::Database& database, const base::Table& table, std::size_t columns);
 
 std::string create_table_sql(const base::Table& table);
 /// `rows`: how many rows one statement puts.
 std::string put_sql(const base::Table& table, std::size_t rows = 1);
 std::string erase_sql(const base::Table& table);
 /// Selects all columns, for read_row(); a condition may follow.
-std::string select_sql(const base::Table& table);
+std::string select_sql(const base::Table& table, std::string_view schema = "main");
 /// Binds the parameters from `at` on, with the checksum of an archived row. Returns the next parameter.
 /// The change must live until the statement has run.
 int bind_change(sqlite::Statement& statement, int at, const base::RowChanges::Change& change,
                 const base::Table& table);
-/// The row of tables[table] that `select` has reached. Throws CorruptionError when it does not match its
-/// checksum.
-base::Row read_row(const sqlite::Statement& select, std::span<const base::Table> tables, std::uint8_t table);
+/// The row of `table`, tables()[index], that `select` has reached. Throws CorruptionError when it does not
+/// match its checksum.
+base::Row read_row(const sqlite::Statement& select, const base::Table& table, std::uint8_t index);
 /// The stored base::row_hash() of the archived row that `select` has reached.
 std::uint64_t checksum_of(const sqlite::Statement& select, const base::Table& table);
 
@@ -101,6 +113,7 @@ private:
     sqlite::Database& database_;
     std::span<const base::Table> tables_;
     const Contents contents_;
+    base::Table stored_;                      ///< tables_[table_] in this file
     std::optional<sqlite::Statement> select_; ///< on tables_[table_]
     std::uint8_t table_ = 0;
     base::Row row_;

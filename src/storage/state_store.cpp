@@ -78,9 +78,10 @@ public:
     ScrubPass(const std::string& path, std::span<const base::Table> tables)
         : database_(path, sqlite::Database::Access::read_only), tables_(tables), unread_(tables.size()) {
         for (std::uint8_t table = 0; table < tables.size(); ++table) {
-            if (!tables[table].archived) continue;
-            sqlite::Statement last = select_rows(table, "ORDER BY 1 DESC LIMIT 1");
-            if (last.next()) unread_[table].last = key_of(read_row(last, tables, table));
+            const base::Table stored = as_stored(database_, tables[table]);
+            if (!stored.archived || stored.columns.empty()) continue;
+            sqlite::Statement last = select_rows(stored, "ORDER BY 1 DESC LIMIT 1");
+            if (last.next()) unread_[table].last = key_of(read_row(last, stored, table));
         }
     }
 
@@ -126,22 +127,21 @@ private:
 
     static std::int64_t key_of(const base::Row& row) { return std::get<std::int64_t>(row.front()); }
 
-    sqlite::Statement select_rows(std::uint8_t table, const char* clauses) {
-        return {database_, "read " + std::string(tables_[table].name),
-                select_sql(tables_[table]) + ' ' + clauses};
+    sqlite::Statement select_rows(const base::Table& table, const char* clauses) {
+        return {database_, "read " + std::string(table.name), select_sql(table) + ' ' + clauses};
     }
 
     /// Returns the bytes read; less than `max_bytes` only at the end of the range.
     std::size_t read_archived(std::uint8_t index, std::size_t max_bytes) {
         auto& [after, last] = unread_[index];
         if (after >= last) return 0;
-        const base::Table& table = tables_[index];
+        const base::Table table = as_stored(database_, tables_[index]);
         // No upper bound in the SQL: a damaged key would end the scan without an error.
-        sqlite::Statement select = select_rows(index, "WHERE rowid > ? ORDER BY 1");
+        sqlite::Statement select = select_rows(table, "WHERE rowid > ? ORDER BY 1");
         select.bind(0, after);
         std::size_t bytes = 0;
         while (bytes < max_bytes && select.next()) {
-            const base::Row row = read_row(select, tables_, index);
+            const base::Row row = read_row(select, table, index);
             if (key_of(row) > last) break;
             // With a damaged inner page of the tree, the pass could repeat the same rows for ever.
             if (key_of(row) <= after)
@@ -173,7 +173,7 @@ public:
     bool is_read_only() const { return !lack_of_space_.empty(); }
 
     Position load(base::StateMachine& machine);
-    std::vector<base::Row> read(std::uint8_t table, std::int64_t after, std::size_t limit);
+    std::vector<base::Row> read(const base::Selection& selection);
     void apply(const base::RowChanges& changes, Position position, std::uint64_t digest);
     ScrubProgress scrub(std::size_t max_bytes);
     Position checkpoint();
@@ -183,12 +183,15 @@ public:
 
 private:
     struct TableStatements {
+        base::Table table; ///< with the columns that the file has
         sqlite::Statement put;
         sqlite::Statement put_run;
         sqlite::Statement erase;
         std::optional<sqlite::Statement> read; ///< of an archived table
     };
 
+    std::optional<TableStatements> prepare(const base::Table& table);
+    void extend_tables(const base::RowChanges& changes);
     template <typename Write>
     void write(Write write);
     std::size_t put_or_erase(const base::RowChanges& changes, std::size_t at);
@@ -196,11 +199,11 @@ private:
     std::span<const base::Table> tables_;
     std::string lack_of_space_; ///< set while database_ is opened
     std::unique_ptr<sqlite::Database> database_;
-    std::vector<TableStatements> statements_; ///< by table
-    std::optional<ScrubPass> scrub_;          ///< nothing: between two passes
-    StoredPosition stored_;                   ///< committed, but perhaps not durable
-    std::int64_t wal_pages_kept_ = 0;         ///< by the last checkpoint, for a reader
-    std::string failure_;                     ///< of an earlier write; empty: none
+    std::vector<std::optional<TableStatements>> statements_; ///< by table; nothing: the file lacks it
+    std::optional<ScrubPass> scrub_;                         ///< nothing: between two passes
+    StoredPosition stored_;                                  ///< committed, but perhaps not durable
+    std::int64_t wal_pages_kept_ = 0;                        ///< by the last checkpoint, for a reader
+    std::string failure_;                                    ///< of an earlier write; empty: none
 };
 
 std::unique_ptr<sqlite::Database> open_even_without_space(const std::filesystem::path& path,
@@ -216,20 +219,38 @@ std::unique_ptr<sqlite::Database> open_even_without_space(const std::filesystem:
 
 StateFile::StateFile(const std::filesystem::path& path, std::span<const base::Table> tables)
     : tables_(tables), database_(open_even_without_space(path, tables, lack_of_space_)) {
-    for (const base::Table& table : tables_) {
-        const std::string name(table.name);
-        auto& statements = statements_.emplace_back(
-            TableStatements{{*database_, "put into " + name, put_sql(table)},
-                            {*database_, "put into " + name, put_sql(table, rows_per_statement)},
-                            {*database_, "erase from " + name, erase_sql(table)},
-                            std::nullopt});
-        if (table.archived)
-            statements.read.emplace(*database_, "read " + name,
-                                    select_sql(table) + " WHERE " +
-                                        sqlite::quoted(table.columns.front().name) +
-                                        " > ? ORDER BY 1 LIMIT ?");
-    }
+    for (const base::Table& table : tables_)
+        statements_.push_back(prepare(table));
     stored_ = read_position(*database_);
+}
+
+auto StateFile::prepare(const base::Table& known) -> std::optional<TableStatements> {
+    const base::Table table = as_stored(*database_, known);
+    if (table.columns.empty()) return std::nullopt;
+    const std::string name(table.name);
+    TableStatements statements{table,
+                               {*database_, "put into " + name, put_sql(table)},
+                               {*database_, "put into " + name, put_sql(table, rows_per_statement)},
+                               {*database_, "erase from " + name, erase_sql(table)},
+                               std::nullopt};
+    if (table.archived)
+        statements.read.emplace(*database_, "read " + name,
+                                select_sql(table) + " WHERE rowid > ? ORDER BY 1 LIMIT ?");
+    return statements;
+}
+
+/// Adds the tables and columns that `changes` need.
+void StateFile::extend_tables(const base::RowChanges& changes) {
+    for (std::size_t at = 0; at < changes.size(); ++at) {
+        const auto change = changes[at];
+        INVARIANT(change.table() < tables_.size());
+        auto& statements = statements_[change.table()];
+        if (change.kind() != base::RowChanges::Kind::put) continue;
+        if (statements && change.size() <= statements->table.columns.size()) continue;
+        INVARIANT(change.size() <= tables_[change.table()].columns.size());
+        extend_table(*database_, tables_[change.table()], change.size());
+        statements = prepare(tables_[change.table()]);
+    }
 }
 
 Position StateFile::load(base::StateMachine& machine) {
@@ -246,12 +267,30 @@ Position StateFile::load(base::StateMachine& machine) {
     return stored_.position;
 }
 
-std::vector<base::Row> StateFile::read(std::uint8_t table, std::int64_t after, std::size_t limit) {
-    INVARIANT(table < tables_.size() && tables_[table].archived);
-    sqlite::Statement& select = *statements_[table].read;
-    select.bind(0, after).bind(1, static_cast<std::int64_t>(limit));
+std::vector<base::Row> StateFile::read(const base::Selection& selection) {
+    INVARIANT(selection.table < tables_.size() && tables_[selection.table].archived);
+    auto& statements = statements_[selection.table];
     std::vector<base::Row> rows;
-    select.each([&](const sqlite::Statement& row) { rows.push_back(read_row(row, tables_, table)); });
+    if (!statements || selection.column >= statements->table.columns.size()) return rows;
+    const base::Table& table = statements->table;
+    const auto take = [&](const sqlite::Statement& found) {
+        base::Row row = read_row(found, table, selection.table);
+        if (selection.matches(row)) rows.push_back(std::move(row));
+    };
+    const auto limit = static_cast<std::int64_t>(selection.limit);
+    if (!selection.keys.empty()) {
+        for (const std::int64_t key : selection.keys)
+            statements->read->bind(0, key - 1).bind(1, 1).each(take);
+        selection.sort_and_cut(rows); // a missing key has found the next row
+    } else if (selection.column != 0) {
+        const std::string column = sqlite::quoted(table.columns[selection.column].name);
+        sqlite::Statement select(*database_, "read " + std::string(table.name),
+                                 select_sql(table) + " WHERE " + column + " = ? AND " + column +
+                                     " != 0 AND rowid > ? ORDER BY 1 LIMIT ?");
+        select.bind(0, selection.value).bind(1, selection.after).bind(2, limit).each(take);
+    } else {
+        statements->read->bind(0, selection.after).bind(1, limit).each(take);
+    }
     return rows;
 }
 
@@ -274,6 +313,7 @@ void StateFile::write(Write write) {
 
 void StateFile::apply(const base::RowChanges& changes, Position position, std::uint64_t digest) {
     write([&] {
+        extend_tables(changes);
         sqlite::Transaction transaction(*database_, "apply");
         for (std::size_t at = 0; at < changes.size();)
             at += put_or_erase(changes, at);
@@ -294,16 +334,23 @@ void StateFile::apply(const base::RowChanges& changes, Position position, std::u
 /// Stores the change `at`, or a run that begins there. Returns how many.
 std::size_t StateFile::put_or_erase(const base::RowChanges& changes, std::size_t at) {
     const auto first = changes[at];
-    INVARIANT(first.table() < tables_.size());
+    auto& statements = statements_[first.table()];
+    if (!statements) return 1; // nothing to erase
+    const base::Table& table = statements->table;
+    if (first.kind() == base::RowChanges::Kind::erase_until) {
+        sqlite::Statement erase(*database_, "erase from " + std::string(table.name),
+                                "DELETE FROM " + sqlite::quoted(table.name) + " WHERE rowid <= ?");
+        erase.bind(0, std::get<std::int64_t>(first[0])).run();
+        return 1;
+    }
     const bool erase = first.kind() == base::RowChanges::Kind::erase;
     const std::size_t rows = is_run(changes, at) ? rows_per_statement : 1;
-    auto& statements = statements_[first.table()];
-    auto& statement = erase ? statements.erase : rows > 1 ? statements.put_run : statements.put;
+    auto& statement = erase ? statements->erase : rows > 1 ? statements->put_run : statements->put;
     int parameter = 0;
     for (std::size_t i = at; i < at + rows; ++i) {
         const auto change = changes[i];
-        INVARIANT(change.size() == (erase ? 1 : tables_[first.table()].columns.size()));
-        parameter = bind_change(statement, parameter, change, tables_[first.table()]);
+        INVARIANT(erase || change.size() == table.columns.size() || table.columns[change.size()].since > 0);
+        parameter = bind_change(statement, parameter, change, table);
     }
     statement.run();
     return rows;
@@ -372,8 +419,8 @@ public:
         if (file_->is_read_only()) close_for_space();
         return position;
     }
-    std::vector<base::Row> read(std::uint8_t table, std::int64_t after, std::size_t limit) override {
-        auto rows = open_file().read(table, after, limit);
+    std::vector<base::Row> read(const base::Selection& selection) override {
+        auto rows = open_file().read(selection);
         if (file_->is_read_only()) close_for_space();
         return rows;
     }

@@ -281,9 +281,21 @@ struct TextIndex::Impl {
     std::string words;     ///< of the text that is added; a member to reuse its memory
     Vocabulary vocabulary; ///< words longer than an indexed prefix
     sqlite::Statement add{*database, "add a text", "INSERT INTO texts(rowid, text) VALUES(?, ?)"};
+    sqlite::Statement remove{*database, "remove a text",
+                             "INSERT INTO texts(texts, rowid, text) VALUES('delete', ?, ?)"};
     sqlite::Statement find{
         *database, "search",
         "SELECT rowid FROM texts WHERE texts MATCH ? AND rowid > ? ORDER BY rowid LIMIT ?"};
+
+    /// Sets `words`, and runs `statement` with them.
+    void run(sqlite::Statement& statement, std::uint64_t id, std::string_view text) {
+        INVARIANT(id <= id_max);
+        words.clear();
+        each_compound(text, [&](const Compound& compound, const Compound* variant, bool) {
+            append_words(words, compound, variant);
+        });
+        statement.bind(0, static_cast<std::int64_t>(id)).bind_text(1, words).run();
+    }
 };
 
 TextIndex::TextIndex() : impl_(std::make_unique<Impl>()) {}
@@ -293,15 +305,14 @@ std::shared_ptr<void> TextIndex::clear() {
     return std::exchange(impl_, std::make_unique<Impl>());
 }
 
+/// The vocabulary keeps the words: an unused one only makes a query longer.
+void TextIndex::remove(std::uint64_t id, std::string_view text) {
+    impl_->run(impl_->remove, id, text);
+}
+
 void TextIndex::add(std::uint64_t id, std::string_view text) {
-    INVARIANT(id <= id_max);
-    std::string& words = impl_->words;
-    words.clear();
-    each_compound(text, [&](const Compound& compound, const Compound* variant, bool) {
-        append_words(words, compound, variant);
-    });
-    impl_->add.bind(0, static_cast<std::int64_t>(id)).bind_text(1, words).run();
-    each_word(words, [&](std::string_view word, bool) {
+    impl_->run(impl_->add, id, text);
+    each_word(impl_->words, [&](std::string_view word, bool) {
         if (word.size() > indexed_letters) impl_->vocabulary.add(word);
     });
 }

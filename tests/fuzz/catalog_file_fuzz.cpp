@@ -25,8 +25,7 @@ void fuzz_one(std::string_view input) {
         std::uint64_t number = 0;
         while (const auto row = rows.next()) {
             INVARIANT(row->number == ++number && row->line > 0);
-            if (row->problems.empty())
-                INVARIANT(!shop::problem_with(row->book) && shop::number(row->book.id) > 0);
+            if (row->problems.empty()) INVARIANT(!record::check(row->book) && shop::number(row->book.id) > 0);
         }
         INVARIANT(!rows.next());
     } catch (const shop::CatalogFileError&) { // said what it is

@@ -27,7 +27,7 @@ void run(State& state, std::string_view input) {
     for (std::size_t n = 0; n < commands_max && !in.complete(); ++n) {
         const auto command = in.string();
         if (in.failed()) break;
-        state.apply(command);
+        if (state.feature_level_of(command)) state.apply(command); // as a leader checks it
     }
     if constexpr (std::is_same_v<State, shop::CatalogState>) state.check_invariants();
 }

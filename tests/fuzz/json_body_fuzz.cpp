@@ -1,7 +1,9 @@
 // Bodies of requests, and lines of a catalogue file: what is accepted is written back and read again the
 // same.
+#include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/heartbeat.hpp>
 #include <bookstore/roles/json.hpp>
+#include <bookstore/roles/protocol.hpp>
 
 #include "fuzz/target.hpp"
 
@@ -11,22 +13,23 @@ using namespace bookstore;
 using namespace bookstore::roles;
 
 void book(std::string_view body) {
-    const auto parsed = json::parse_book(body);
+    const auto parsed = record::parse_json<shop::Book>(body);
     INVARIANT(parsed.value.has_value() != !parsed.problem.empty());
     if (!parsed.value || number(parsed.value->id) == 0) return;
-    INVARIANT(!shop::problem_with(*parsed.value));
-    const auto again = json::parse_book(json::book(*parsed.value));
+    INVARIANT(!record::check(*parsed.value));
+    const auto again = record::parse_json<shop::Book>(record::to_json(*parsed.value));
     INVARIANT(again.value && *again.value == *parsed.value);
 }
 
 void order(std::string_view body) {
-    const auto parsed = json::parse_order_request(body);
+    const auto parsed = record::parse_json<Purchase>(body);
     INVARIANT(parsed.value.has_value() != !parsed.problem.empty());
     if (parsed.value) INVARIANT(!shop::problem_with(parsed.value->lines));
 }
 
-void change(std::string_view body, bool with_order) {
-    const auto parsed = json::parse_book_change(body, with_order);
+template <typename Body>
+void change(std::string_view body) {
+    const auto parsed = record::parse_json<Body>(body);
     INVARIANT(parsed.value.has_value() != !parsed.problem.empty());
     if (parsed.value) INVARIANT(parsed.value->delta || parsed.value->cost);
 }
@@ -40,9 +43,9 @@ void fuzz_one(std::string_view input) {
     case 1:
         return order(input);
     case 2:
-        return change(input, true);
+        return change<json::ForwardedUpdate>(input);
     case 3:
-        return change(input, false);
+        return change<shop::Update>(input);
     default:
         static_cast<void>(parse_heartbeat(input));
     }

@@ -46,5 +46,5 @@ void fuzz_one(std::string_view input) {
     if (!fill(catalog, input)) return;
     check_purchases(catalog.sales());
     for (const auto& [id, entry] : catalog.books())
-        INVARIANT(id == entry.book.id && !problem_with(entry.book) && entry.sold >= 0);
+        INVARIANT(id == entry.book.id && !record::check(entry.book) && entry.sold >= 0);
 }

@@ -1,9 +1,9 @@
 /* Several keys and shared misses at one frontend, for the model checker Spin: frontend::ReadHandler (queries that several
- * reads wait for) over shop::Cache (fences, and answers by tag) and frontend::LeasedCache.
+ * reads wait for) over roles::Cache (fences, and answers by tag) and frontend::LeasedCache.
  *
  * There are two books. Book A is added while the shop is open; book B exists from the start. A read asks for A, which may not
  * exist, or for the page that shows all books; several reads may share a query. Tags are "item/A", "item/B" and "new".
- * Invalidations name the tags that shop::AffectedTags gives: a change of A or B names that item, and an addition names only
+ * Invalidations name the tags that roles::AffectedTags gives: a change of A or B names that item, and an addition names only
  * "new", because the book gets its id when the command is applied.
  *
  * There is one leader; leases.pml and coherence.pml model several. The lease may expire, and the frontend registers again. A

@@ -86,15 +86,19 @@ public:
         return disk_.written.position;
     }
 
-    std::vector<base::Row> read(std::uint8_t table, std::int64_t after, std::size_t limit) override {
+    std::vector<base::Row> read(const base::Selection& selection) override {
+        const std::uint8_t table = selection.table;
         std::vector<base::Row> rows;
-        for (auto found = disk_.written.rows.upper_bound({table, after});
-             found != disk_.written.rows.end() && found->first.first == table && rows.size() < limit;
+        for (auto found = disk_.written.rows.upper_bound({table, selection.after});
+             found != disk_.written.rows.end() && found->first.first == table &&
+             rows.size() < selection.limit;
              ++found) {
+            if (!selection.matches(found->second)) continue;
             base::Row& row = rows.emplace_back(found->second);
             const auto checksum = base::row_hash(table, row);
-            if (disk_.misread && std::exchange(disk_.misread, false)) // one bit
-                std::get<std::string>(row.at(1)).front() ^= 1;
+            if (auto* text = std::get_if<std::string>(&row.at(1));
+                text && std::exchange(disk_.misread, false))
+                text->front() ^= 1;
             storage::require_checksum({"archive", {}, true}, table, row, checksum);
         }
         return rows;
@@ -113,6 +117,9 @@ public:
             const std::pair key{change.table(), change.key()};
             if (change.kind() == base::RowChanges::Kind::put)
                 disk_.written.rows[key] = change.row();
+            else if (change.kind() == base::RowChanges::Kind::erase_until)
+                disk_.written.rows.erase(disk_.written.rows.lower_bound({key.first, INT64_MIN}),
+                                         disk_.written.rows.upper_bound(key));
             else
                 disk_.written.rows.erase(key);
         }

@@ -57,6 +57,9 @@ inline constexpr std::array mutants{
     Mutant{"ignores-checksum", "shop", "a stored order is returned although it does not match its checksum"},
     Mutant{"never-reconciles", "shop", "nobody records the sales whose purchase was interrupted"},
     Mutant{"guesses-out-of-stock", "shop", "an unknown outcome is reported as out of stock"},
+    Mutant{"skips-entry", "shop", "the order group leaves out an entry of the journal"},
+    Mutant{"applies-entry-twice", "shop", "the order group takes entries that it has already"},
+    Mutant{"reads-without-waiting", "shop", "a read of orders or entries does not wait for the journal"},
     Mutant{"forgets-digest", "shop", "a changed book stays in the digest as it was"},
 };
 

@@ -2,26 +2,32 @@
 /// \file
 /// The interface between a replicated state machine and the layers that replicate and store it: commands in,
 /// outcomes and changed rows out.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
+#include <stdexcept>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <variant>
 #include <vector>
 
 namespace bookstore::base {
 
 using Value = std::variant<std::int64_t, std::string>;
+/// The values of the columns, in order. Added columns at the end are left out while they are 0 or empty, so a
+/// row keeps its hash when its table gets a column.
 using Row = std::vector<Value>;
 
-enum class ColumnType { integer, text };
+enum class ColumnType { integer, text, blob };
 
 struct Column {
     std::string_view name;
     ColumnType type;
+    std::uint64_t since = 0; ///< the feature level that added it; such columns come last
+    bool indexed = false;    ///< for Selection::column; an integer
 };
 
 /// A table of a state machine. The first column is the primary key. Names are SQL identifiers.
@@ -31,14 +37,15 @@ struct Table {
     /// The state machine does not keep these rows in memory. Each is added once and never changed; the key is
     /// an integer.
     bool archived = false;
-    bool in_digest = true; ///< false: only archived rows can be
+    bool in_digest = true;   ///< false: only archived rows can be
+    std::uint64_t since = 0; ///< the feature level that added it
 };
 
 /// Rows that changed: each was put (inserted, or it replaces the row with the same key) or erased (then only
 /// its key is kept). Thousands of rows share three allocations.
 class RowChanges {
 public:
-    enum class Kind : std::uint8_t { put, erase };
+    enum class Kind : std::uint8_t { put, erase, erase_until };
     using ValueView = std::variant<std::int64_t, std::string_view>;
     class Change;
 
@@ -51,16 +58,25 @@ public:
         begin(Kind::put, table);
         (add(values), ...);
     }
-    template <typename... Values>
-    void put(std::uint8_t table, const std::tuple<Values...>& row) {
-        std::apply([&](const auto&... values) { put(table, values...); }, row);
-    }
     void put(std::uint8_t table, const Row& row);
     void erase(std::uint8_t table, const Value& key) {
         begin(Kind::erase, table);
         add_copy(key);
     }
-    /// By table and key: SQLite writes neighbouring rows fastest.
+    /// Erases all rows with keys up to `last`.
+    void erase_until(std::uint8_t table, std::int64_t last) {
+        begin(Kind::erase_until, table);
+        add(last);
+    }
+
+    /// Puts a row value by value: add() follows for each.
+    void begin(std::uint8_t table, std::size_t /*values*/) { begin(Kind::put, table); }
+    void add(std::int64_t value);
+    void add(std::string_view value);
+
+    void append(const RowChanges& more);
+
+    /// By table and key: SQLite writes neighbouring rows fastest. Changes of one row keep their order.
     void sort();
 
     std::size_t size() const { return entries_.size(); }
@@ -82,8 +98,6 @@ private:
     };
 
     void begin(Kind kind, std::uint8_t table);
-    void add(std::int64_t value);
-    void add(std::string_view value);
     void add_copy(const Value& value);
     ValueView view(const Cell& cell) const;
     bool less(const Entry& a, const Entry& b) const;
@@ -116,6 +130,34 @@ inline RowChanges::Change RowChanges::operator[](std::size_t at) const {
     return {*this, entries_[at]};
 }
 
+/// Asks for at most `limit` rows of an archived table with keys above `after`, by key.
+struct Selection {
+    std::uint8_t table = 0;
+    std::int64_t after = 0;
+    std::size_t limit = 0;
+    /// Unless 0: only rows whose indexed column has `value`, which is not 0.
+    std::size_t column = 0;
+    std::int64_t value = 0;
+    /// Unless empty: only rows with these keys, which are sorted.
+    std::vector<std::int64_t> keys = {};
+
+    /// `row` is a Row or a RowChanges::Change.
+    bool matches(const auto& row) const {
+        const auto key = std::get<std::int64_t>(row[0]);
+        return key > after && (keys.empty() || std::binary_search(keys.begin(), keys.end(), key)) &&
+               (column == 0 || (column < row.size() && std::get<std::int64_t>(row[column]) == value));
+    }
+
+    /// Makes the result from matching rows of several sources, which may overlap.
+    void sort_and_cut(std::vector<Row>& rows) const;
+};
+
+/// A command in the log cannot be decoded. Skipping it would make this replica differ from those that can.
+class UnknownCommand : public std::runtime_error {
+public:
+    explicit UnknownCommand(std::string_view command);
+};
+
 /// A deterministic machine: every replica applies the same commands in the same order and reaches the same
 /// state. Implementations use no clock, no randomness and no I/O, and depend neither on addresses nor on the
 /// order of a hash table. The proposer puts such values (a time, an id) into the command.
@@ -125,14 +167,18 @@ class StateMachine {
 public:
     virtual ~StateMachine() = default;
 
-    /// Applies one encoded command and returns the encoded outcome. An undecodable or unknown command changes
-    /// nothing and returns an outcome that says so: aborting here would stop every replica at the same entry.
+    /// The feature level that a group needs for an encoded command; nothing when it cannot be decoded. The
+    /// leader refuses such commands, so they never reach a log.
+    virtual std::optional<std::uint64_t> feature_level_of(std::string_view /*command*/) const { return 1; }
+
+    /// Applies one encoded command and returns the encoded outcome. Throws UnknownCommand and changes nothing
+    /// when it cannot be decoded; the replica stops then.
     virtual std::string apply(std::string_view command) = 0;
 
     /// Like apply(), for callers that do not need the outcome.
     virtual void apply_without_result(std::string_view command) { (void)apply(command); }
 
-    /// Rows changed since the last call, each once, with its current contents, in any order.
+    /// Rows changed since the last call, with their current contents.
     virtual RowChanges take_changes() = 0;
     /// A lower bound for the size of take_changes(). Untaken changes stay in memory.
     virtual std::size_t changed_rows() const = 0;
@@ -160,25 +206,20 @@ std::uint64_t row_hash(const RowChanges::Change& row);
 /// Computes row_hash() from the values of a row without building a Row. Reuses its buffer.
 class RowHasher {
 public:
+    /// add() follows for each value, then end().
+    void begin(std::uint8_t table, std::size_t values);
+    void add(std::int64_t value);
+    void add(std::string_view value);
+    std::uint64_t end() const;
+
     template <typename... Values>
     std::uint64_t operator()(std::uint8_t table, const Values&... values) {
         begin(table, sizeof...(values));
         (add(values), ...);
         return end();
     }
-    template <typename... Values>
-    std::uint64_t operator()(std::uint8_t table, const std::tuple<Values...>& row) {
-        return std::apply([&](const auto&... values) { return (*this)(table, values...); }, row);
-    }
 
 private:
-    friend std::uint64_t row_hash(std::uint8_t table, const Row& row);
-    friend std::uint64_t row_hash(const RowChanges::Change& row);
-
-    void begin(std::uint8_t table, std::size_t values);
-    void add(std::int64_t value);
-    void add(std::string_view value);
-    std::uint64_t end() const;
     char* reserve(std::size_t bytes);
     void set_end(const char* end);
 

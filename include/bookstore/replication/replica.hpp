@@ -182,7 +182,8 @@ public:
     void start();
 
     /// On the leader: queues, replicates and applies a command. Refused: not_leader, not_ready, overloaded (a
-    /// full queue or a disk that is nearly full), too_large. Unknown outcome: outcome_unknown (leadership
+    /// full queue or a disk that is nearly full), too_large, invalid_argument (it cannot be decoded, or needs
+    /// a higher feature level than the group uses). Unknown outcome: outcome_unknown (leadership
     /// lost), timed_out, storage_failed: repeat only with the same key.
     boost::asio::awaitable<base::result<CommandResult>> propose(std::string command,
                                                                 base::TimePoint deadline);
@@ -209,8 +210,8 @@ public:
     /// Reads archived rows that are stored here, as storage::StateStore::read(). Refused: not_ready while the
     /// contents are replaced; overloaded; timed_out; storage_failed. A damaged row makes the replica repair
     /// its state.
-    boost::asio::awaitable<base::result<std::vector<base::Row>>>
-    read_stored(std::uint8_t table, std::int64_t after, std::size_t limit, base::TimePoint deadline);
+    boost::asio::awaitable<base::result<std::vector<base::Row>>> read_stored(base::Selection selection,
+                                                                             base::TimePoint deadline);
 
     /// The members as the leader knows them; a follower asks the leader.
     boost::asio::awaitable<base::result<std::vector<MemberStatus>>> members(base::TimePoint deadline);
@@ -228,7 +229,8 @@ public:
     std::uint64_t applied() const;
     /// Writes applied changes to the state's store as soon as possible, without the usual delay.
     void store_applied();
-    Phase phase() const; ///< that of status(), but cheap
+    Phase phase() const;                 ///< that of status(), but cheap
+    std::uint64_t feature_level() const; ///< the same
     Status status() const;
 
     /// `handler` runs with the reason when this replica must not continue, e.g. a first start where a group

@@ -15,7 +15,7 @@
 
 #include <bookstore/shop/catalog_state.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::roles {
 
 /// "item/3": the book with id 3. "topic/ds": the books of a topic. "new": the set of books, and so of topics.
 /// A response depends on the tags of all books in it, and on "topic/..." or "new" if a new book could have
@@ -23,26 +23,33 @@ namespace bookstore::shop {
 /// book gets its id only when the command is applied.
 using Tag = std::string;
 
-Tag item_tag(ItemId item);
+Tag item_tag(shop::ItemId item);
 Tag topic_tag(std::string_view topic);
 Tag new_books_tag();
 
-/// Collects the tags that commands may affect, before they are proposed. `state` may be behind the log:
-/// titles and topics never change, so only new books can be missing. A command for an unknown item therefore
-/// affects "new" besides the item's own tag.
+/// Collects the tags that commands may affect, before they are proposed: those of every item and book in
+/// them. `state` may be behind the log. A command for an unknown item therefore affects "new" besides the
+/// item's own tag, and so does any change behind an unapplied one that may give a book another topic: "new"
+/// raises the fence of every topic.
 class AffectedTags {
 public:
     /// `state` outlives this object and does not change meanwhile.
-    explicit AffectedTags(const CatalogState& state) : state_(state) {}
+    /// `topics_current`: the log has no unapplied command for which places_books() was true.
+    explicit AffectedTags(const shop::CatalogState& state, bool topics_current = true)
+        : state_(state), topics_current_(topics_current) {}
 
-    void add(const CatalogCommand& command);
+    void add(const shop::CatalogCommand& command);
+    /// A command may add a book, or change its title or topic.
+    bool places_books() const { return places_books_; }
     /// Returns each tag once. Empty when readers cannot see a difference. Call it last.
     std::vector<Tag> take();
 
 private:
     struct Visitor;
-    const CatalogState& state_;
-    std::vector<ItemId> items_;
+    const shop::CatalogState& state_;
+    const bool topics_current_;
+    bool places_books_ = false;
+    std::vector<shop::ItemId> items_;
     std::vector<std::string_view> topics_; ///< of existing books
     std::vector<Tag> others_;
 };
@@ -127,4 +134,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-} // namespace bookstore::shop
+} // namespace bookstore::roles

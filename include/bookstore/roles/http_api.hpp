@@ -37,6 +37,9 @@ http::Response disk_full_response(const std::string& shortage);
 /// 503 to a request that needs a higher feature level than the shop uses.
 http::Response feature_level_response(std::uint64_t level);
 
+/// `members_json`: as for http::problem().
+http::Response refusal_response(const shop::Refusal& refusal, std::string_view members_json = {});
+
 // Reads of the catalogue.
 
 /// The query, or the response to a request that is none.
@@ -73,19 +76,17 @@ http::Response find_order_response(const base::result<FindOrderAnswer>& answer);
 
 std::string entity_tag(std::uint64_t change_number); ///< "\"17\""
 
-/// Idempotency-Key and If-Match of a request that changes a book, or 400.
+/// Idempotency-Key, If-Match and If-None-Match of a request that changes something, or 400. A command can
+/// only list the versions that it accepts, so a request that only excludes some takes two attempts.
 std::variant<shop::ChangeTerms, http::Response> parse_change_terms(const http::Request& request,
                                                                    base::WallTime now);
-/// The same for a book that exists, with If-None-Match. A command can only list the versions that it accepts,
-/// so a request that only excludes some takes two attempts.
-std::variant<shop::ChangeTerms, http::Response> parse_update_terms(const http::Request& request,
-                                                                   base::WallTime now);
-/// Whether the encoded `outcome` has only shown a version that the request accepts. Then changes `terms` for
-/// the attempt that decides.
-bool prepare_second_attempt(const http::Request& request, std::string_view outcome, shop::ChangeTerms& terms);
+/// Whether `outcome` has only shown a version that the request accepts. Then changes `terms` for the attempt
+/// that decides.
+bool prepare_second_attempt(const http::Request& request, const shop::CatalogOutcome& outcome,
+                            shop::ChangeTerms& terms);
 /// Whether a read has an If-Match that does not list this entity tag.
 bool fails_if_match(const http::Request& request, std::string_view tag);
-/// The answer to an Update or AddBook that was applied at `version`: the book, or why it was refused.
+/// The answer to a change that was applied at `version`: the book, or why it was refused.
 http::Response change_response(const shop::CatalogOutcome& outcome, std::uint64_t version);
 /// The answer to a change that failed, or whose outcome is unknown.
 http::Response change_failure(boost::system::error_code failure, bool has_key);

@@ -15,12 +15,17 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/time.hpp>
-#include <bookstore/rpc/transport.hpp>
+#include <bookstore/record/codec.hpp>
 #include <bookstore/roles/cache.hpp>
+#include <bookstore/rpc/transport.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/shop/order.hpp>
 
 namespace bookstore::roles {
+
+using record::decode;
+using record::field;
+using record::list;
 
 /// First method numbers of the two groups' own messages.
 inline constexpr std::uint16_t catalog_group_methods = 0x0100;
@@ -66,34 +71,51 @@ struct Query {
     /// The tags that are known before the answer is; they give a miss its fence. The answer also depends on
     /// the books that it shows. A write to one of those raises the fence of its topic too, or by "new" every
     /// fence, so an answer at these fences may be shown. Whether it may be cached depends on its own tags.
-    std::vector<shop::Tag> tags() const;
+    std::vector<Tag> tags() const;
+    static constexpr auto fields() {
+        return list(field(&Query::shape, {.max = static_cast<int>(Shape::topics)}), &Query::item,
+                    &Query::topic, &Query::words, &Query::after, &Query::limit, &Query::minimum_version);
+    }
 };
 
 /// Time that each tier below a frontend took for one request, including the tiers below it. Empty for a tier
 /// that was not called.
 struct TierTimes {
     std::optional<base::Duration> order, catalog;
+    static constexpr auto fields() { return list(&TierTimes::order, &TierTimes::catalog); }
 };
 
 struct QueryAnswer {
-    int status = 200;            ///< 200, or 404 with a problem+json body
-    std::string body;            ///< ready to send
-    std::uint64_t version = 0;   ///< commit index that it was read at
-    std::vector<shop::Tag> tags; ///< everything that it depends on
+    std::uint16_t status = 200; ///< 200, or 404 with a problem+json body
+    std::string body;           ///< ready to send
+    std::uint64_t version = 0;  ///< commit index that it was read at
+    std::vector<Tag> tags;      ///< everything that it depends on
     TierTimes times{};
     std::uint64_t change_number = 0; ///< of the book, for GET /v1/books/{id}; else 0
+    static constexpr auto fields() {
+        return list(&QueryAnswer::status, &QueryAnswer::body, &QueryAnswer::version, &QueryAnswer::tags,
+                    &QueryAnswer::times, &QueryAnswer::change_number);
+    }
+    bool decodable() const { return status == 200 || status == 404; }
 };
 
 struct LeaseRequest {
     std::uint32_t frontend = 0;
     std::uint64_t session = 0;
     std::uint64_t known_term = 0; ///< of the current registration; 0: none
+    static constexpr auto fields() {
+        return list(&LeaseRequest::frontend, field(&LeaseRequest::session, {.fixed = true}),
+                    &LeaseRequest::known_term);
+    }
 };
 struct LeaseAnswer {
     std::uint64_t term = 0;
     std::uint64_t fence = 0;
     std::uint64_t duration_us = 0;
     std::uint64_t epoch = 0;
+    static constexpr auto fields() {
+        return list(&LeaseAnswer::term, &LeaseAnswer::fence, &LeaseAnswer::duration_us, &LeaseAnswer::epoch);
+    }
 };
 
 /// The leader is about to write these tags.
@@ -101,24 +123,35 @@ struct Invalidation {
     std::uint64_t term = 0;
     std::uint64_t index = 0;   ///< of the write
     std::uint64_t session = 0; ///< of the lease; a frontend with another session answers not_ready
-    std::vector<shop::Tag> tags;
+    std::vector<Tag> tags;
+    static constexpr auto fields() {
+        return list(&Invalidation::term, &Invalidation::index, field(&Invalidation::session, {.fixed = true}),
+                    &Invalidation::tags);
+    }
 };
 struct InvalidationAnswer {
     std::uint64_t session = 0;
+    static constexpr auto fields() { return list(field(&InvalidationAnswer::session, {.fixed = true})); }
 };
 
 /// Register with this leader now.
 struct NewLeader {
     std::uint64_t term = 0;
     std::uint32_t slot = 0; ///< in the catalog group
+    static constexpr auto fields() { return list(&NewLeader::term, &NewLeader::slot); }
 };
 
 struct Purchase {
     std::string key;
     std::vector<shop::Line> lines;
-    /// Buys only at this total. Both groups need the feature level of shop::SellAtTotal. Encoded only as part
-    /// of Purchases.
+    /// Buys only at this total. Both groups need the feature level of shop::SellAtTotal.
     std::optional<std::int64_t> expected_total = {};
+    static constexpr auto fields() {
+        return list(&Purchase::key, field("lines", &Purchase::lines),
+                    field("expected_total", &Purchase::expected_total,
+                          {.min = 0, .since = shop::SellAtTotal::feature_level}));
+    }
+    record::Problem problem() const { return shop::problem_with(lines); }
 };
 /// The outcome of a purchase. An unknown outcome is an error instead.
 struct PurchaseAnswer {
@@ -138,6 +171,11 @@ struct PurchaseAnswer {
     std::vector<shop::Shortage> shortages; ///< out_of_stock
     std::uint64_t item = 0;                ///< unknown_item
     TierTimes times{};
+    static constexpr auto fields() {
+        return list(field(&PurchaseAnswer::result, {.max = static_cast<int>(Result::total_changed)}),
+                    &PurchaseAnswer::order, &PurchaseAnswer::shortages, &PurchaseAnswer::item,
+                    &PurchaseAnswer::times);
+    }
 };
 
 /// A batch. Each purchase has its own outcome.
@@ -147,6 +185,8 @@ struct Purchases {
     static constexpr std::size_t lines_max = 512;
 
     std::vector<Purchase> purchases;
+    static constexpr auto fields() { return list(field(&Purchases::purchases, {.max = count_max})); }
+    bool decodable() const;
 };
 static_assert(Purchases::lines_max >= base::limits::lines_per_order_max);
 static_assert(Purchases::lines_max * (base::limits::title_bytes_max + 40) +
@@ -155,12 +195,16 @@ static_assert(Purchases::lines_max * (base::limits::title_bytes_max + 40) +
 /// One answer for each purchase, in the same order. A failure is an Errc.
 struct PurchaseAnswers {
     std::vector<base::result<PurchaseAnswer>> answers;
+    static constexpr auto fields() {
+        return list(field(&PurchaseAnswers::answers, {.max = Purchases::count_max}));
+    }
 };
 
 /// Asks for sales without a confirmed order that are numbered up to `until`.
 struct UnconfirmedRequest {
     shop::OrderNumber until{};
     std::uint64_t limit = 0;
+    static constexpr auto fields() { return list(&UnconfirmedRequest::until, &UnconfirmedRequest::limit); }
 };
 struct UnconfirmedAnswer {
     /// Limits of one answer: one proposal can record all of it.
@@ -171,13 +215,19 @@ struct UnconfirmedAnswer {
     shop::OrderNumber first{};           ///< of all unconfirmed sales; 0: there are none
     shop::OrderNumber last{};            ///< of all sales
     bool waits_for_order_number = false; ///< CatalogState::waits_for_order_number()
+    static constexpr auto fields() {
+        return list(&UnconfirmedAnswer::sales, &UnconfirmedAnswer::first, &UnconfirmedAnswer::last,
+                    &UnconfirmedAnswer::waits_for_order_number);
+    }
 };
 
 struct FindOrderRequest {
     std::uint64_t number = 0;
+    static constexpr auto fields() { return list(&FindOrderRequest::number); }
 };
 struct FindOrderAnswer {
     std::optional<shop::Order> order;
+    static constexpr auto fields() { return list(&FindOrderAnswer::order); }
 };
 
 /// The answer to `purchase` after the order server has answered `repeated`, and `found` is the order that it
@@ -185,26 +235,14 @@ struct FindOrderAnswer {
 base::result<PurchaseAnswer> answer_repeated(const Purchase& purchase, const PurchaseAnswer& repeated,
                                              const base::result<FindOrderAnswer>& found);
 
-std::string encode(const Query&);
-std::string encode(const QueryAnswer&);
-std::string encode(const LeaseRequest&);
-std::string encode(const LeaseAnswer&);
-std::string encode(const Invalidation&);
-std::string encode(const InvalidationAnswer&);
-std::string encode(const NewLeader&);
-std::string encode(const UnconfirmedRequest&);
-std::string encode(const UnconfirmedAnswer&);
-std::string encode(const Purchase&);
-std::string encode(const PurchaseAnswer&);
-std::string encode(const Purchases&);
-std::string encode(const std::vector<const Purchase*>&); ///< as Purchases, without copies
-std::string encode(const PurchaseAnswers&);
-std::string encode(const FindOrderRequest&);
-std::string encode(const FindOrderAnswer&);
-
-/// Errc::corrupt for anything that encode() does not write. `Message` is one of the structs above.
-template <typename Message>
-base::result<Message> decode(std::string_view bytes);
+/// Commands and outcomes have shop::encode(), which writes their kind, too.
+template <record::Record Message>
+    requires(!std::is_convertible_v<Message, shop::CatalogCommand> &&
+             !std::is_convertible_v<Message, shop::CatalogOutcome> &&
+             !std::is_convertible_v<Message, shop::OrderCommand>)
+std::string encode(const Message& message) {
+    return record::encode(message);
+}
 
 /// The answer to a call, or why there is none.
 template <typename Answer>

@@ -9,7 +9,13 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/base/limits.hpp>
+#include <bookstore/record/fields.hpp>
+
 namespace bookstore::shop {
+
+using record::field;
+using record::list;
 
 /// From 1 to item_number_max, assigned in rising order.
 enum class ItemId : std::uint64_t {};
@@ -26,8 +32,13 @@ inline constexpr std::uint64_t change_number_max = (std::uint64_t{1} << 53) - 1;
 /// Maximum of a cost, a stock and a stock change. The total of the largest order still fits 64 bits.
 inline constexpr std::int64_t amount_max = 10'000'000'000;
 
+inline constexpr record::Rules item_rules{.min = 1};
+inline constexpr record::Rules amount_rules{.min = 0, .max = amount_max};
+inline constexpr record::Rules title_rules{.min = 1, .max = base::limits::title_bytes_max};
+inline constexpr record::Rules topic_rules{.min = 1, .max = base::limits::topic_bytes_max};
+
 struct Book {
-    ItemId id{};
+    ItemId id{}; ///< 0 in a new book: the next free one
     std::string title;
     std::string topic;
     std::int64_t cost = 0;  ///< in the store's smallest currency unit, >= 0
@@ -35,16 +46,14 @@ struct Book {
     /// Number of the latest change to this book; the API's `version`. The catalogue numbers all changes in
     /// rising order and never reuses a number.
     std::uint64_t change_number = 0;
-
+    static constexpr auto fields() {
+        return list(field("id", &Book::id, {.min = 1, .optional = true}),
+                    field("title", &Book::title, title_rules), field("topic", &Book::topic, topic_rules),
+                    field("cost", &Book::cost, amount_rules), field("stock", &Book::stock, amount_rules),
+                    field("version", &Book::change_number, {.read_only = true}));
+    }
     auto operator<=>(const Book&) const = default;
 };
-
-/// Returns nothing when the book is valid: title and topic are non-empty UTF-8 without control characters,
-/// amounts are in range. Otherwise returns the reason, for the client. Does not check the id.
-std::optional<std::string> problem_with(const Book& book);
-std::optional<std::string> problem_with_title(std::string_view title);
-std::optional<std::string> problem_with_topic(std::string_view topic);
-std::optional<std::string> problem_with_amount(const char* name, std::int64_t amount);
 
 /// The seven books of the original system: ids 1 to 7, five copies each.
 std::vector<Book> default_catalog();

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/record/machine.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {
@@ -19,11 +19,24 @@ namespace bookstore::shop {
 class InventoryObserver {
 public:
     virtual ~InventoryObserver() = default;
-    /// A command or load() added `book`.
+    /// A command or load() added `book`. A book whose title or topic changes is removed, and added again.
     virtual void book_added(const Book& book) = 0;
+    virtual void book_removed(const Book& book) = 0;
     /// All books were removed. Returns the observer's old data, like StateMachine::clear().
     virtual std::shared_ptr<void> inventory_cleared() = 0;
 };
+
+/// Indexes into CatalogState::tables().
+enum CatalogTable : std::uint8_t {
+    books_table,
+    sales_table,
+    confirmed_table,
+    sold_keys_table,
+    outcomes_table,
+    shop_table,
+};
+
+struct Catalog;
 
 /// Thread: the event loop. References to books are valid until the next apply, load or clear. A command takes
 /// O(log n) time for each line, key and book in it.
@@ -54,7 +67,7 @@ public:
 ///       hash_keys 1 after HashKeys
 ///       quoted_keys 1 after MatchQuotedKeys
 ///       age_sales, age_outcomes, age_seconds   the last KeyAge
-class CatalogState final : public base::StateMachine {
+class CatalogState final : public record::Machine {
 public:
     /// `observer` may be null, and outlives the state.
     explicit CatalogState(InventoryObserver* observer = nullptr);
@@ -63,14 +76,9 @@ public:
     std::string apply(std::string_view command) override;
     void apply_without_result(std::string_view command) override;
     CatalogOutcome apply(const CatalogCommand& command);
-    base::RowChanges take_changes() override;
-    std::size_t changed_rows() const override;
+    std::optional<std::uint64_t> feature_level_of(std::string_view command) const override;
     std::shared_ptr<void> clear() override;
-    void load(std::uint8_t table, const base::Row& row) override;
     std::span<const base::Table> tables() const override;
-    std::uint64_t digest() const override;
-    /// The same sum, recomputed from the rows.
-    std::uint64_t recompute_digest() const;
 
     bool open() const;               ///< the first catalogue is complete
     std::uint64_t next_part() const; ///< the LoadCatalog::part expected next
@@ -114,8 +122,9 @@ public:
     void check_invariants() const;
 
 private:
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    const record::Tables& contents() const override;
+
+    std::unique_ptr<Catalog> impl_;
 };
 
 } // namespace bookstore::shop

@@ -1,7 +1,8 @@
 #pragma once
 /// \file
-/// Commands and outcomes of the catalog and the order group, with their binary encoding. A command contains
-/// everything that applying it needs, e.g. the time.
+/// Commands of the catalog and the order group. A command contains everything that applying it needs, e.g.
+/// the time. Alternatives of the variants are only ever appended: see record/codec.hpp.
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -10,19 +11,13 @@
 #include <vector>
 
 #include <bookstore/base/error.hpp>
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/time.hpp>
-#include <bookstore/shop/order.hpp>
+#include <bookstore/shop/outcomes.hpp>
 
 namespace bookstore::shop {
 
-/// The highest feature level of this program: a version of the messages between processes and of the commands
-/// in the log. A group uses the highest level that all its members support, so hosts can be upgraded one by
-/// one. docs/architecture/replication.md says what a higher level needs.
-///   2: the catalog can be asked for its topics
-///   3: the command KeyAge
-///   4: the command HashKeys
-///   5: the commands SellAtTotal and MatchQuotedKeys; purchases with an expected total
-inline constexpr std::uint64_t feature_level = 5;
+using base::feature_level;
 
 // ---- Commands of the catalog group ----
 
@@ -34,6 +29,10 @@ struct LoadCatalog {
     std::vector<Book> books; ///< with their ids
     /// The open shop sells nothing until ContinueOrders: an order group may exist already, and use numbers.
     bool waits_for_order_number = false;
+    static constexpr auto fields() {
+        return list(&LoadCatalog::part, &LoadCatalog::last, &LoadCatalog::books,
+                    &LoadCatalog::waits_for_order_number);
+    }
 
     bool operator==(const LoadCatalog&) const = default;
 };
@@ -43,6 +42,7 @@ struct Sell {
     std::string key;
     std::vector<Line> lines;
     base::WallTime at{};
+    static constexpr auto fields() { return list(&Sell::key, field(&Sell::lines, lines_rules), &Sell::at); }
 
     bool operator==(const Sell&) const = default;
 };
@@ -53,6 +53,7 @@ struct SellAtTotal {
 
     Sell sell;
     std::int64_t total = 0;
+    static constexpr auto fields() { return list(&SellAtTotal::sell, &SellAtTotal::total); }
 
     bool operator==(const SellAtTotal&) const = default;
 };
@@ -62,10 +63,16 @@ struct ChangeTerms {
     /// The change is made once per key. Empty: no key.
     std::string key = {};
     base::WallTime at{}; ///< when the change was requested, for operators; only with a key
-    /// If set, the change is made only when the book's change number is in this list.
+    /// If set, the change is made only when the book's change number is in this list. Only Update encodes it.
     std::optional<std::vector<std::uint64_t>> expected = {};
+    static constexpr auto fields() { return list(&ChangeTerms::key, &ChangeTerms::at); }
 
     bool operator==(const ChangeTerms&) const = default;
+
+    static void code(auto& codec, auto& self) {
+        codec(self.key);
+        if (!self.key.empty()) codec(self.at);
+    }
 };
 
 /// Adds `delta` to the stock, sets `cost`, or both.
@@ -74,14 +81,28 @@ struct Update {
     std::optional<std::int64_t> delta;
     std::optional<std::int64_t> cost;
     ChangeTerms terms = {};
+    static constexpr auto fields() {
+        return list(&Update::item, field("delta", &Update::delta, {.min = -amount_max, .max = amount_max}),
+                    field("cost", &Update::cost, amount_rules), &Update::terms);
+    }
 
     bool operator==(const Update&) const = default;
+
+    static void code(auto& codec, auto& self) {
+        codec(self.item);
+        codec.optionals(self.delta, self.cost, self.terms.expected);
+        codec(self.terms);
+    }
+    record::Problem problem() const {
+        return delta || cost ? record::Problem() : "delta, cost or both must be given";
+    }
 };
 
 /// Adds a book. Id 0 selects the next free id. `terms.expected` is not used.
 struct AddBook {
     Book book;
     ChangeTerms terms = {};
+    static constexpr auto fields() { return list(&AddBook::book, &AddBook::terms); }
 
     bool operator==(const AddBook&) const = default;
 };
@@ -89,6 +110,7 @@ struct AddBook {
 /// The order group has recorded the orders with these numbers.
 struct ConfirmSales {
     std::vector<OrderRange> recorded;
+    static constexpr auto fields() { return list(&ConfirmSales::recorded); }
 
     bool operator==(const ConfirmSales&) const = default;
 };
@@ -99,6 +121,9 @@ struct ForgetKeys {
     OrderNumber sales{};
     std::uint64_t refusals = 0;
     std::uint64_t changes = 0;
+    static constexpr auto fields() {
+        return list(&ForgetKeys::sales, &ForgetKeys::refusals, &ForgetKeys::changes);
+    }
 
     bool operator==(const ForgetKeys&) const = default;
 };
@@ -112,6 +137,7 @@ struct KeyAge {
     OrderNumber sales{};
     std::uint64_t outcomes = 0;
     std::uint64_t seconds = 0;
+    static constexpr auto fields() { return list(&KeyAge::sales, &KeyAge::outcomes, &KeyAge::seconds); }
 
     bool operator==(const KeyAge&) const = default;
 };
@@ -120,6 +146,7 @@ struct KeyAge {
 /// memory. Keys that are remembered already stay whole until they are forgotten.
 struct HashKeys {
     static constexpr std::uint64_t feature_level = 4;
+    static constexpr auto fields() { return list(); }
 
     bool operator==(const HashKeys&) const = default;
 };
@@ -128,6 +155,7 @@ struct HashKeys {
 /// as it was first sent.
 struct MatchQuotedKeys {
     static constexpr std::uint64_t feature_level = 5;
+    static constexpr auto fields() { return list(); }
 
     bool operator==(const MatchQuotedKeys&) const = default;
 };
@@ -135,6 +163,7 @@ struct MatchQuotedKeys {
 /// Limits the memory for remembered outcomes. See CatalogState::memory_max().
 struct LimitMemory {
     std::uint64_t bytes = 0;
+    static constexpr auto fields() { return list(&LimitMemory::bytes); }
 
     bool operator==(const LimitMemory&) const = default;
 };
@@ -146,6 +175,7 @@ struct LimitMemory {
 struct RenumberChanges {
     std::uint64_t last_known = 0;
     std::uint64_t next = 1;
+    static constexpr auto fields() { return list(&RenumberChanges::last_known, &RenumberChanges::next); }
 
     bool operator==(const RenumberChanges&) const = default;
 };
@@ -153,6 +183,7 @@ struct RenumberChanges {
 /// Opens the sale: the order group has used no number from `next` on.
 struct ContinueOrders {
     OrderNumber next{};
+    static constexpr auto fields() { return list(&ContinueOrders::next); }
 
     bool operator==(const ContinueOrders&) const = default;
 };
@@ -166,113 +197,20 @@ using CatalogCommand =
 /// Records a sale under the number that the catalog group gave it. Repetitions change nothing.
 struct RecordOrder {
     Order order;
+    static constexpr auto fields() { return list(&RecordOrder::order); }
 
     bool operator==(const RecordOrder&) const = default;
 };
 
 using OrderCommand = std::variant<RecordOrder>;
 
-// ---- Outcomes ----
-
-struct Done {
-    bool operator==(const Done&) const = default;
-};
-/// An unknown command, or one that its proposer should have refused. Nothing changed.
-struct InvalidCommand {
-    bool operator==(const InvalidCommand&) const = default;
-};
-/// The key belongs to another purchase or change.
-struct KeyReused {
-    bool operator==(const KeyReused&) const = default;
-};
-
-/// All lines were taken. Repetitions with the same key return the same outcome, until the order is recorded.
-struct Sold {
-    OrderNumber number{}; ///< of the order that this becomes
-    std::vector<SoldLine> lines;
-    std::int64_t total = 0;
-    base::WallTime at{};
-
-    bool operator==(const Sold&) const = default;
-};
-/// The key was used for a sale whose order is recorded, or that has the key in its other form. The caller has
-/// to compare key, lines and total with the order.
-struct AlreadySold {
-    OrderNumber number{};
-
-    bool operator==(const AlreadySold&) const = default;
-};
-struct Shortage {
-    ItemId item{};
-    std::int64_t stock = 0;
-    auto operator<=>(const Shortage&) const = default;
-};
-/// Nothing was taken. Lists the items with insufficient stock, in the order of the lines. Repetitions with
-/// the same key return the same outcome, even after a delivery.
-struct OutOfStock {
-    std::vector<Shortage> items;
-
-    bool operator==(const OutOfStock&) const = default;
-};
-/// Names the first such line. Remembered like OutOfStock: otherwise an earlier attempt that arrives late
-/// could still sell to a buyer who was told that the item does not exist.
-struct UnknownItem {
-    ItemId item{};
-
-    bool operator==(const UnknownItem&) const = default;
-};
-/// Nothing was taken: the lines cost another total than SellAtTotal named. Remembered like OutOfStock,
-/// because the price may change back before a late attempt arrives.
-struct TotalChanged {
-    std::vector<SoldLine> lines; ///< with the prices at that time
-
-    bool operator==(const TotalChanged&) const = default;
-};
-/// The book after the change.
-struct Updated {
-    Book book;
-
-    bool operator==(const Updated&) const = default;
-};
-/// Nothing changed: the stock would become negative, or an amount too large.
-struct UpdateRefused {
-    Book book;
-
-    bool operator==(const UpdateRefused&) const = default;
-};
-/// The id of a new book is in use.
-struct IdTaken {
-    bool operator==(const IdTaken&) const = default;
-};
-/// The first catalogue is not loaded completely, or a recovered group waits for ContinueOrders.
-struct NotReady {
-    bool operator==(const NotReady&) const = default;
-};
-/// The memory for remembered outcomes is full, so the request was not decided.
-struct MemoryFull {
-    bool operator==(const MemoryFull&) const = default;
-};
-/// The book's change number is not an expected one. Nothing changed; the key can be used again.
-struct ConditionFailed {
-    std::uint64_t change_number = 0; ///< the book's current one
-
-    bool operator==(const ConditionFailed&) const = default;
-};
-
-using CatalogOutcome =
-    std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
-                 InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged>;
-using OrderOutcome = std::variant<Done, InvalidCommand>;
-
-// ---- Encoding ----
+// ---- record::encode() and record::decode(), compiled once ----
 
 std::string encode(const CatalogCommand& command);
 std::string encode(const CatalogOutcome& outcome);
 std::string encode(const OrderCommand& command);
 std::string encode(const OrderOutcome& outcome);
 
-/// Errc::corrupt for bytes that encode() does not produce. Uses at most a small multiple of the input's size
-/// in memory, whatever lengths the input claims.
 base::result<CatalogCommand> decode_catalog_command(std::string_view bytes);
 base::result<CatalogOutcome> decode_catalog_outcome(std::string_view bytes);
 base::result<OrderCommand> decode_order_command(std::string_view bytes);

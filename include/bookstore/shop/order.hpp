@@ -23,11 +23,13 @@ constexpr std::uint64_t number(OrderNumber n) {
 /// JSON numbers are exact up to here.
 inline constexpr std::uint64_t order_number_max = (std::uint64_t{1} << 53) - 1;
 
+inline constexpr record::Rules lines_rules{.min = 1, .max = base::limits::lines_per_order_max};
+
 /// Orders `first` to `last`.
 struct OrderRange {
     OrderNumber first{};
     OrderNumber last{};
-
+    static constexpr auto fields() { return list(&OrderRange::first, &OrderRange::last); }
     auto operator<=>(const OrderRange&) const = default;
 };
 
@@ -35,7 +37,11 @@ struct OrderRange {
 struct Line {
     ItemId item{};
     std::int64_t quantity = 1; ///< >= 1
-
+    static constexpr auto fields() {
+        return list(field("item", &Line::item, item_rules),
+                    field("quantity", &Line::quantity,
+                          {.min = 1, .max = base::limits::quantity_max, .optional = true}));
+    }
     auto operator<=>(const Line&) const = default;
 };
 
@@ -45,7 +51,11 @@ struct SoldLine {
     std::string title;
     std::int64_t quantity = 1;
     std::int64_t cost = 0; ///< of one copy
-
+    static constexpr auto fields() {
+        return list(field("item", &SoldLine::item, item_rules), field("title", &SoldLine::title, title_rules),
+                    field("quantity", &SoldLine::quantity, {.min = 1, .max = base::limits::quantity_max}),
+                    field("cost", &SoldLine::cost, amount_rules));
+    }
     auto operator<=>(const SoldLine&) const = default;
 };
 
@@ -55,8 +65,15 @@ struct Order {
     base::WallTime at{};
     std::vector<SoldLine> lines;
     std::int64_t total = 0;
-
+    static constexpr auto fields() {
+        return list(field("order", &Order::number, {.min = 1}), field("key", &Order::key),
+                    field("at", &Order::at), field("lines", &Order::lines, lines_rules),
+                    field("total", &Order::total));
+    }
     auto operator<=>(const Order&) const = default;
+
+    /// For record::check().
+    record::Problem problem() const;
 };
 
 /// Where numbers continue when `last` is the highest order known (0: none), and orders of sales that are lost

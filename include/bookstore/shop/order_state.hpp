@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include <bookstore/base/state_machine.hpp>
+#include <bookstore/record/machine.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {
@@ -24,34 +24,30 @@ namespace bookstore::shop {
 ///       `lines` as in the catalog's table of sales
 ///   recorded(id, numbers, digest)
 ///       one row: the numbers in `orders`, e.g. "1-1204 1207-1207", and the sum of the rows' hashes
-class OrderState final : public base::StateMachine {
+class OrderState final : public record::Machine {
 public:
-    static constexpr std::uint8_t orders_table = 0; ///< index into tables()
+    /// Indexes into tables().
+    enum Table : std::uint8_t { orders_table, recorded_table };
 
     OrderState();
     ~OrderState() override;
 
     std::string apply(std::string_view command) override;
     OrderOutcome apply(const OrderCommand& command);
-    base::RowChanges take_changes() override;
-    std::size_t changed_rows() const override;
-    void changes_stored() override;
+    std::optional<std::uint64_t> feature_level_of(std::string_view command) const override;
     std::shared_ptr<void> clear() override;
-    void load(std::uint8_t table, const base::Row& row) override;
     std::span<const base::Table> tables() const override;
-    std::uint64_t digest() const override;
 
     OrderNumber last_number() const; ///< 0 when there are no orders
     bool is_recorded(OrderNumber number) const;
     /// At most `limit` ranges of recorded numbers from `first` on.
     std::vector<OrderRange> recorded(OrderNumber first, std::size_t limit) const;
-    /// At most `limit` orders with numbers above `after` that are perhaps not stored yet, by number.
-    std::vector<Order> not_stored(OrderNumber after, std::size_t limit) const;
-
     /// A row of `orders`. Throws std::runtime_error when it is invalid.
     static Order order_of(const base::Row& row);
 
 private:
+    const record::Tables& contents() const override;
+
     struct Impl;
     std::unique_ptr<Impl> impl_;
 };

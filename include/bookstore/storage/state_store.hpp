@@ -31,9 +31,8 @@ public:
     /// stored one then.
     virtual Position load(base::StateMachine& machine) = 0;
 
-    /// Returns at most `limit` rows of an archived table with keys above `after`, by key. Throws
-    /// CorruptionError when one does not match its checksum.
-    virtual std::vector<base::Row> read(std::uint8_t table, std::int64_t after, std::size_t limit) = 0;
+    /// Throws CorruptionError when a row does not match its checksum.
+    virtual std::vector<base::Row> read(const base::Selection& selection) = 0;
 
     /// After load() has thrown CorruptionError: keeps the file under another name for an operator, in place
     /// of one kept earlier, and begins an empty one at position 0. Returns the name.

@@ -9,7 +9,7 @@
 
 namespace bookstore::storage {
 
-/// Thread: the loop. Texts are added and never changed.
+/// Thread: the loop.
 class TextIndex {
 public:
     TextIndex();
@@ -18,6 +18,8 @@ public:
     /// Returns the old contents. Destroying them takes time and can happen on any thread.
     std::shared_ptr<void> clear();
     void add(std::uint64_t id, std::string_view text);
+    /// `text` is the one that was added under `id`.
+    void remove(std::uint64_t id, std::string_view text);
 
     /// Returns up to `limit` ids above `after`, ascending, whose text has all of `words`. Compares whole
     /// words as base::fold() writes them; the last one may be a prefix. Ignores signs within a word

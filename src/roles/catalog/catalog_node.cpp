@@ -14,6 +14,7 @@
 #include "roles/catalog/invalidation_barrier.hpp"
 #include "roles/catalog/maintenance.hpp"
 #include "roles/catalog/query_service.hpp"
+#include "roles/change_route.hpp"
 #include "roles/group_member.hpp"
 #include "roles/member_routes.hpp"
 
@@ -70,7 +71,7 @@ CatalogNode::CatalogNode(const NodeContext& context, const OpenDisk& open_disk)
       titles_(membership_.tie_breaker ? nullptr : std::make_unique<catalog::TitleIndex>()),
       state_(titles_.get()),
       disk_(open_disk("catalog", state_.tables())),
-      barrier_(context, membership_.slot, state_),
+      barrier_(context, membership_.slot, state_, [this] { return replica_.applied(); }),
       replica_(replica_options(context.config, membership_, catalog_group_methods),
                environment_of(context, disk_), state_, &barrier_) {
     if (titles_) serving_ = std::make_unique<Serving>(context_, replica_, *titles_);
@@ -176,31 +177,20 @@ awaitable<http::Response> CatalogNode::update(http::Request request) {
     if (!item) co_return http::problem(400, "The parameter \"item\" is missing: /update?item=N.");
     const auto number = json::parse_positive(*item);
     if (!number) co_return http::problem(400, "The parameter \"item\" must be a positive integer.");
-    const auto change = json::parse_book_change(request.body, true);
-    if (!change.value) co_return http::problem(400, change.problem);
-
-    auto parsed = parse_update_terms(request, context_.scheduler.wall_now());
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    auto& terms = std::get<shop::ChangeTerms>(parsed);
-    const bool has_key = !terms.key.empty();
-    base::result<replication::CommandResult> applied = Errc::not_leader;
-    do {
-        const std::string command = encode(shop::CatalogCommand{
-            shop::Update{shop::ItemId{*number}, change.value->delta, change.value->cost, terms}});
-        if (change.value->order == 0)
-            applied = co_await replica_.propose(command, request.deadline); // forwarded already
-        else
-            applied = co_await replica_.propose_anywhere(command, request.deadline);
-    } while (applied && prepare_second_attempt(request, applied->outcome, terms));
-    const std::string shortage = replica_.status().shortage;
-    if (!applied && applied.error() == Errc::overloaded && !shortage.empty())
-        co_return disk_full_response(shortage);
-    if (!applied) co_return change_failure(applied.error(), has_key);
-    const auto outcome = shop::decode_catalog_outcome(applied->outcome);
-    if (!outcome) co_return http::problem_from(outcome.error());
-    auto response = change_response(*outcome, applied->version);
-    if (const auto* updated = std::get_if<shop::Updated>(&*outcome))
-        response.body = json::books({&updated->book});
+    auto body = record::parse_json<json::ForwardedUpdate>(request.body);
+    if (!body.value) co_return http::problem(400, body.problem);
+    shop::Update& update = *body.value;
+    update.item = shop::ItemId{*number};
+    record::Parsed<shop::CatalogCommand> command{std::move(update), {}};
+    const auto propose = [this, forwarded = body.value->order ==
+                                            0](std::string bytes, base::TimePoint deadline, cluster::Repeat) {
+        return forwarded ? replica_.propose(std::move(bytes), deadline)
+                         : replica_.propose_anywhere(std::move(bytes), deadline);
+    };
+    const ChangePath path{context_, propose, [this] { return replica_.feature_level(); },
+                          [this] { return replica_.status().shortage; }};
+    auto response = co_await propose_change(path, std::move(request), std::move(command));
+    if (response.status == 200) response.body = R"({"books":[)" + response.body + "]}";
     co_return response;
 }
 

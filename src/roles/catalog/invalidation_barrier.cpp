@@ -22,10 +22,12 @@ constexpr std::size_t message_bytes_max = 1u << 20; ///< a batch with more tags 
 } // namespace
 
 InvalidationBarrier::InvalidationBarrier(const NodeContext& context, unsigned slot,
-                                         const shop::CatalogState& state)
+                                         const shop::CatalogState& state,
+                                         std::function<std::uint64_t()> applied)
     : context_(context),
       slot_(slot),
       state_(state),
+      applied_(std::move(applied)),
       leases_(static_cast<unsigned>(context.config.of(cluster::Role::frontend).size()),
               context.config.timings.lease, context.config.timings.drift_margin),
       sent_(context.metrics.counter("bookstored_invalidations_sent_total",
@@ -34,7 +36,8 @@ InvalidationBarrier::InvalidationBarrier(const NodeContext& context, unsigned sl
                                         "Time a batch of writes waited for the frontends",
                                         {0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.2, 1, 2})) {}
 
-void InvalidationBarrier::leading(std::uint64_t term, std::uint64_t) {
+void InvalidationBarrier::leading(std::uint64_t term, std::uint64_t last_index) {
+    last_placing_ = last_index; // what earlier leaders proposed is not known
     pending_.reset();
     timer_.reset();
     leases_.lead(term, context_.scheduler.now());
@@ -52,7 +55,7 @@ void InvalidationBarrier::not_leading() {
 
 void InvalidationBarrier::prepare(const std::vector<std::string_view>& commands, std::uint64_t index,
                                   std::function<void()> ready) {
-    const std::vector<shop::Tag> tags = affected_tags(commands);
+    const std::vector<Tag> tags = affected_tags(commands, index);
     if (tags.empty() || context_.config.unsafe.no_invalidation) {
         ready(); // not visible to readers: no lease matters, not even a predecessor's
         return;
@@ -80,21 +83,22 @@ base::result<LeaseAnswer> InvalidationBarrier::grant(const LeaseRequest& request
     return LeaseAnswer{grant->term, grant->fence, static_cast<std::uint64_t>(duration.count()), grant->epoch};
 }
 
-std::vector<shop::Tag>
-InvalidationBarrier::affected_tags(const std::vector<std::string_view>& commands) const {
-    shop::AffectedTags affected(state_);
+std::vector<Tag> InvalidationBarrier::affected_tags(const std::vector<std::string_view>& commands,
+                                                    std::uint64_t index) {
+    AffectedTags affected(state_, applied_() >= last_placing_);
     for (const std::string_view command : commands) {
         const auto decoded = shop::decode_catalog_command(command);
-        if (decoded) affected.add(*decoded); // an invalid command changes nothing
+        if (decoded) affected.add(*decoded);
     }
+    if (affected.places_books()) last_placing_ = index;
     return affected.take();
 }
 
-InvalidationBarrier::Messages InvalidationBarrier::messages(const std::vector<shop::Tag>& tags,
+InvalidationBarrier::Messages InvalidationBarrier::messages(const std::vector<Tag>& tags,
                                                             std::uint64_t index) const {
     Messages messages;
     std::size_t bytes = message_bytes_max;
-    for (const shop::Tag& tag : tags) {
+    for (const Tag& tag : tags) {
         bytes += tag.size() + 2;
         if (bytes > message_bytes_max) {
             messages.push_back({leases_.term(), index, 0, {}});

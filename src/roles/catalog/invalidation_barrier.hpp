@@ -24,8 +24,9 @@ namespace bookstore::roles::catalog {
 class InvalidationBarrier final : public replication::PreProposeHook {
 public:
     /// `slot`: of this replica in the catalog group. `state` is the replica's and outlives the barrier, and
-    /// the barrier its executor's handlers.
-    InvalidationBarrier(const NodeContext& context, unsigned slot, const shop::CatalogState& state);
+    /// the barrier its executor's handlers. `applied` returns the version of `state`.
+    InvalidationBarrier(const NodeContext& context, unsigned slot, const shop::CatalogState& state,
+                        std::function<std::uint64_t()> applied);
 
     void leading(std::uint64_t term, std::uint64_t last_index) override;
     void not_leading() override;
@@ -49,8 +50,8 @@ private:
         base::TimePoint since;
     };
 
-    std::vector<shop::Tag> affected_tags(const std::vector<std::string_view>& commands) const;
-    Messages messages(const std::vector<shop::Tag>& tags, std::uint64_t index) const;
+    std::vector<Tag> affected_tags(const std::vector<std::string_view>& commands, std::uint64_t index);
+    Messages messages(const std::vector<Tag>& tags, std::uint64_t index) const;
     /// Releases the batch if all leases allow it. Otherwise notifies the frontends that are missing and
     /// checks again when their leases have expired.
     void check();
@@ -65,6 +66,8 @@ private:
     NodeContext context_;
     unsigned slot_;
     const shop::CatalogState& state_;
+    std::function<std::uint64_t()> applied_;
+    std::uint64_t last_placing_ = 0; ///< the last index at which a book may get another topic
     cluster::LeaseTable leases_;
     std::uint64_t batches_ = 0;
     std::optional<PendingBatch> pending_;

@@ -23,10 +23,7 @@ constexpr std::size_t body_bytes_max = limits::frame_bytes_max / 2;
 /// next one.
 constexpr std::size_t titles_examined_max = 10'000;
 
-struct Page {
-    Books books;
-    std::optional<std::uint64_t> next;
-};
+using Page = json::BookPage;
 
 bool is_valid(const Query& query) {
     if (query.topic && query.topic->size() > limits::topic_bytes_max) return false;
@@ -72,21 +69,21 @@ Page page_of(const Query& query, const shop::CatalogState& state, const storage:
 /// because its topic was still unknown.
 void add_tags(QueryAnswer& answer, const Books& books) {
     for (const shop::Book* book : books)
-        answer.tags.push_back(shop::item_tag(book->id));
+        answer.tags.push_back(item_tag(book->id));
 }
 
 void answer_one(const Query& query, const shop::CatalogState& state, QueryAnswer& answer) {
     const shop::Book* book = state.find(shop::ItemId{query.item});
     if (book == nullptr) {
         answer.status = 404;
-        answer.body =
-            http::problem(404, "There is no item " + std::to_string(query.item) + ".", "unknown-item").body;
+        answer.body = refusal_response(shop::UnknownItem{shop::ItemId{query.item}}.refusal()).body;
         answer.tags = query.tags();
         return;
     }
-    answer.body = query.shape == Query::Shape::book ? json::book(*book) : json::books({book});
+    answer.body =
+        query.shape == Query::Shape::book ? record::to_json(*book) : record::to_json(json::Books{{book}});
     if (query.shape == Query::Shape::book) answer.change_number = book->change_number;
-    answer.tags = {shop::item_tag(book->id)};
+    answer.tags = {item_tag(book->id)};
 }
 
 } // namespace
@@ -100,19 +97,21 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
     if (query.shape == Query::Shape::search) {
         constexpr std::size_t book_bytes_min = 50;
         const Books books = state.page(*query.topic, shop::ItemId{0}, body_bytes_max / book_bytes_min);
-        answer.body = json::books(books);
+        answer.body = record::to_json(json::Books{books});
         answer.tags = query.tags();
         add_tags(answer, books);
     } else if (query.shape == Query::Shape::page) {
         const Page page = page_of(query, state, titles);
-        answer.body = json::page(page.books, page.next);
+        answer.body = record::to_json(page);
         answer.tags = query.tags();
         add_tags(answer, page.books);
     } else if (query.shape == Query::Shape::topics) {
-        auto topics = state.topics(query.topic.value_or(""), query.limit + 1);
-        const bool more = topics.size() > query.limit;
-        if (more) topics.pop_back();
-        answer.body = json::topics(topics, more);
+        json::TopicPage page{state.topics(query.topic.value_or(""), query.limit + 1)};
+        if (page.topics.size() > query.limit) {
+            page.topics.pop_back();
+            page.next = page.topics.back();
+        }
+        answer.body = record::to_json(page);
         if (!MUTANT("keeps-topics")) answer.tags = query.tags();
     } else {
         answer_one(query, state, answer);
@@ -181,7 +180,7 @@ http::Response resync_response(const http::Request& request, const shop::Catalog
     std::string body = "[";
     for (std::size_t i = 0; i < std::min(limit, books.size()); ++i) {
         if (i > 0) body += ',';
-        json::append_book(body, *books[i]);
+        record::append_json(body, *books[i]);
         body.pop_back(); // "sold" becomes the book's last member
         body += R"(,"sold":)" + std::to_string(state.sold(books[i]->id)) + "}";
     }

@@ -19,6 +19,7 @@ namespace bookstore::roles::catalog {
 class TitleIndex final : public shop::InventoryObserver {
 public:
     void book_added(const shop::Book& book) override { text_.add(shop::number(book.id), book.title); }
+    void book_removed(const shop::Book& book) override { text_.remove(shop::number(book.id), book.title); }
     std::shared_ptr<void> inventory_cleared() override { return text_.clear(); }
     const storage::TextIndex& text() const { return text_; }
 

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/base/money.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/roles/heartbeat.hpp>
@@ -12,6 +13,7 @@
 #include <bookstore/roles/json.hpp>
 #include <bookstore/roles/node.hpp>
 
+#include "roles/change_route.hpp"
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/leased_cache.hpp"
 #include "roles/frontend/purchase_handler.hpp"
@@ -32,8 +34,8 @@ namespace {
 using boost::asio::awaitable;
 using cluster::Role;
 
-shop::CacheLimits cache_limits(const cluster::Config& config) {
-    shop::CacheLimits limits;
+CacheLimits cache_limits(const cluster::Config& config) {
+    CacheLimits limits;
     limits.bytes_max = config.cache_bytes_max;
     limits.entries_max = config.unsafe.no_cache ? 0 : config.cache_entries_max;
     return limits;
@@ -55,12 +57,6 @@ private:
     void on_new_leader(const std::string& message);
     void set_leader(const net::Endpoint& endpoint);
 
-    // Changes to the catalogue, proposed to its leader.
-    awaitable<http::Response> change_book(http::Request request); ///< PATCH /v1/books/{id}
-    awaitable<http::Response> add_book(http::Request request);    ///< POST /v1/books
-    awaitable<http::Response> propose(shop::CatalogCommand command, bool has_key,
-                                      const http::Request& request);
-
     NodeContext context_;
     frontend::FrontendMetrics metrics_;
     frontend::EventFeed events_;
@@ -71,6 +67,7 @@ private:
     frontend::LeaseRenewer lease_;
     frontend::ReadHandler reads_;
     frontend::PurchaseHandler purchases_;
+    ChangePath changes_;
 };
 
 FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe)
@@ -84,7 +81,10 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
              context.config.timings.lease),
       lease_(context, catalog_, cache_, metrics_, events_),
       reads_(context, cache_, lease_, selector_, metrics_),
-      purchases_(context, selector_, metrics_, events_) {}
+      purchases_(context, selector_, metrics_, events_),
+      changes_{context_, std::bind_front(&propose_to, std::ref(catalog_), catalog_group_methods),
+               [this] { return selector_.feature_level(Role::catalog); },
+               [this] { return selector_.full_disks(); }} {}
 
 std::vector<http::Route> FrontendNode::routes() {
     using http::Access;
@@ -113,16 +113,14 @@ std::vector<http::Route> FrontendNode::routes() {
         // /v1.
         {Verb::get, "/v1/shop",
          [&config = context_.config](Request) {
-             return http::json_response(
-                 json::shop_settings(config.shop_name, config.currency, config.locale));
+             return http::json_response(record::to_json(json::Shop{
+                 config.shop_name, config.currency, base::decimals_of(config.currency), config.locale}));
          }},
         {Verb::get, "/v1/books?topic&q&limit&after", read(&parse_books)},
         {Verb::get, "/v1/books/{id}", read(&parse_book)},
         {Verb::get, "/v1/topics?limit&after", read(&parse_topics)},
-        {Verb::post, "/v1/books", [this](Request r) { return add_book(std::move(r)); },
-         Access::administrator},
-        {Verb::patch, "/v1/books/{id}", [this](Request r) { return change_book(std::move(r)); },
-         Access::administrator},
+        change_route<shop::AddBook>(Verb::post, "/v1/books", changes_),
+        change_route<shop::Update>(Verb::patch, "/v1/books/{id}", changes_),
         {Verb::post, "/v1/orders",
          [this](Request& r, http::Responder to) { purchases_.create_order(r, std::move(to)); }},
         {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},
@@ -203,61 +201,6 @@ void FrontendNode::on_new_leader(const std::string& message) {
 void FrontendNode::set_leader(const net::Endpoint& endpoint) {
     catalog_.set_leader(endpoint);
     lease_.renew_now();
-}
-
-awaitable<http::Response> FrontendNode::change_book(http::Request request) {
-    const auto item = json::parse_positive(request.captures.at(0));
-    if (!item) co_return http::problem(400, "A book's id is a positive integer.");
-    if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
-    const auto change = json::parse_book_change(request.body, false);
-    if (!change.value) co_return http::problem(400, change.problem);
-    auto parsed = parse_update_terms(request, context_.scheduler.wall_now());
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    auto& terms = std::get<shop::ChangeTerms>(parsed);
-    const bool has_key = !terms.key.empty();
-    // Named: GCC 12 destroys a temporary that is converted in a co_await expression twice.
-    shop::CatalogCommand command =
-        shop::Update{shop::ItemId{*item}, change.value->delta, change.value->cost, std::move(terms)};
-    co_return co_await propose(std::move(command), has_key, request);
-}
-
-awaitable<http::Response> FrontendNode::add_book(http::Request request) {
-    if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
-    auto book = json::parse_book(request.body);
-    if (!book.value) co_return http::problem(400, book.problem);
-    auto parsed = parse_change_terms(request, context_.scheduler.wall_now());
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    auto& terms = std::get<shop::ChangeTerms>(parsed);
-    if (terms.expected)
-        co_return http::problem(412, "If-Match names versions of a book; a new book has none.");
-    const bool has_key = !terms.key.empty();
-    shop::CatalogCommand command = shop::AddBook{std::move(*book.value), std::move(terms)};
-    co_return co_await propose(std::move(command), has_key, request);
-}
-
-/// Without a key, a change is repeated only when it certainly had no effect.
-awaitable<http::Response> FrontendNode::propose(shop::CatalogCommand command, bool has_key,
-                                                const http::Request& request) {
-    const auto repeat = has_key ? cluster::Repeat::always : cluster::Repeat::if_refused;
-    auto applied =
-        co_await propose_to(catalog_, catalog_group_methods, shop::encode(command), request.deadline, repeat);
-    auto* update = std::get_if<shop::Update>(&command);
-    if (applied && update != nullptr && prepare_second_attempt(request, applied->outcome, update->terms))
-        applied = co_await propose_to(catalog_, catalog_group_methods, shop::encode(command),
-                                      request.deadline, repeat);
-    if (!applied) {
-        const std::string full = applied.error() == base::Errc::overloaded ? selector_.full_disks() : "";
-        co_return full.empty() ? change_failure(applied.error(), has_key) : disk_full_response(full);
-    }
-    const auto outcome = shop::decode_catalog_outcome(applied->outcome);
-    if (!outcome) co_return http::problem_from(outcome.error());
-    auto response = change_response(*outcome, applied->version);
-    const auto* updated = std::get_if<shop::Updated>(&*outcome);
-    if (updated != nullptr && std::holds_alternative<shop::AddBook>(command)) {
-        response.status = 201;
-        response.with("Location", "/v1/books/" + std::to_string(shop::number(updated->book.id)));
-    }
-    co_return response;
 }
 
 } // namespace

@@ -15,7 +15,7 @@ namespace bookstore::roles::frontend {
 
 using std::chrono::microseconds;
 
-LeasedCache::LeasedCache(cluster::FrontendSession session, shop::CacheLimits limits, base::Duration lease_max)
+LeasedCache::LeasedCache(cluster::FrontendSession session, CacheLimits limits, base::Duration lease_max)
     : session_(session), lease_max_(lease_max), cache_(limits) {}
 
 LeaseRequest LeasedCache::lease_request() const {
@@ -47,7 +47,7 @@ base::result<InvalidationAnswer> LeasedCache::invalidate(const Invalidation& mes
         announced_index_ = 0;
     }
     if (message.term == announced_term_) announced_index_ = std::max(announced_index_, message.index);
-    for (const shop::Tag& tag : message.tags)
+    for (const Tag& tag : message.tags)
         cache_.invalidate(tag, message.index);
     return InvalidationAnswer{session_.session};
 }
@@ -62,20 +62,20 @@ int LeasedCache::respond(std::string_view target, base::TimePoint now, std::stri
     return cached->status;
 }
 
-shop::Cache::Ticket LeasedCache::ticket(const Query& query) const {
+Cache::Ticket LeasedCache::ticket(const Query& query) const {
     // A new book raises every fence, so the fence of the item or topic is enough. The fence of "new" would
     // make the read wait for the latest write to any book.
     auto tags = query.tags();
-    if (tags.size() > 1) std::erase(tags, shop::new_books_tag());
+    if (tags.size() > 1) std::erase(tags, new_books_tag());
     return cache_.ticket(tags);
 }
 
-bool LeasedCache::covers(const shop::Cache::Ticket& sent, const Query& query) const {
+bool LeasedCache::covers(const Cache::Ticket& sent, const Query& query) const {
     const auto needed = ticket(query);
     return sent.registration == needed.registration && sent.fence >= needed.fence;
 }
 
-bool LeasedCache::fill(std::string_view key, const shop::Cache::Ticket& ticket, shop::CachedResponse answer,
+bool LeasedCache::fill(std::string_view key, const Cache::Ticket& ticket, CachedResponse answer,
                        base::TimePoint now) {
     return live(now) && cache_.fill(key, ticket, std::move(answer));
 }

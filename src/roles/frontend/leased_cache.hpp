@@ -14,9 +14,9 @@
 #include <bookstore/cluster/leader_client.hpp>
 #include <bookstore/cluster/lease.hpp>
 #include <bookstore/net/promise.hpp>
+#include <bookstore/roles/cache.hpp>
 #include <bookstore/roles/node.hpp>
 #include <bookstore/roles/protocol.hpp>
-#include <bookstore/roles/cache.hpp>
 
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/status.hpp"
@@ -32,7 +32,7 @@ namespace bookstore::roles::frontend {
 class LeasedCache {
 public:
     /// Grants of more than `lease_max` are shortened to it.
-    LeasedCache(cluster::FrontendSession session, shop::CacheLimits limits, base::Duration lease_max);
+    LeasedCache(cluster::FrontendSession session, CacheLimits limits, base::Duration lease_max);
 
     LeaseRequest lease_request() const;
     /// The answer to a request that was sent at `asked_at`. True when it is a new registration: then the
@@ -48,7 +48,7 @@ public:
     /// index. not_ready: the message is for another session.
     base::result<InvalidationAnswer> invalidate(const Invalidation& message);
     /// Drops answers without raising a fence (GET /invalidate).
-    void drop(const shop::Tag& tag) { cache_.drop(tag); }
+    void drop(const Tag& tag) { cache_.drop(tag); }
 
     /// A http::CachedResponder. Checks the lease. `now` may have been read for several requests at once,
     /// after the last of them had come: a write that is announced later is not before any of them.
@@ -58,25 +58,24 @@ public:
     // Reads; only under a live lease. Returned pointers are valid until the next call.
 
     /// The answer cached for `key`, or null.
-    const shop::CachedResponse* find(std::string_view key) { return cache_.find(key); }
+    const CachedResponse* find(std::string_view key) { return cache_.find(key); }
     /// Lets respond() answer requests for `target` with what is cached for `key`.
     void name_target(std::string_view key, std::string_view target) { cache_.add_alias(key, target); }
 
     /// For a miss that starts now.
-    shop::Cache::Ticket ticket(const Query& query) const;
+    Cache::Ticket ticket(const Query& query) const;
     /// Whether a miss that starts now may use the answer to a query that was sent with `sent`.
-    bool covers(const shop::Cache::Ticket& sent, const Query& query) const;
+    bool covers(const Cache::Ticket& sent, const Query& query) const;
     /// Caches the answer to a miss if the lease is live, the registration is the ticket's, and no fence of
     /// the answer's tags is above its version.
-    bool fill(std::string_view key, const shop::Cache::Ticket& ticket, shop::CachedResponse answer,
-              base::TimePoint now);
+    bool fill(std::string_view key, const Cache::Ticket& ticket, CachedResponse answer, base::TimePoint now);
 
-    const shop::CacheStats& stats() const { return cache_.stats(); }
+    const CacheStats& stats() const { return cache_.stats(); }
 
 private:
     cluster::FrontendSession session_;
     base::Duration lease_max_;
-    shop::Cache cache_;
+    Cache cache_;
     cluster::ClientLease lease_;
     /// The newest invalidation that was acknowledged.
     std::uint64_t announced_term_ = 0, announced_index_ = 0;

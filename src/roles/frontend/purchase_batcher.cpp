@@ -55,19 +55,20 @@ void PurchaseBatcher::send_batches() {
     for (unsigned replica = 0; replica < waiting_.size(); ++replica) {
         auto& waiting = waiting_[replica];
         while (may_send(waiting.size())) {
-            std::vector<const Purchase*> purchases;
+            Purchases message;
+            auto& purchases = message.purchases;
             std::size_t lines = 0;
             for (const BatchEntry& entry : waiting) {
                 lines += entry.purchase->purchase.lines.size();
                 if (purchases.size() == Purchases::count_max) break;
                 if (lines > Purchases::lines_max && !purchases.empty()) break;
-                purchases.push_back(&entry.purchase->purchase);
+                purchases.push_back(entry.purchase->purchase);
             }
             const auto end = waiting.begin() + static_cast<std::ptrdiff_t>(purchases.size());
             const auto batch = in_flight_.insert(in_flight_.end(), {replica, {}, context_.scheduler.now()});
             batch->entries.assign(std::make_move_iterator(waiting.begin()), std::make_move_iterator(end));
             waiting.erase(waiting.begin(), end);
-            net::spawn(context_.executor, "purchases", [this, batch, request = encode(purchases)]() mutable {
+            net::spawn(context_.executor, "purchases", [this, batch, request = encode(message)]() mutable {
                 return send_batch(batch, std::move(request));
             });
         }

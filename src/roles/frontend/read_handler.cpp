@@ -20,7 +20,7 @@ using boost::asio::awaitable;
 
 constexpr const char* cache_source = "cache"; ///< value of Bookstore-Source
 
-http::Response to_response(const shop::CachedResponse& answer, std::string source) {
+http::Response to_response(const CachedResponse& answer, std::string source) {
     http::Response response;
     response.status = answer.status;
     if (answer.status != 200) response.content_type = "application/problem+json";

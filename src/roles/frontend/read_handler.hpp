@@ -33,7 +33,7 @@ public:
 
 private:
     struct Fetched {
-        shop::CachedResponse answer;
+        CachedResponse answer;
         unsigned replica = 0;
         TierTimes times;
     };
@@ -43,7 +43,7 @@ private:
     struct InFlightFetch {
         std::string key;
         Query query;
-        shop::Cache::Ticket ticket;
+        Cache::Ticket ticket;
         base::TimePoint deadline;
         std::vector<net::Promise<FetchResult>> waiters;
     };

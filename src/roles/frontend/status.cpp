@@ -13,8 +13,8 @@
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/endpoint.hpp>
-#include <bookstore/roles/json.hpp>
 #include <bookstore/roles/cache.hpp>
+#include <bookstore/roles/json.hpp>
 
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/leased_cache.hpp"
@@ -26,18 +26,18 @@ namespace {
 struct CacheCounter {
     const char* name;
     const char* help;
-    std::uint64_t shop::CacheStats::* total;
+    std::uint64_t CacheStats::* total;
 };
 
 constexpr std::array<CacheCounter, 7> cache_table{{
-    {"hits", "Reads answered from the cache.", &shop::CacheStats::hits},
-    {"misses", "Reads that the cache had no answer for.", &shop::CacheStats::misses},
-    {"fills", "Answers put into the cache.", &shop::CacheStats::fills},
+    {"hits", "Reads answered from the cache.", &CacheStats::hits},
+    {"misses", "Reads that the cache had no answer for.", &CacheStats::misses},
+    {"fills", "Answers put into the cache.", &CacheStats::fills},
     {"fills_rejected", "Answers not cached because a later write was announced.",
-     &shop::CacheStats::fills_rejected},
-    {"invalidations", "Answers dropped because a write was announced.", &shop::CacheStats::invalidations},
-    {"evictions", "Answers dropped because the cache was full.", &shop::CacheStats::evictions},
-    {"drops", "Answers dropped by a new registration or by GET /invalidate.", &shop::CacheStats::drops},
+     &CacheStats::fills_rejected},
+    {"invalidations", "Answers dropped because a write was announced.", &CacheStats::invalidations},
+    {"evictions", "Answers dropped because the cache was full.", &CacheStats::evictions},
+    {"drops", "Answers dropped by a new registration or by GET /invalidate.", &CacheStats::drops},
 }};
 
 /// Upper bounds in seconds. The console draws percentiles from these.
@@ -78,7 +78,7 @@ FrontendMetrics::FrontendMetrics(base::Metrics& metrics)
                                          {{"outcome", std::string(outcomes[i])}});
 }
 
-void FrontendMetrics::cache(const shop::CacheStats& stats) {
+void FrontendMetrics::cache(const CacheStats& stats) {
     for (std::size_t i = 0; i < cache_.size(); ++i) {
         const auto total = static_cast<double>(stats.*cache_table[i].total);
         if (const double grown = total - cache_[i]->Value(); grown > 0) cache_[i]->Increment(grown);
@@ -270,11 +270,11 @@ http::Response invalidate(LeasedCache& cache, const http::Request& request) {
     if (const auto text = request.parameter("item")) {
         const auto item = json::parse_positive(*text);
         if (!item) return http::problem(400, "The parameter \"item\" must be a positive integer.");
-        cache.drop(shop::item_tag(shop::ItemId{*item}));
+        cache.drop(item_tag(shop::ItemId{*item}));
         return http::text_response("Successfully invalidated item");
     }
     if (const auto topic = json::parse_topic(request.parameter("topic").value_or(""))) {
-        cache.drop(shop::topic_tag(*topic));
+        cache.drop(topic_tag(*topic));
         return http::text_response("Successfully invalidated topic");
     }
     return http::problem(400, "A parameter is missing: /invalidate?item=N or /invalidate?topic=T.");

@@ -10,9 +10,9 @@
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/http/message.hpp>
+#include <bookstore/roles/cache.hpp>
 #include <bookstore/roles/node.hpp>
 #include <bookstore/roles/protocol.hpp>
-#include <bookstore/roles/cache.hpp>
 
 namespace bookstore::roles::frontend {
 
@@ -25,7 +25,7 @@ public:
     explicit FrontendMetrics(base::Metrics& metrics);
 
     /// Updates the cache's counters. Not called for every hit, but at least at every renewal of the lease.
-    void cache(const shop::CacheStats& stats);
+    void cache(const CacheStats& stats);
     void purchase_finished(const base::result<PurchaseAnswer>& answer, base::Duration took);
     /// Counts a purchase that was not even begun as failed.
     void purchase_refused();

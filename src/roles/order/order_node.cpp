@@ -158,15 +158,12 @@ awaitable<http::Response> OrderNode::list_orders(http::Request request) {
     if (!replica_.status().contents_whole) co_return http::problem_from(base::Errc::not_ready);
     auto orders = co_await serving_->orders.list(shop::OrderNumber{page.after}, limit + 1, request.deadline);
     if (!orders) co_return http::problem_from(orders.error());
-    const bool more = orders->size() > limit;
-    if (more) orders->pop_back();
-    std::string body = R"({"orders":[)";
-    for (const shop::Order& order : *orders) {
-        if (order.number != orders->front().number) body += ',';
-        body += json::order(order);
+    json::OrderPage found{std::move(*orders)};
+    if (found.orders.size() > limit) {
+        found.orders.pop_back();
+        found.next = found.orders.back().number;
     }
-    body += R"(],"next":)" + (more ? std::to_string(shop::number(orders->back().number)) : "null") + "}";
-    co_return http::json_response(std::move(body))
+    co_return http::json_response(record::to_json(found))
         .with("Bookstore-Version", std::to_string(version))
         .with("Bookstore-Source", "replica " + std::to_string(context_.config.id));
 }

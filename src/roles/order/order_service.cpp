@@ -230,20 +230,12 @@ awaitable<base::result<FindOrderAnswer>> OrderService::find_order(FindOrderReque
 
 awaitable<base::result<std::vector<shop::Order>>>
 OrderService::list(shop::OrderNumber after, std::size_t limit, base::TimePoint deadline) {
-    auto orders = replica_.state().not_stored(after, limit);
-    const bool complete =
-        orders.size() == limit && shop::number(orders.back().number) == shop::number(after) + limit;
-    if (complete) co_return orders;
-    const auto rows = co_await replica_.read_stored(
-        shop::OrderState::orders_table, static_cast<std::int64_t>(shop::number(after)), limit, deadline);
+    const base::Selection selection{shop::OrderState::orders_table, static_cast<std::int64_t>(after), limit};
+    const auto rows = co_await read_archive(replica_, replica_.state(), selection, deadline);
     if (!rows) co_return rows.error();
+    std::vector<shop::Order> orders;
     for (const base::Row& row : *rows)
         orders.push_back(shop::OrderState::order_of(row));
-    // An order that was being stored may be in both.
-    std::ranges::sort(orders, {}, &shop::Order::number);
-    const auto repeated = std::ranges::unique(orders, {}, &shop::Order::number);
-    orders.erase(repeated.begin(), repeated.end());
-    if (orders.size() > limit) orders.resize(limit);
     co_return orders;
 }
 

@@ -111,7 +111,7 @@ verify::OrderBook ReplicaChecker::read_orders() {
     verify::OrderBook book;
     const auto limit = std::numeric_limits<std::size_t>::max();
     for (const base::Row& row :
-         test::MemoryState(files_of("order").state).read(shop::OrderState::orders_table, 0, limit)) {
+         test::MemoryState(files_of("order").state).read({shop::OrderState::orders_table, 0, limit})) {
         const shop::Order order = shop::OrderState::order_of(row);
         verify::BookedOrder booked{shop::number(order.number), order.key, {}};
         for (const auto& line : order.lines)

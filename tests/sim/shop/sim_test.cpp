@@ -12,7 +12,7 @@ TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     Stats total;
     const auto seeds = sim::for_each_seed([&](std::uint64_t seed) {
-        INFO("replay: scripts/simulate shop --seed " << seed << " --trace");
+        INFO("replay: tests/sim/simulate shop --seed " << seed << " --trace");
         Stats stats;
         REQUIRE_NOTHROW(stats = Simulation({.seed = seed}).run());
         total.purchases += stats.purchases;

@@ -23,7 +23,7 @@ TEST_CASE("changed rows keep their values", "[base][rows]") {
     CHECK(changes.empty());
     changes.put(3, std::int64_t{-7}, "a title"s, std::string_view{}, std::int64_t{9});
     changes.put(0, Row{"key"s, std::int64_t{1}});
-    changes.put(4, std::tuple(std::int64_t{6}, std::string_view("tuple")));
+    changes.put(4, std::int64_t{6}, std::string_view("tuple"));
     changes.erase(1, std::int64_t{5});
     changes.erase(2, "gone"s);
     REQUIRE(changes.size() == 5);
@@ -84,5 +84,5 @@ TEST_CASE("the hash of a row depends on its table and on the values, their types
     CHECK(hasher(0, std::string_view(long_text)) == row_hash(0, rows[11]));
     CHECK(hasher(0, std::int64_t{1}, std::int64_t{-2}) == row_hash(0, rows[5]));
     CHECK(hasher(0, std::int64_t{1}, std::string_view("2")) == row_hash(0, rows[6]));
-    CHECK(hasher(0, std::tuple(std::int64_t{1}, std::string_view("2"))) == row_hash(0, rows[6]));
+    CHECK(hasher(0, std::int64_t{1}, std::string_view("2")) == row_hash(0, rows[6]));
 }

@@ -41,7 +41,7 @@ struct Blockable final : replication::Applier::Client, storage::StateStore {
         return store.checkpoint();
     }
     Position load(base::StateMachine& into) override { return store.load(into); }
-    std::vector<base::Row> read(std::uint8_t, std::int64_t, std::size_t) override { return {}; }
+    std::vector<base::Row> read(const base::Selection&) override { return {}; }
     std::string preserve_corrupt() override { return {}; }
     storage::ScrubProgress scrub(std::size_t) override { return {}; }
     Position install() override { return {}; }

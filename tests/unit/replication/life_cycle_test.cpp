@@ -205,8 +205,8 @@ TEST_CASE("a stuck disk does not delay a read of stored rows beyond its deadline
     REQUIRE(group.run_until_stored());
     const auto read = [&group] {
         const auto before = group.scheduler.now();
-        const auto rows =
-            begin(group.scheduler, group.replica(0).read_stored(0, 0, 10, group.in(base::milliseconds(500))));
+        const auto rows = begin(group.scheduler,
+                                group.replica(0).read_stored({0, 0, 10}, group.in(base::milliseconds(500))));
         REQUIRE(group.run([&rows] { return rows->has_value(); }));
         CHECK(group.scheduler.now() - before <= base::milliseconds(500));
         return **rows;

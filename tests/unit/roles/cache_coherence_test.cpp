@@ -8,8 +8,16 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::roles {
 namespace {
+
+using namespace shop;
+
+std::vector<Tag> affected_tags(const CatalogCommand& command, const CatalogState& state) {
+    AffectedTags tags(state);
+    tags.add(command);
+    return tags.take();
+}
 
 /// Protocol mistakes that the test must detect. Names as in tests/model/coherence.pml.
 enum class Mistake {
@@ -91,7 +99,7 @@ private:
     void invalidate(std::uint64_t index) {
         const bool known = !std::holds_alternative<Update>(*pending_) ||
                            leader_.find(std::get<Update>(*pending_).item) != nullptr;
-        for (const Tag& tag : test::affected_tags(*pending_, leader_)) {
+        for (const Tag& tag : affected_tags(*pending_, leader_)) {
             if (mistake_ == Mistake::no_topic && tag.starts_with("topic/")) continue;
             if (mistake_ == Mistake::no_new && !known && tag == new_books_tag()) continue;
             cache_.invalidate(tag, index);
@@ -202,4 +210,4 @@ TEST_CASE("every protocol mistake causes stale reads", "[shop][cache][property]"
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::roles

@@ -9,8 +9,16 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::roles {
 namespace {
+
+using namespace shop;
+
+std::vector<Tag> affected_tags(const CatalogCommand& command, const CatalogState& state) {
+    AffectedTags tags(state);
+    tags.add(command);
+    return tags.take();
+}
 
 const Tag item3 = item_tag(ItemId{3});
 const Tag item4 = item_tag(ItemId{4});
@@ -408,7 +416,7 @@ TEST_CASE("the cache behaves like a simple reference implementation", "[shop][ca
 }
 
 using Tags = std::vector<Tag>;
-using test::affected_tags;
+using affected_tags;
 
 TEST_CASE("a change affects its items and their topics", "[shop][tags]") {
     CatalogState state;
@@ -446,5 +454,13 @@ TEST_CASE("confirming and forgetting sales affects no tags", "[shop][tags]") {
     CHECK(affected_tags(ForgetKeys{OrderNumber{1}}, state).empty());
 }
 
+TEST_CASE("a purchase at a total invalidates what a plain one does", "[cache][total]") {
+    CatalogState state;
+    test::open(state);
+    const Sell sell = test::sell("k", {{ItemId{2}, 2}});
+    CHECK_FALSE(affected_tags(sell, state).empty());
+    CHECK(affected_tags(SellAtTotal{sell, 400}, state) == affected_tags(sell, state));
+}
+
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::roles

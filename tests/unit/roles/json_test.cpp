@@ -3,7 +3,9 @@
 #include <string>
 
 #include <bookstore/base/limits.hpp>
+#include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/json.hpp>
+#include <bookstore/roles/protocol.hpp>
 
 using namespace bookstore;
 using namespace bookstore::roles;
@@ -20,7 +22,7 @@ std::string escaped(std::string_view text) {
 }
 
 template <typename T>
-void check_refused(const json::Parsed<T>& parsed, const std::string& words) {
+void check_refused(const record::Parsed<T>& parsed, const std::string& words) {
     CHECK_FALSE(parsed.value);
     CHECK_THAT(parsed.problem, Catch::Contains(words));
 }
@@ -28,15 +30,17 @@ void check_refused(const json::Parsed<T>& parsed, const std::string& words) {
 } // namespace
 
 TEST_CASE("books are written in the API's shapes", "[roles][json]") {
-    CHECK(json::book(rpcs) ==
+    CHECK(record::to_json(rpcs) ==
           R"({"id":2,"title":"RPCs for Dummies","topic":"ds","cost":200,"stock":5,"version":17})");
-    CHECK(json::book(odd) ==
+    CHECK(record::to_json(odd) ==
           "{\"id\":9,\"title\":\"\\\"Back\\\\slash\\\" \xe2\x82\xac\x7f\",\"topic\":\"a\\u0009b\","
           "\"cost\":0,\"stock\":0,\"version\":0}");
-    CHECK(json::books({}) == R"({"books":[]})");
-    CHECK(json::books({&rpcs, &rpcs}) == R"({"books":[)" + json::book(rpcs) + "," + json::book(rpcs) + "]}");
-    CHECK(json::page({}, std::nullopt) == R"({"books":[],"next":null})");
-    CHECK(json::page({&rpcs}, 2) == R"({"books":[)" + json::book(rpcs) + R"(],"next":2})");
+    CHECK(record::to_json(json::Books{{}}) == R"({"books":[]})");
+    CHECK(record::to_json(json::Books{{&rpcs, &rpcs}}) ==
+          R"({"books":[)" + record::to_json(rpcs) + "," + record::to_json(rpcs) + "]}");
+    CHECK(record::to_json(json::BookPage{{}, std::nullopt}) == R"({"books":[],"next":null})");
+    CHECK(record::to_json(json::BookPage{{&rpcs}, 2}) ==
+          R"({"books":[)" + record::to_json(rpcs) + R"(],"next":2})");
 }
 
 TEST_CASE("orders and shortages are written in the API's shapes", "[roles][json]") {
@@ -46,9 +50,9 @@ TEST_CASE("orders and shortages are written in the API's shapes", "[roles][json]
                             {{shop::ItemId{1}, "T", 2, 100}},
                             200};
     CHECK(
-        json::order(order) ==
+        record::to_json(order) ==
         R"({"order":17,"key":"a\"key","at":"2026-01-31T12:00:00.000Z","lines":[{"item":1,"title":"T","quantity":2,"cost":100}],"total":200})");
-    CHECK(json::short_member({{shop::ItemId{1}, 0}, {shop::ItemId{4}, 2}}) ==
+    CHECK(record::to_members(shop::OutOfStock{{{shop::ItemId{1}, 0}, {shop::ItemId{4}, 2}}}) ==
           R"("short":[{"item":1,"stock":0},{"item":4,"stock":2}])");
 }
 
@@ -60,38 +64,39 @@ TEST_CASE("every control character is escaped, and nothing else that need not be
 
 TEST_CASE("an order request is read, a quantity left out is one", "[roles][json]") {
     const auto parsed =
-        json::parse_order_request(R"( {"lines": [{"item": 1}, {"item": 2, "quantity": 3}]} )");
+        record::parse_json<Purchase>(R"( {"lines": [{"item": 1}, {"item": 2, "quantity": 3}]} )");
     REQUIRE(parsed.value);
     CHECK_FALSE(parsed.value->expected_total);
     CHECK(parsed.value->lines == std::vector<shop::Line>{{shop::ItemId{1}, 1}, {shop::ItemId{2}, 3}});
 }
 
 TEST_CASE("the error of an invalid order request says why", "[roles][json]") {
-    check_refused(json::parse_order_request(""), "not JSON");
-    check_refused(json::parse_order_request(R"({"lines": [{"item": 1}]} x)"), "not JSON");
-    check_refused(json::parse_order_request(std::string(10'000, '[')),
+    check_refused(record::parse_json<Purchase>(""), "not JSON");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [{"item": 1}]} x)"), "not JSON");
+    check_refused(record::parse_json<Purchase>(std::string(10'000, '[')),
                   "not JSON"); // deeper than anyone nests
-    check_refused(json::parse_order_request("{\"lines\": \"\xff\"}"), "not JSON");
-    check_refused(json::parse_order_request("[]"), "must be a JSON object");
-    check_refused(json::parse_order_request("{}"), "\"lines\" is missing");
-    check_refused(json::parse_order_request(R"({"lines": {}})"), "must be an array");
-    check_refused(json::parse_order_request(R"({"lines": [1]})"), "must be an object");
-    check_refused(json::parse_order_request(R"({"lines": [{"quantity": 1}]})"), "\"item\" is missing");
-    check_refused(json::parse_order_request(R"({"lines": [{"item": 0}]})"), "positive");
-    check_refused(json::parse_order_request(R"({"lines": [{"item": "1"}]})"), "must be an integer");
-    check_refused(json::parse_order_request(R"({"lines": [{"item": 18446744073709551615}]})"),
+    check_refused(record::parse_json<Purchase>("{\"lines\": \"\xff\"}"), "not JSON");
+    check_refused(record::parse_json<Purchase>("[]"), "must be a JSON object");
+    check_refused(record::parse_json<Purchase>("{}"), "\"lines\" is missing");
+    check_refused(record::parse_json<Purchase>(R"({"lines": {}})"), "must be an array");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [1]})"), "must be an object");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [{"quantity": 1}]})"), "\"item\" is missing");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [{"item": 0}]})"), "positive");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [{"item": "1"}]})"), "must be an integer");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [{"item": 18446744073709551615}]})"),
                   "must be an integer");
-    check_refused(json::parse_order_request(R"({"lines": [{"item": 1, "quantitty": 2}]})"), "\"quantitty\"");
-    check_refused(json::parse_order_request(R"({"lines": [{"item": 1}], "key": "x"})"), "only \"lines\"");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [{"item": 1, "quantitty": 2}]})"),
+                  "\"quantitty\"");
+    check_refused(record::parse_json<Purchase>(R"({"lines": [{"item": 1}], "key": "x"})"), "only \"lines\"");
     for (const std::string total : {"-1", "1.5", "null", "\"200\""})
         check_refused(
-            json::parse_order_request(R"({"lines": [{"item": 1}], "expected_total": )" + total + "}"),
-            "\"expected_total\" must");
+            record::parse_json<Purchase>(R"({"lines": [{"item": 1}], "expected_total": )" + total + "}"),
+            "expected_total");
 }
 
 TEST_CASE("a number without a fraction is an integer, however it is written", "[roles][json]") {
     const auto cost = [](const std::string& number) {
-        return json::parse_book_change(R"({"cost": )" + number + "}", false);
+        return record::parse_json<shop::Update>(R"({"cost": )" + number + "}");
     };
     for (const auto& [written, meant] : std::vector<std::pair<std::string, std::int64_t>>{
              {"5.0", 5}, {"1e2", 100}, {"1300.000", 1300}, {"4.35E2", 435}, {"0.0", 0}, {"-0.0", 0}}) {
@@ -101,59 +106,62 @@ TEST_CASE("a number without a fraction is an integer, however it is written", "[
     }
     for (const auto* written : {"5.5", "1e-2", "1e300", "9007199254740993.0", "-1e19", "\"5.0\"", "true"})
         check_refused(cost(written), "\"cost\" must be an integer");
-    CHECK(json::parse_order_request(R"({"lines": [{"item": 1.0, "quantity": 2.0}]})").value->lines ==
+    CHECK(record::parse_json<Purchase>(R"({"lines": [{"item": 1.0, "quantity": 2.0}]})").value->lines ==
           std::vector<shop::Line>{{shop::ItemId{1}, 2}});
-    CHECK(json::parse_book(R"({"id": 7.0, "title": "a", "topic": "b", "cost": 1.0, "stock": 5.0})")
+    CHECK(record::parse_json<shop::Book>(
+              R"({"id": 7.0, "title": "a", "topic": "b", "cost": 1.0, "stock": 5.0})")
               .value->stock == 5);
-    CHECK(json::parse_slot(R"({"slot": 2.0})").value == 2);
+    CHECK(record::parse_json<json::NewMember>(R"({"slot": 2.0})").value->slot == 2);
 }
 
 TEST_CASE("an order request must follow the shop's rules", "[roles][json]") {
-    CHECK_FALSE(json::parse_order_request(R"({"lines": []})").value);
-    CHECK_FALSE(json::parse_order_request(R"({"lines": [{"item": 1, "quantity": 0}]})").value);
-    CHECK_FALSE(json::parse_order_request(R"({"lines": [{"item": 1}, {"item": 1}]})").value);
+    CHECK_FALSE(record::parse_json<Purchase>(R"({"lines": []})").value);
+    CHECK_FALSE(record::parse_json<Purchase>(R"({"lines": [{"item": 1, "quantity": 0}]})").value);
+    CHECK_FALSE(record::parse_json<Purchase>(R"({"lines": [{"item": 1}, {"item": 1}]})").value);
     std::string many = R"({"lines": [)";
     for (std::size_t i = 1; i <= base::limits::lines_per_order_max + 1; ++i)
         many += (i > 1 ? "," : "") + std::string(R"({"item":)") + std::to_string(i) + "}";
-    CHECK_FALSE(json::parse_order_request(many + "]}").value);
+    CHECK_FALSE(record::parse_json<Purchase>(many + "]}").value);
 }
 
 TEST_CASE("a change of a book is read", "[roles][json]") {
-    const auto both = json::parse_book_change(R"({"delta": -3, "cost": 250, "order": 0})", true);
+    const auto both = record::parse_json<json::ForwardedUpdate>(R"({"delta": -3, "cost": 250, "order": 0})");
     REQUIRE(both.value);
     CHECK(both.value->delta == -3);
     CHECK(both.value->cost == 250);
     CHECK(both.value->order == 0);
-    const auto one = json::parse_book_change(R"({"cost": 0})", false);
+    const auto one = record::parse_json<shop::Update>(R"({"cost": 0})");
     REQUIRE(one.value);
     CHECK_FALSE(one.value->delta);
     CHECK(one.value->order == 1);
 }
 
 TEST_CASE("the error of an invalid change says why", "[roles][json]") {
-    check_refused(json::parse_book_change("{}", false), "must be given");
-    check_refused(json::parse_book_change(R"({"order": 1})", true), "must be given");
-    check_refused(json::parse_book_change(R"({"delta": 1, "order": 1})", false), "\"order\"");
-    check_refused(json::parse_book_change(R"({"delta": 1, "order": 2})", true), "0 or 1");
-    check_refused(json::parse_book_change(R"({"cost": -1})", false), "\"cost\"");
-    check_refused(json::parse_book_change(R"({"delta": null})", false), "must be an integer");
-    check_refused(json::parse_book_change(R"({"delta": 9223372036854775807})", false), "\"delta\"");
+    check_refused(record::parse_json<shop::Update>("{}"), "must be given");
+    check_refused(record::parse_json<json::ForwardedUpdate>(R"({"order": 1})"), "must be given");
+    check_refused(record::parse_json<shop::Update>(R"({"delta": 1, "order": 1})"), "\"order\"");
+    check_refused(record::parse_json<json::ForwardedUpdate>(R"({"delta": 1, "order": 2})"), "from 0 to 1");
+    check_refused(record::parse_json<shop::Update>(R"({"cost": -1})"), "cost must be from");
+    check_refused(record::parse_json<shop::Update>(R"({"delta": null})"), "must be an integer");
+    check_refused(record::parse_json<shop::Update>(R"({"delta": 9223372036854775807})"),
+                  "delta must be from");
 }
 
 TEST_CASE("a book is read, with or without an id", "[roles][json]") {
-    const auto parsed = json::parse_book(json::book(rpcs)); // as it was exported
+    const auto parsed = record::parse_json<shop::Book>(record::to_json(rpcs)); // as it was exported
     REQUIRE(parsed.value);
     shop::Book to_add = rpcs;
     to_add.change_number = 0;
     CHECK(*parsed.value == to_add);
-    const auto nameless = json::parse_book(R"({"title": "\u20ac", "topic": "ds", "cost": 1, "stock": 0})");
+    const auto nameless =
+        record::parse_json<shop::Book>(R"({"title": "\u20ac", "topic": "ds", "cost": 1, "stock": 0})");
     REQUIRE(nameless.value);
     CHECK(nameless.value->id == shop::ItemId{0});
     CHECK(nameless.value->title == "\xe2\x82\xac");
 }
 
 TEST_CASE("titles and topics that look the same are the same", "[roles][json]") {
-    const auto parsed = json::parse_book(
+    const auto parsed = record::parse_json<shop::Book>(
         R"({"title": " Poe\u0301sie\u00a0", "topic": "po\u00e9sie ", "cost": 1, "stock": 0})");
     REQUIRE(parsed.value);
     CHECK(parsed.value->title == "Po\u00e9sie");
@@ -161,21 +169,28 @@ TEST_CASE("titles and topics that look the same are the same", "[roles][json]") 
     CHECK(json::parse_topic("poe\u0301sie ") == "po\u00e9sie");
     CHECK_FALSE(json::parse_topic(" \u3000"));
     CHECK_FALSE(json::parse_topic("po\xe9sie")); // Latin-1
-    check_refused(json::parse_book(R"({"title": " ", "topic": "ds", "cost": 1, "stock": 0})"),
+    check_refused(record::parse_json<shop::Book>(R"({"title": " ", "topic": "ds", "cost": 1, "stock": 0})"),
                   "title must not be blank");
-    check_refused(json::parse_book(R"({"title": "t", "topic": "\u2003", "cost": 1, "stock": 0})"),
-                  "topic must not be blank");
+    check_refused(
+        record::parse_json<shop::Book>(R"({"title": "t", "topic": "\u2003", "cost": 1, "stock": 0})"),
+        "topic must not be blank");
 }
 
 TEST_CASE("the error of an invalid book says why", "[roles][json]") {
-    check_refused(json::parse_book(R"({"topic": "ds", "cost": 1, "stock": 0})"), "\"title\" is missing");
-    check_refused(json::parse_book(R"({"title": 1, "topic": "ds", "cost": 1, "stock": 0})"),
+    check_refused(record::parse_json<shop::Book>(R"({"topic": "ds", "cost": 1, "stock": 0})"),
+                  "\"title\" is missing");
+    check_refused(record::parse_json<shop::Book>(R"({"title": 1, "topic": "ds", "cost": 1, "stock": 0})"),
                   "must be a string");
-    check_refused(json::parse_book(R"({"id": 0, "title": "t", "topic": "ds", "cost": 1, "stock": 0})"),
-                  "positive");
-    CHECK_FALSE(json::parse_book(R"({"title": "", "topic": "ds", "cost": 1, "stock": 0})").value);
-    CHECK_FALSE(json::parse_book(R"({"title": "t", "topic": "ds", "cost": -1, "stock": 0})").value);
-    CHECK_FALSE(json::parse_book(R"({"title": "a\u0000b", "topic": "ds", "cost": 1, "stock": 0})").value);
+    check_refused(
+        record::parse_json<shop::Book>(R"({"id": 0, "title": "t", "topic": "ds", "cost": 1, "stock": 0})"),
+        "positive");
+    CHECK_FALSE(
+        record::parse_json<shop::Book>(R"({"title": "", "topic": "ds", "cost": 1, "stock": 0})").value);
+    CHECK_FALSE(
+        record::parse_json<shop::Book>(R"({"title": "t", "topic": "ds", "cost": -1, "stock": 0})").value);
+    CHECK_FALSE(
+        record::parse_json<shop::Book>(R"({"title": "a\u0000b", "topic": "ds", "cost": 1, "stock": 0})")
+            .value);
 }
 
 TEST_CASE("a positive number is digits alone", "[roles][json]") {

@@ -51,9 +51,9 @@ TEST_CASE("queries and their answers keep their bytes", "[roles][pinned]") {
     pin_message(words, "0300010264730103727063ac02644d");
 
     const TierTimes times{std::nullopt, base::milliseconds(2)};
-    pin_message(QueryAnswer{200, "{}", 77, {shop::item_tag(ItemId{300})}, times, 41},
+    pin_message(QueryAnswer{200, "{}", 77, {roles::item_tag(ItemId{300})}, times, 41},
                 "c801027b7d4d01086974656d2f33303000d10f29");
-    pin_message(QueryAnswer{404, "{}", 77, {shop::topic_tag("ds"), shop::new_books_tag()}, {}, 0},
+    pin_message(QueryAnswer{404, "{}", 77, {roles::topic_tag("ds"), roles::new_books_tag()}, {}, 0},
                 "9403027b7d4d0208746f7069632f6473036e6577000000");
 }
 

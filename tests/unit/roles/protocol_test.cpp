@@ -110,7 +110,7 @@ TEST_CASE("queries and their answers are decoded as encoded", "[roles][protocol]
     CHECK(answer.status == 404);
     CHECK(answer.body == "{}");
     CHECK(answer.version == 9);
-    CHECK(answer.tags == std::vector<shop::Tag>{"item/3", "new"});
+    CHECK(answer.tags == std::vector<roles::Tag>{"item/3", "new"});
 }
 
 TEST_CASE("leases and invalidations are decoded as encoded", "[roles][protocol]") {
@@ -129,7 +129,7 @@ TEST_CASE("leases and invalidations are decoded as encoded", "[roles][protocol]"
     CHECK(invalidation.term == 3);
     CHECK(invalidation.index == 44);
     CHECK(invalidation.session == 99);
-    CHECK(invalidation.tags == std::vector<shop::Tag>{"item/3", "topic/ds"});
+    CHECK(invalidation.tags == std::vector<roles::Tag>{"item/3", "topic/ds"});
     CHECK(through(InvalidationAnswer{42}).session == 42);
 
     const NewLeader leader = through(NewLeader{5, 2});
@@ -252,15 +252,15 @@ TEST_CASE("two queries share a cache key only when they ask the same", "[roles][
 TEST_CASE("a query depends on the books in its answer and on new ones", "[roles][protocol]") {
     Query query;
     query.item = 3;
-    CHECK(query.tags() == std::vector<shop::Tag>{shop::item_tag(shop::ItemId{3}), shop::new_books_tag()});
+    CHECK(query.tags() == std::vector<roles::Tag>{roles::item_tag(shop::ItemId{3}), roles::new_books_tag()});
     query.shape = Query::Shape::search;
     query.topic = "ds";
-    CHECK(query.tags() == std::vector<shop::Tag>{shop::topic_tag("ds")});
+    CHECK(query.tags() == std::vector<roles::Tag>{roles::topic_tag("ds")});
     query.shape = Query::Shape::page;
-    CHECK(query.tags() == std::vector<shop::Tag>{shop::topic_tag("ds")});
+    CHECK(query.tags() == std::vector<roles::Tag>{roles::topic_tag("ds")});
     query.topic.reset();
-    CHECK(query.tags() == std::vector<shop::Tag>{shop::new_books_tag()});
+    CHECK(query.tags() == std::vector<roles::Tag>{roles::new_books_tag()});
     query.shape = Query::Shape::topics;
     query.topic = "ds";
-    CHECK(query.tags() == std::vector<shop::Tag>{shop::new_books_tag()});
+    CHECK(query.tags() == std::vector<roles::Tag>{roles::new_books_tag()});
 }

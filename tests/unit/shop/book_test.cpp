@@ -12,32 +12,32 @@ Book titled(std::string title) {
 }
 
 TEST_CASE("valid books have no problem", "[shop][book]") {
-    CHECK(!problem_with(titled("RPCs for Dummies")));
-    CHECK(!problem_with(titled("na\xc3\xafve \xe4\xb8\xad \xf0\x9f\x93\x9a"))); // 2, 3 and 4 bytes
-    CHECK(!problem_with(titled(std::string(base::limits::title_bytes_max, 'x'))));
-    CHECK(!problem_with(Book{ItemId{0}, "t", std::string(base::limits::topic_bytes_max, 'x'), 0, 0}));
-    CHECK(!problem_with(Book{ItemId{0}, "t", "ds", amount_max, amount_max}));
+    CHECK(!record::check(titled("RPCs for Dummies")));
+    CHECK(!record::check(titled("na\xc3\xafve \xe4\xb8\xad \xf0\x9f\x93\x9a"))); // 2, 3 and 4 bytes
+    CHECK(!record::check(titled(std::string(base::limits::title_bytes_max, 'x'))));
+    CHECK(!record::check(Book{ItemId{0}, "t", std::string(base::limits::topic_bytes_max, 'x'), 0, 0}));
+    CHECK(!record::check(Book{ItemId{0}, "t", "ds", amount_max, amount_max}));
 }
 
 TEST_CASE("the problem of an invalid book is described", "[shop][book]") {
-    CHECK(problem_with(titled("")) == "title must not be blank");
-    CHECK(problem_with(titled(std::string(base::limits::title_bytes_max + 1, 'x'))) ==
+    CHECK(record::check(titled("")) == "title must not be blank");
+    CHECK(record::check(titled(std::string(base::limits::title_bytes_max + 1, 'x'))) ==
           "title must not be longer than 500 bytes");
-    CHECK(problem_with(Book{ItemId{1}, "t", "", 1, 1}) == "topic must not be blank");
-    CHECK(problem_with(Book{ItemId{1}, "t", std::string(base::limits::topic_bytes_max + 1, 'x'), 1, 1}));
-    CHECK(problem_with(Book{ItemId{1}, "t", "ds", -1, 1}) == "cost must be from 0 to 10000000000");
-    CHECK(problem_with(Book{ItemId{1}, "t", "ds", amount_max + 1, 1}));
-    CHECK(problem_with(Book{ItemId{1}, "t", "ds", 1, -1}) == "stock must be from 0 to 10000000000");
-    CHECK(problem_with(Book{ItemId{1}, "t", "ds", 1, amount_max + 1}));
+    CHECK(record::check(Book{ItemId{1}, "t", "", 1, 1}) == "topic must not be blank");
+    CHECK(record::check(Book{ItemId{1}, "t", std::string(base::limits::topic_bytes_max + 1, 'x'), 1, 1}));
+    CHECK(record::check(Book{ItemId{1}, "t", "ds", -1, 1}) == "cost must be from 0 to 10000000000");
+    CHECK(record::check(Book{ItemId{1}, "t", "ds", amount_max + 1, 1}));
+    CHECK(record::check(Book{ItemId{1}, "t", "ds", 1, -1}) == "stock must be from 0 to 10000000000");
+    CHECK(record::check(Book{ItemId{1}, "t", "ds", 1, amount_max + 1}));
 }
 
 TEST_CASE("a title must not contain control characters", "[shop][book]") {
     const std::string problem = "title must not contain control characters";
-    CHECK(problem_with(titled("two\nlines")) == problem);
-    CHECK(problem_with(titled(std::string("nul\0", 4))) == problem);
-    CHECK(problem_with(titled("del\x7f")) == problem);
-    CHECK(problem_with(titled("next line\xc2\x85")) == problem); // U+0085
-    CHECK(!problem_with(titled("no-break\xc2\xa0space")));
+    CHECK(record::check(titled("two\nlines")) == problem);
+    CHECK(record::check(titled(std::string("nul\0", 4))) == problem);
+    CHECK(record::check(titled("del\x7f")) == problem);
+    CHECK(record::check(titled("next line\xc2\x85")) == problem); // U+0085
+    CHECK(!record::check(titled("no-break\xc2\xa0space")));
 }
 
 TEST_CASE("a title must be valid UTF-8", "[shop][book]") {
@@ -50,8 +50,8 @@ TEST_CASE("a title must be valid UTF-8", "[shop][book]") {
                                        "\xed\xa0\x80",                  // a surrogate
                                        "\xf4\x90\x80\x80",              // beyond U+10FFFF
                                        "\xf8\x88\x80\x80\x80", "\xff"); // no lead byte at all
-    CHECK(problem_with(titled("a" + wrong)) == "title must be valid UTF-8");
-    CHECK(problem_with(titled(wrong + "a")) == "title must be valid UTF-8");
+    CHECK(record::check(titled("a" + wrong)) == "title must be valid UTF-8");
+    CHECK(record::check(titled(wrong + "a")) == "title must be valid UTF-8");
 }
 
 TEST_CASE("the default catalogue is that of the original system", "[shop][book]") {
@@ -60,7 +60,7 @@ TEST_CASE("the default catalogue is that of the original system", "[shop][book]"
     for (std::size_t i = 0; i < books.size(); ++i) {
         CHECK(number(books[i].id) == i + 1);
         CHECK(books[i].stock == 5);
-        CHECK(!problem_with(books[i]));
+        CHECK(!record::check(books[i]));
     }
     CHECK(books[1] == Book{ItemId{2}, "RPCs for Dummies", "ds", 200, 5});
     CHECK(books[6] == Book{ItemId{7}, "Spring in the Pioneer Valley", "gs", 400, 5});

@@ -10,7 +10,6 @@
 
 #include <bookstore/base/random.hpp>
 #include <bookstore/base/state_machine.hpp>
-#include <bookstore/roles/cache.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
 namespace bookstore::shop::test {
@@ -41,12 +40,6 @@ inline Sell sell(std::string key, std::vector<Line> lines, base::WallTime at = n
     return {std::move(key), std::move(lines), at};
 }
 
-inline std::vector<Tag> affected_tags(const CatalogCommand& command, const CatalogState& state) {
-    AffectedTags tags(state);
-    tags.add(command);
-    return tags.take();
-}
-
 /// A state machine's storage in memory.
 class StoredRows {
 public:
@@ -60,6 +53,8 @@ public:
             const std::pair place{change.table(), change.key()};
             if (change.kind() == base::RowChanges::Kind::put)
                 rows_[place] = change.row();
+            else if (change.kind() == base::RowChanges::Kind::erase_until)
+                rows_.erase(rows_.lower_bound({place.first, INT64_MIN}), rows_.upper_bound(place));
             else
                 rows_.erase(place);
         }

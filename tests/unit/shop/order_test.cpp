@@ -20,15 +20,15 @@ TEST_CASE("valid lines have no problem", "[shop][order]") {
         full.push_back({ItemId{i}, 1});
     CHECK(!problem_with(full));
     full.push_back({ItemId{full.size() + 1}, 1});
-    CHECK(problem_with(full) == "an order must not have more than 100 lines");
+    CHECK(problem_with(full) == "lines must not have more than 100 elements");
 }
 
 TEST_CASE("the problem of invalid lines is described", "[shop][order]") {
     const auto most = static_cast<std::int64_t>(limits::quantity_max);
-    CHECK(problem_with(std::vector<Line>{}) == "an order must have at least one line");
+    CHECK(problem_with(std::vector<Line>{}) == "lines must not be empty");
     CHECK(problem_with(std::vector<Line>{{ItemId{0}, 1}}));
     CHECK(problem_with(std::vector<Line>{{ItemId{item_number_max + 1}, 1}}));
-    CHECK(problem_with(std::vector<Line>{{ItemId{1}, 0}}) == "a quantity must be from 1 to 1000000");
+    CHECK(problem_with(std::vector<Line>{{ItemId{1}, 0}}) == "quantity must be from 1 to 1000000");
     CHECK(problem_with(std::vector<Line>{{ItemId{1}, -1}}));
     CHECK(problem_with(std::vector<Line>{{ItemId{1}, most + 1}}));
     CHECK(problem_with(std::vector<Line>{{ItemId{3}, 1}, {ItemId{1}, 1}, {ItemId{3}, 2}}) ==

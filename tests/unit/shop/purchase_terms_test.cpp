@@ -74,12 +74,6 @@ TEST_CASE_METHOD(OpenShop, "missing copies are reported before another total", "
     CHECK(is<UnknownItem>(shop.apply(SellAtTotal{test::sell("l", {{ItemId{99}, 1}}), 1})));
 }
 
-TEST_CASE_METHOD(OpenShop, "a purchase at a total invalidates what a plain one does", "[shop][total]") {
-    const Sell sell = test::sell("k", {two_copies});
-    CHECK_FALSE(test::affected_tags(sell, shop).empty());
-    CHECK(test::affected_tags(SellAtTotal{sell, 400}, shop) == test::affected_tags(sell, shop));
-}
-
 TEST_CASE("a key has a form with quotes and one without", "[shop][keys]") {
     const auto [plain, quoted] = GENERATE(table<std::string, std::string>({
         {"k-1", R"("k-1")"},

@@ -416,7 +416,7 @@ TEST_CASE("a snapshot of other tables is refused", "[storage][snapshot]") {
         refused(test_tables, "schema version 0 where this program needs 1");
     }
     SECTION("a newer version") {
-        Shell(source.directory / "state.db").run("PRAGMA user_version = 2");
+        Shell(source.directory / "state.db").run("PRAGMA user_version = 99");
         refused(test_tables, "schema version 2 is newer than this program knows (1)");
     }
 }

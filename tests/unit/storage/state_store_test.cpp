@@ -177,9 +177,9 @@ TEST_CASE("archived rows are read by key, and not loaded", "[storage][state][arc
     const auto store = make_archive(folder.path());
     ArchiveMachine machine;
     CHECK(store->load(machine).index == 7);
-    CHECK(store->read(0, 16, 1) == Rows{book(17, "sold 17", 1)});
-    CHECK(store->read(0, 998, 10) == Rows{book(999, "sold 999", 1), book(1'000, "sold 1000", 1)});
-    CHECK(store->read(0, 1'000, 10).empty());
+    CHECK(store->read({0, 16, 1}) == Rows{book(17, "sold 17", 1)});
+    CHECK(store->read({0, 998, 10}) == Rows{book(999, "sold 999", 1), book(1'000, "sold 1000", 1)});
+    CHECK(store->read({0, 1'000, 10}).empty());
     CHECK(store->scrub(1u << 20).pass_complete);
 }
 
@@ -187,8 +187,8 @@ TEST_CASE("a changed archived row is found when it is read, and by a scrub", "[s
     const TemporaryFolder folder;
     const auto store = make_archive(folder.path());
     Shell(folder.path() / "state.db").run("UPDATE sold SET stock = 2 WHERE id = 17");
-    CHECK(store->read(0, 17, 1) == Rows{book(18, "sold 18", 1)});
-    CHECK_THROWS_AS(store->read(0, 16, 1), CorruptionError);
+    CHECK(store->read({0, 17, 1}) == Rows{book(18, "sold 18", 1)});
+    CHECK_THROWS_AS(store->read({0, 16, 1}), CorruptionError);
     CHECK_THROWS_AS(store->scrub(1u << 20), CorruptionError);
     Shell(folder.path() / "state.db").run("DELETE FROM sold WHERE id = 17");
     CHECK_THROWS_AS(store->scrub(1u << 20), CorruptionError);
@@ -549,7 +549,7 @@ TEST_CASE("a batch that fails with an I/O error has no effect, and none may foll
 TEST_CASE("a newer schema is refused and not changed", "[storage][schema]") {
     const TemporaryFolder folder;
     open_sqlite_state(folder.string(), test_tables);
-    Shell(folder.path() / "state.db").run("PRAGMA user_version = 2");
+    Shell(folder.path() / "state.db").run("PRAGMA user_version = 99");
     const std::string before = read_file(folder.path() / "state.db");
     CHECK_THROWS_WITH(open_sqlite_state(folder.string(), test_tables),
                       Contains("state.db: schema version 2 is newer than this program knows (1)"));

@@ -101,7 +101,8 @@ protected:
     std::deque<Frontend> frontends_;
     shop::CatalogState state_;
     std::deque<std::vector<std::string>> batches_; ///< outlive their pending batch
-    InvalidationBarrier barrier_{context(), 0, state_};
+    std::uint64_t applied_ = UINT64_MAX;
+    InvalidationBarrier barrier_{context(), 0, state_, [this] { return applied_; }};
 };
 
 TEST_CASE_METHOD(BarrierTest, "every frontend drops what a batch touches before it is proposed",
@@ -115,7 +116,7 @@ TEST_CASE_METHOD(BarrierTest, "every frontend drops what a batch touches before 
         CHECK(frontend.told[0].term == 3);
         CHECK(frontend.told[0].index == 6);
         CHECK(frontend.told[0].session == frontend.session);
-        CHECK(frontend.told[0].tags == std::vector<shop::Tag>{"item/1", "item/2", "topic/ds"});
+        CHECK(frontend.told[0].tags == std::vector<roles::Tag>{"item/1", "item/2", "topic/ds"});
     }
 }
 

@@ -14,7 +14,7 @@ namespace {
 
 using base::Errc;
 using Shape = Query::Shape;
-using Tags = std::vector<shop::Tag>;
+using Tags = std::vector<roles::Tag>;
 
 class QueryTest {
 protected:
@@ -47,7 +47,7 @@ protected:
         std::vector<const shop::Book*> books;
         for (const std::uint64_t id : ids)
             books.push_back(state_.find(shop::ItemId{id}));
-        return json::page(books, next);
+        return record::to_json(json::BookPage{books, next});
     }
 
     TitleIndex titles_;
@@ -66,10 +66,10 @@ TEST_CASE_METHOD(QueryTest, "a book is shown in the shape of each surface", "[ro
     const auto lookup = one(Shape::lookup, 2);
     REQUIRE(lookup);
     CHECK(lookup->status == 200);
-    CHECK(lookup->body == json::books({&book}));
+    CHECK(lookup->body == record::to_json(json::Books{{&book}}));
     CHECK(lookup->version == 42);
     CHECK(lookup->tags == Tags{"item/2"});
-    CHECK(one(Shape::book, 2)->body == json::book(book));
+    CHECK(one(Shape::book, 2)->body == record::to_json(book));
 }
 
 TEST_CASE_METHOD(QueryTest, "the answer 404 depends on new books", "[roles][query]") {
@@ -85,7 +85,7 @@ TEST_CASE_METHOD(QueryTest, "a search returns the whole topic in id order", "[ro
     open();
     const auto found = search("ds");
     REQUIRE(found);
-    CHECK(found->body == json::books({state_.find(shop::ItemId{1}), state_.find(shop::ItemId{2}),
+    CHECK(found->body == record::to_json(json::Books{{state_.find(shop::ItemId{1}}), state_.find(shop::ItemId{2}),
                                       state_.find(shop::ItemId{5})}));
     CHECK(found->tags == Tags{"topic/ds", "item/1", "item/2", "item/5"});
     CHECK(search("none")->body == R"({"books":[]})");

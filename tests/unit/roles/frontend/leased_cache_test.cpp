@@ -32,7 +32,7 @@ Query search(std::string topic) {
     return query;
 }
 
-shop::CachedResponse answer(std::uint64_t version, std::vector<shop::Tag> tags) {
+roles::CachedResponse answer(std::uint64_t version, std::vector<roles::Tag> tags) {
     return {200, "body", version, std::move(tags)};
 }
 
@@ -153,7 +153,7 @@ TEST_CASE("a read may share a query only if that was sent with its own fence", "
         CHECK(one.covers(one.ticket(lookup(3)), lookup(3)));
     }
     SECTION("a new book may be the one that is looked for") {
-        REQUIRE(registered.announce(11, shop::new_books_tag()).has_value());
+        REQUIRE(registered.announce(11, roles::new_books_tag()).has_value());
         CHECK_FALSE(one.covers(sent, lookup(3)));
     }
     SECTION("a new registration does, whatever the fence") {

@@ -471,8 +471,8 @@ TEST_CASE("a search is cached, and dropped when a book that it shows changes or 
     REQUIRE(shop->announce(8, {"item/5", "topic/gs"}).has_value()); // shown by none of its pages
     CHECK(source() == "cache");
 
-    const std::vector<shop::Tag> affected =
-        GENERATE(std::vector<shop::Tag>{"item/4", "topic/gs"}, std::vector<shop::Tag>{"new", "topic/ds"});
+    const std::vector<roles::Tag> affected =
+        GENERATE(std::vector<roles::Tag>{"item/4", "topic/gs"}, std::vector<roles::Tag>{"new", "topic/ds"});
     REQUIRE(shop->announce(9, affected).has_value());
     shop->version = 9;
     CHECK(source() != "cache");

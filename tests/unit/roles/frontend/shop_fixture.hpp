@@ -14,9 +14,9 @@
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
+#include <bookstore/roles/cache.hpp>
 #include <bookstore/roles/node.hpp>
 #include <bookstore/roles/protocol.hpp>
-#include <bookstore/roles/cache.hpp>
 
 #include "support/cached_response.hpp"
 #include "support/virtual_scheduler.hpp"
@@ -176,7 +176,7 @@ struct Shop {
     }
 
     /// The answer to the catalog's leader when it announces a write to `tags` at `index`.
-    base::result<std::string> announce(std::uint64_t index, std::vector<shop::Tag> tags,
+    base::result<std::string> announce(std::uint64_t index, std::vector<roles::Tag> tags,
                                        std::optional<std::uint64_t> in_term = {}) {
         const Invalidation message{in_term.value_or(grant.term), index, session(), std::move(tags)};
         return deliver(method::invalidate, encode(message));

@@ -1,0 +1,18 @@
+#pragma once
+
+/// \file
+/// The version of the messages between processes, of the commands in the log, and of the stored tables.
+
+#include <cstdint>
+
+namespace bookstore::base {
+
+/// The highest feature level of this program. A group uses the highest level that all its members support, so
+/// hosts can be upgraded one by one. docs/architecture/replication.md says what a higher level needs.
+///   2: the catalog can be asked for its topics
+///   3: the command KeyAge
+///   4: the command HashKeys
+///   5: the commands SellAtTotal and MatchQuotedKeys; purchases with an expected total
+inline constexpr std::uint64_t feature_level = 5;
+
+} // namespace bookstore::base

@@ -1,0 +1,274 @@
+#pragma once
+
+/// \file
+/// The bytes of records, in logs and between processes. The format only grows.
+///
+/// A record is its original fields in order. A list begins with its length, an optional value with a byte,
+/// and a variant with its index plus 1, so alternatives are only ever appended. Added fields (Rules::since)
+/// follow the whole value, and only those that differ from their default: the position of their record among
+/// the records of the value, their index, and their bytes as a string. So a missing field reads as its
+/// default, and a value without added fields has the bytes that it always had.
+///
+/// A record may define `static void code(auto& codec, auto& self)` for another layout of its original fields,
+/// and `bool decodable() const` for a condition on the result.
+
+#include <algorithm>
+#include <chrono>
+#include <variant>
+
+#include <bookstore/base/bytes.hpp>
+#include <bookstore/base/time.hpp>
+#include <bookstore/record/fields.hpp>
+
+namespace bookstore::record {
+
+/// Durations are sent in microseconds, up to a day.
+inline constexpr std::uint64_t duration_us_max = 86'400'000'000;
+
+/// The integer type of an integer or an enum.
+template <typename T>
+using Integer = std::conditional_t<std::is_enum_v<T>, std::underlying_type<T>, std::type_identity<T>>::type;
+
+/// What encoder and decoder have in common.
+class Codec {
+public:
+    /// The lowest feature level at which the value can be read.
+    std::uint64_t feature_level() const { return level_; }
+
+protected:
+    void need(std::uint64_t level) { level_ = std::max(level_, level); }
+
+    /// Codes the original fields, and returns the position of the record.
+    template <typename R>
+    std::uint64_t code_original(auto& codec, R& record) {
+        using Type = std::remove_const_t<R>;
+        if constexpr (requires { +Type::feature_level; }) need(Type::feature_level);
+        if constexpr (requires { Type::code(codec, record); }) {
+            Type::code(codec, record);
+        } else {
+            for_each_field<Type>([&]<typename F>(F) {
+                static_assert((F::rules.since == 0) == (F::index < original_count<Type>),
+                              "added fields come last in the list");
+                if constexpr (F::rules.since == 0) codec.value(F::of(record), F::rules);
+            });
+        }
+        return records_++;
+    }
+
+private:
+    std::uint64_t level_ = 1;
+    std::uint64_t records_ = 0;
+};
+
+class Encoder : public Codec {
+public:
+    Encoder() { out_.reserve(usual_bytes); }
+
+    void operator()(const auto&... values) { (value(values), ...); }
+
+    /// A byte with one bit for each value, 1 if it is present, then the present values.
+    void optionals(const auto&... values) {
+        unsigned present = 0, bit = 1;
+        ((present |= values ? bit : 0u, bit <<= 1), ...);
+        out_.u8(static_cast<std::uint8_t>(present));
+        ((values ? value(*values) : void()), ...);
+    }
+
+    template <typename T>
+    void value(const T& v, const Rules& rules = {}) {
+        if constexpr (Record<T>) {
+            const std::uint64_t position = code_original(*this, v);
+            for_each_field<T>([&]<typename F>(F) {
+                if constexpr (F::rules.since > 0)
+                    if (!F::is_default(v)) add(position, F::index, F::of(v), F::rules);
+            });
+        } else if constexpr (is_list<T>) {
+            out_.varint(v.size());
+            for (const auto& element : v)
+                value(element);
+        } else if constexpr (is_optional<T>) {
+            out_.boolean(v.has_value());
+            if (v) value(*v, rules);
+        } else if constexpr (!Number<T>) {
+            out_.string(v);
+        } else if constexpr (std::is_signed_v<Integer<T>>) {
+            out_.zigzag(static_cast<std::int64_t>(v));
+        } else {
+            const auto number = static_cast<std::uint64_t>(v);
+            rules.fixed ? out_.u64(number) : out_.varint(number);
+        }
+    }
+
+    template <typename... Alternatives>
+    void value(const std::variant<Alternatives...>& v, const Rules& = {}) {
+        out_.u8(static_cast<std::uint8_t>(v.index() + 1));
+        std::visit([this](const auto& alternative) { this->value(alternative); }, v);
+    }
+
+    /// 0 and the value, or the Errc of a failure. Any other failure becomes outcome_unknown.
+    template <typename T>
+    void value(const base::result<T>& v, const Rules& = {}) {
+        const bool ours = v || v.error().category() == base::errc_category();
+        out_.u8(static_cast<std::uint8_t>(ours ? v.error().value()
+                                               : static_cast<int>(base::Errc::outcome_unknown)));
+        if (v) value(*v);
+    }
+
+    /// 0: none; else microseconds + 1.
+    void value(const std::optional<base::Duration>& v, const Rules& = {}) {
+        if (!v) return out_.varint(0);
+        const auto us = std::max<std::int64_t>(std::chrono::round<std::chrono::microseconds>(*v).count(), 0);
+        out_.varint(std::min(static_cast<std::uint64_t>(us), duration_us_max) + 1);
+    }
+
+    std::string take() {
+        out_.raw(added_.view());
+        return out_.take();
+    }
+
+private:
+    static constexpr std::size_t usual_bytes = 128; ///< a purchase with one or two lines
+
+    void add(std::uint64_t position, std::size_t index, const auto& v, const Rules& rules) {
+        Encoder inner;
+        inner.value(v, rules);
+        need(std::max(rules.since, inner.feature_level()));
+        added_.varint(position);
+        added_.varint(index);
+        added_.string(inner.take());
+    }
+
+    base::ByteWriter out_, added_;
+};
+
+class Decoder : public Codec {
+public:
+    /// Fills `v`, which has its default value. False unless an Encoder wrote `bytes`.
+    template <typename T>
+    bool decode(std::string_view bytes, T& v, const Rules& rules = {}) {
+        in_ = base::ByteReader(bytes);
+        value(v, rules);
+        if (in_.failed() || in_.complete()) return in_.complete();
+        // The first pass has found where the added fields begin. The second gives them to their records.
+        const std::size_t original_bytes = bytes.size() - in_.remaining();
+        *this = Decoder();
+        in_ = base::ByteReader(bytes.substr(0, original_bytes));
+        added_ = base::ByteReader(bytes.substr(original_bytes));
+        v = T{};
+        value(v, rules);
+        return in_.complete() && added_.complete();
+    }
+
+    void operator()(auto&... values) { (value(values), ...); }
+
+    void optionals(auto&... values) {
+        unsigned present = in_.u8();
+        require((present >> sizeof...(values)) == 0);
+        (((present & 1u) != 0 ? value(values.emplace()) : void(), present >>= 1), ...);
+    }
+
+    /// Of the rules, only the length of a list and the last value of an enum of one byte count here: a state
+    /// machine refuses other invalid values itself.
+    template <typename T>
+    void value(T& v, const Rules& rules = {}) {
+        if constexpr (Record<T>) {
+            const std::uint64_t position = code_original(*this, v);
+            for_each_field<T>([&]<typename F>(F) {
+                if constexpr (F::rules.since > 0)
+                    if (take_added(position, F::index, F::of(v), F::rules)) require(!F::is_default(v));
+            });
+            if constexpr (requires { v.decodable(); }) require(v.decodable());
+        } else if constexpr (is_list<T>) {
+            const std::size_t length = in_.count(bytes_min<typename T::value_type>());
+            if (std::cmp_greater(length, rules.max)) return in_.fail();
+            v.resize(length);
+            for (auto& element : v)
+                value(element);
+        } else if constexpr (is_optional<T>) {
+            if (in_.boolean()) value(v.emplace(), rules);
+        } else if constexpr (!Number<T>) {
+            v = in_.string();
+        } else if constexpr (std::is_signed_v<Integer<T>>) {
+            v = T{in_.zigzag()};
+        } else {
+            const std::uint64_t number = rules.fixed ? in_.u64() : in_.varint();
+            require(number <= std::numeric_limits<Integer<T>>::max());
+            if constexpr (sizeof(T) == 1) require(std::cmp_less_equal(number, rules.max));
+            v = static_cast<T>(number);
+        }
+    }
+
+    template <typename... Alternatives>
+    void value(std::variant<Alternatives...>& v, const Rules& = {}) {
+        const std::size_t kind = in_.u8();
+        require([&]<std::size_t... I>(std::index_sequence<I...>) {
+            return ((kind == I + 1 && (this->value(v.template emplace<I>()), true)) || ...);
+        }(std::index_sequence_for<Alternatives...>()));
+    }
+
+    template <typename T>
+    void value(base::result<T>& v, const Rules& = {}) {
+        const std::uint8_t failure = in_.u8();
+        if (failure == 0) return value(*v);
+        if (failure > static_cast<int>(base::Errc::stopping)) return in_.fail();
+        v = static_cast<base::Errc>(failure);
+    }
+
+    void value(std::optional<base::Duration>& v, const Rules& = {}) {
+        const std::uint64_t us = in_.varint();
+        if (us > duration_us_max + 1) return in_.fail();
+        if (us > 0) v = std::chrono::microseconds(us - 1);
+    }
+
+private:
+    /// Checks the length of a list before its memory is allocated.
+    template <typename T>
+    static constexpr std::size_t bytes_min() {
+        if constexpr (Record<T> && !requires(Decoder& decoder, T& v) { T::code(decoder, v); })
+            return std::max<std::size_t>(1, original_count<T>);
+        else
+            return 1;
+    }
+
+    void require(bool valid) {
+        if (!valid) in_.fail();
+    }
+
+    /// False when the next added field is another one.
+    bool take_added(std::uint64_t position, std::size_t index, auto& v, const Rules& rules) {
+        base::ByteReader next = added_;
+        if (next.remaining() == 0 || next.varint() != position || next.varint() != index) return false;
+        Decoder inner;
+        require(inner.decode(next.string(), v, rules));
+        need(std::max(rules.since, inner.feature_level()));
+        added_ = next;
+        return true;
+    }
+
+    base::ByteReader in_{{}}, added_{{}};
+};
+
+std::string encode(const auto& value) {
+    Encoder encoder;
+    encoder.value(value);
+    return encoder.take();
+}
+
+/// Errc::corrupt for bytes that encode() does not produce. Uses at most a small multiple of the input's size
+/// in memory, whatever lengths the input claims.
+template <typename T>
+base::result<T> decode(std::string_view bytes) {
+    T value{};
+    if (!Decoder().decode(bytes, value)) return base::Errc::corrupt;
+    return value;
+}
+
+/// The feature level that an encoded `T` needs; nothing when `bytes` are no `T`.
+template <typename T>
+std::optional<std::uint64_t> feature_level_of(std::string_view bytes) {
+    T value{};
+    Decoder decoder;
+    return decoder.decode(bytes, value) ? std::optional(decoder.feature_level()) : std::nullopt;
+}
+
+} // namespace bookstore::record

@@ -1,0 +1,204 @@
+#pragma once
+
+/// \file
+/// A record is a plain struct with a list of its fields. Its bytes (codec.hpp), its JSON (json.hpp,
+/// json_reader.hpp), its row (row.hpp) and its validation follow from that list:
+///
+///     struct Line {
+///         ItemId item{};
+///         std::int64_t quantity = 1;
+///         static constexpr auto fields() {
+///             return list(field("item", &Line::item, {.min = 1}),
+///                         field("quantity", &Line::quantity, {.min = 1, .max = 99, .optional = true}));
+///         }
+///     };
+///
+/// A field that is never in JSON or in a row needs no name: list(&Sell::key, &Sell::lines).
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+namespace bookstore::record {
+
+struct Rules {
+    /// Bounds of a number, of the bytes of a text, or of the length of a list.
+    std::int64_t min = std::numeric_limits<std::int64_t>::min();
+    std::int64_t max = std::numeric_limits<std::int64_t>::max();
+    /// The feature level that added the field to a released record. Such fields come last in the list, and
+    /// their default is zero or empty. A record with the default keeps the bytes and the row hash that it
+    /// had.
+    std::uint64_t since = 0;
+    bool optional = false;  ///< JSON may lack it, and does when it has its default
+    bool read_only = false; ///< the shop sets it; a value in a request is ignored
+    bool hidden = false;    ///< stored, but not in the API
+    bool fixed = false;     ///< a number in 8 bytes instead of a varint
+    bool free_text = false; ///< a text that may have several lines; it is not validated
+    bool binary = false;    ///< the same, with any bytes
+    bool indexed = false;   ///< archived rows can be selected by this column
+};
+
+template <typename Member>
+struct Field {
+    std::string_view name;
+    Member member;
+    Rules rules;
+};
+
+template <typename Owner, typename T>
+constexpr Field<T Owner::*> field(std::string_view name, T Owner::* member, Rules rules = {}) {
+    return {name, member, rules};
+}
+
+template <typename Owner, typename T>
+constexpr Field<T Owner::*> field(T Owner::* member, Rules rules = {}) {
+    return {{}, member, rules};
+}
+
+template <typename Member>
+constexpr Field<Member> field(Field<Member> complete) {
+    return complete;
+}
+
+constexpr auto list(auto... fields) {
+    return std::tuple(field(fields)...);
+}
+
+/// `fields` with `more` before the field at `At`.
+template <std::size_t At>
+constexpr auto insert(auto fields, auto... more) {
+    return [&]<std::size_t... Before, std::size_t... After>(std::index_sequence<Before...>,
+                                                            std::index_sequence<After...>) {
+        return list(std::get<Before>(fields)..., more..., std::get<At + After>(fields)...);
+    }(std::make_index_sequence<At>(), std::make_index_sequence<std::tuple_size_v<decltype(fields)> - At>());
+}
+
+template <typename T>
+concept Record = requires { T::fields(); };
+
+template <typename T>
+concept Number = std::is_integral_v<T> || std::is_enum_v<T>;
+
+template <typename T>
+inline constexpr bool is_list = false;
+template <typename T>
+inline constexpr bool is_list<std::vector<T>> = true;
+
+template <typename T>
+inline constexpr bool is_optional = false;
+template <typename T>
+inline constexpr bool is_optional<std::optional<T>> = true;
+
+/// The field `I` of `R`, as constants.
+template <Record R, std::size_t I>
+struct FieldOf {
+    static constexpr std::size_t index = I;
+    static constexpr std::string_view name = std::get<I>(R::fields()).name;
+    static constexpr Rules rules = std::get<I>(R::fields()).rules;
+    static constexpr auto member = std::get<I>(R::fields()).member;
+    using Type = std::remove_cvref_t<decltype(std::declval<R>().*member)>;
+
+    static auto& of(auto& record) { return record.*member; }
+
+    static bool is_default(const R& record) {
+        if constexpr (is_optional<Type>) {
+            return !of(record).has_value();
+        } else if constexpr (requires { of(record).empty(); }) {
+            return of(record).empty();
+        } else {
+            static const Type initial = R().*member;
+            return of(record) == initial;
+        }
+    }
+};
+
+template <Record R>
+inline constexpr std::size_t field_count = std::tuple_size_v<decltype(R::fields())>;
+
+/// Calls `visit` with the FieldOf each field, in order.
+template <Record R>
+constexpr void for_each_field(auto&& visit) {
+    [&]<std::size_t... I>(std::index_sequence<I...>) {
+        (visit(FieldOf<R, I>()), ...);
+    }(std::make_index_sequence<field_count<R>>());
+}
+
+/// The number of fields that the record had when it was first released.
+template <Record R>
+inline constexpr std::size_t original_count = [] {
+    std::size_t count = 0;
+    for_each_field<R>([&]<typename F>(F) { count += F::rules.since == 0 ? 1 : 0; });
+    return count;
+}();
+
+/// Calls `visit` with the outermost parts of `value` that it accepts.
+template <typename T>
+void walk(const T& value, auto& visit) {
+    if constexpr (requires { visit(value); }) {
+        visit(value);
+    } else if constexpr (Record<T>) {
+        for_each_field<T>([&]<typename F>(F) { walk(F::of(value), visit); });
+    } else if constexpr (is_list<T>) {
+        for (const auto& element : value)
+            walk(element, visit);
+    } else if constexpr (is_optional<T>) {
+        if (value) walk(*value, visit);
+    }
+}
+
+/// The names of the fields that differ, except read-only ones.
+template <Record R>
+std::vector<std::string> differences(const R& one, const R& other) {
+    std::vector<std::string> names;
+    for_each_field<R>([&]<typename F>(F) {
+        if (!F::rules.read_only && F::of(one) != F::of(other)) names.emplace_back(F::name);
+    });
+    return names;
+}
+
+// ---- Validation ----
+
+/// What is wrong with a value, as a sentence for the client. Nothing: it is valid.
+using Problem = std::optional<std::string>;
+
+Problem problem_with_number(std::string_view name, std::int64_t number, const Rules& rules);
+/// A valid text is UTF-8 without control characters.
+Problem problem_with_text(std::string_view name, std::string_view text, const Rules& rules);
+Problem problem_with_length(std::string_view name, std::size_t length, const Rules& rules);
+
+/// Checks `value` against `rules`, and a record against those of its fields. Then calls the record's
+/// problem(), if it has one, for rules that concern several fields.
+template <typename T>
+Problem check(const T& value, std::string_view name = {}, const Rules& rules = {}) {
+    Problem problem;
+    if constexpr (Record<T>) {
+        for_each_field<T>([&]<typename F>(F) {
+            if constexpr (!F::name.empty())
+                if (!problem && !(F::rules.optional && F::is_default(value)))
+                    problem = check(F::of(value), F::name, F::rules);
+        });
+        if constexpr (requires { value.problem(); })
+            if (!problem) problem = value.problem();
+    } else if constexpr (is_list<T>) {
+        problem = problem_with_length(name, value.size(), rules);
+        for (auto element = value.begin(); element != value.end() && !problem; ++element)
+            problem = check(*element, name);
+    } else if constexpr (is_optional<T>) {
+        if (value) problem = check(*value, name, rules);
+    } else if constexpr (Number<T>) {
+        const auto number = static_cast<std::int64_t>(value);
+        if (number < rules.min || number > rules.max) problem = problem_with_number(name, number, rules);
+    } else if (!rules.binary && !rules.free_text) {
+        problem = problem_with_text(name, value, rules);
+    }
+    return problem;
+}
+
+} // namespace bookstore::record

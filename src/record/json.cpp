@@ -1,0 +1,109 @@
+#include <bookstore/record/json_reader.hpp>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cmath>
+#include <ctime>
+
+#include <boost/json/monotonic_resource.hpp>
+#include <boost/json/parse.hpp>
+
+#include <bookstore/base/text.hpp>
+
+namespace bookstore::record {
+
+namespace json = boost::json;
+
+void append_string(std::string& out, std::string_view text) {
+    constexpr char hex[] = "0123456789abcdef";
+    const auto is_plain = [](char c) {
+        return c != '"' && c != '\\' && static_cast<unsigned char>(c) >= 0x20;
+    };
+    out += '"';
+    for (;;) {
+        const auto escaped = std::find_if_not(text.begin(), text.end(), is_plain);
+        out.append(text.begin(), escaped);
+        if (escaped == text.end()) break;
+        if (const auto byte = static_cast<unsigned char>(*escaped); byte >= 0x20)
+            out.append({'\\', *escaped});
+        else
+            out.append("\\u00").append({hex[byte >> 4], hex[byte & 0xf]});
+        text.remove_prefix(static_cast<std::size_t>(escaped - text.begin()) + 1);
+    }
+    out += '"';
+}
+
+void JsonReader::parse(std::string_view text, const std::function<void(const json::value&)>& visit) {
+    std::array<unsigned char, 2'048> buffer; // enough for most bodies
+    json::monotonic_resource memory(buffer.data(), buffer.size());
+    boost::system::error_code error;
+    const json::value value = json::parse(text, error, &memory);
+    if (error)
+        problem_ = "the body is not JSON: " + error.message();
+    else
+        visit(value);
+}
+
+const json::object* JsonReader::object_of(const json::value& value, std::string_view name) {
+    if (!value.is_object() && !problem_)
+        problem_ = name.empty() ? "the body must be a JSON object"
+                                : "a value of \"" + std::string(name) + "\" must be an object";
+    return value.if_object();
+}
+
+std::int64_t JsonReader::integer_of(const json::value& value, std::string_view name, const Rules& rules) {
+    constexpr double exact_max = 9'007'199'254'740'992.0; // 2^53: from there on a double skips some
+    std::int64_t number = 0;
+    if (value.is_int64())
+        number = value.get_int64();
+    else if (value.is_uint64() && source_ == Source::own)
+        number = static_cast<std::int64_t>(value.get_uint64());
+    else if (const double* real = value.if_double();
+             real != nullptr && std::trunc(*real) == *real && std::abs(*real) < exact_max)
+        number = static_cast<std::int64_t>(*real);
+    else
+        fail(name, "must be an integer of at most 64 bits");
+    // Here and not in check(): a given value may equal the default that stands for a missing one.
+    if (!problem_ && source_ == Source::request) problem_ = problem_with_number(name, number, rules);
+    return number;
+}
+
+std::string JsonReader::text_of(const json::value& value, std::string_view name) {
+    if (!value.is_string()) return fail(name, "must be a string"), std::string();
+    const std::string_view given = value.get_string();
+    if (source_ == Source::own) return std::string(given);
+    auto text = base::normalise(given);
+    if (!text) fail(name, "must be valid UTF-8");
+    return std::move(text).value_or("");
+}
+
+base::WallTime JsonReader::time_of(const json::value& value, std::string_view name) {
+    const std::string text = text_of(value, name);
+    std::tm parts{};
+    std::int64_t ms = 0;
+    if (const char* fraction = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S.", &parts))
+        std::from_chars(fraction, text.data() + std::min<std::size_t>(text.size(), 23), ms);
+    const base::WallTime time{::timegm(&parts) * 1'000 + ms};
+    if (base::to_iso8601(time) != text) fail(name, "must be a time such as 2026-01-31T12:00:00.000Z");
+    return time;
+}
+
+void JsonReader::allow_only(const json::object& object, std::span<const std::string_view> names) {
+    constexpr std::size_t quoted_bytes_max = 40;
+    for (const auto& member : object) {
+        const std::string_view given = member.key();
+        if (problem_ || (!given.empty() && std::ranges::find(names, given) != names.end())) continue;
+        std::string known;
+        for (const std::string_view name : names)
+            if (!name.empty()) known.append(known.empty() ? "\"" : ", \"").append(name).append("\"");
+        problem_ = "there is no member \"" + std::string(given.substr(0, quoted_bytes_max)) +
+                   "\" here, only " + known;
+    }
+}
+
+void JsonReader::fail(std::string_view name, std::string_view what) {
+    if (!problem_) problem_ = '"' + std::string(name) + "\" " + std::string(what);
+}
+
+} // namespace bookstore::record

@@ -1,0 +1,67 @@
+#include "roles/change_route.hpp"
+
+namespace bookstore::roles {
+namespace {
+
+shop::ChangeTerms& terms_of(shop::CatalogCommand& command) {
+    shop::ChangeTerms* terms = nullptr;
+    const auto find = [&](auto& specific) {
+        if constexpr (requires { specific.terms; }) terms = &specific.terms;
+    };
+    std::visit(find, command);
+    INVARIANT(terms != nullptr);
+    return *terms;
+}
+
+/// Returns the refusal when the headers of the request do not fit the command.
+std::optional<http::Response> set_terms(const ChangePath& path, http::Request& request,
+                                        shop::CatalogCommand& command) {
+    const bool conditional = std::holds_alternative<shop::Update>(command);
+    if (!conditional) // what does not exist yet has none of the excluded versions
+        std::erase_if(request.headers, [](const auto& header) {
+            return http::find_header({header}, "If-None-Match").has_value();
+        });
+    auto parsed = parse_change_terms(request, path.context.scheduler.wall_now());
+    if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
+    shop::ChangeTerms& terms = terms_of(command) = std::get<shop::ChangeTerms>(std::move(parsed));
+    if (terms.expected && !conditional)
+        return http::problem(412,
+                             "If-Match names versions of a book; this request changes none that exists.");
+    return std::nullopt;
+}
+
+} // namespace
+
+boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Request request,
+                                                      record::Parsed<shop::CatalogCommand> command) {
+    if (!command.value) co_return http::problem(400, command.problem);
+    if (auto refusal = set_terms(path, request, *command.value)) co_return std::move(*refusal);
+    shop::ChangeTerms& terms = terms_of(*command.value);
+    const auto repeat = terms.key.empty() ? cluster::Repeat::if_refused : cluster::Repeat::always;
+    for (;;) {
+        std::string bytes = shop::encode(*command.value);
+        // A leader of an earlier release would put a command into its log that it cannot decode.
+        const auto level = record::feature_level_of<shop::CatalogCommand>(bytes).value_or(1);
+        if (level > 1 && level > path.feature_level()) co_return feature_level_response(level);
+
+        const auto applied = co_await path.propose(std::move(bytes), request.deadline, repeat);
+        if (!applied) {
+            const std::string full = applied.error() == base::Errc::overloaded ? path.full_disks() : "";
+            co_return full.empty() ? change_failure(applied.error(), !terms.key.empty())
+                                   : disk_full_response(full);
+        }
+        const auto outcome = shop::decode_catalog_outcome(applied->outcome);
+        if (!outcome) co_return http::problem_from(outcome.error());
+        if (prepare_second_attempt(request, *outcome, terms)) continue;
+
+        auto response = change_response(*outcome, applied->version);
+        const auto* updated = std::get_if<shop::Updated>(&*outcome);
+        if (updated != nullptr && std::holds_alternative<shop::AddBook>(*command.value)) {
+            response.status = 201;
+            response.with("Location", "/v1/books/" + std::to_string(shop::number(updated->book.id)));
+        }
+        co_return response;
+    }
+}
+
+} // namespace bookstore::roles

@@ -1,0 +1,279 @@
+// What the commands of the catalog do: a function decide() for each.
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <boost/mp11/algorithm.hpp>
+
+#include <bookstore/shop/quoted_key.hpp>
+
+#include "shop/catalog.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+using Kind = RememberedOutcomes::Kind;
+using ExpectedTotal = std::optional<std::int64_t>;
+
+// ---- Keys ----
+
+/// The other form of `key`, if only that one is remembered.
+std::optional<std::string> remembered_form(const Catalog& catalog, const std::string& key) {
+    if (!catalog.shop.quoted_keys) return std::nullopt;
+    const auto is_remembered = [&](std::string_view form) {
+        return catalog.sales.find(form) || catalog.outcomes.find(form);
+    };
+    auto other = other_form(key);
+    return other && is_remembered(*other) && !is_remembered(key) ? std::move(other) : std::nullopt;
+}
+
+/// A remembered outcome has only the numbers of its books. This adds the rest.
+CatalogOutcome with_books(const Catalog& catalog, CatalogOutcome outcome) {
+    const auto complete = [&](Book& book) {
+        const Book* current = catalog.inventory.find(book.id);
+        INVARIANT(current != nullptr);
+        const Book numbers = std::exchange(book, *current);
+        book.stock = numbers.stock;
+        book.cost = numbers.cost;
+        book.change_number = numbers.change_number;
+    };
+    if (auto* updated = std::get_if<Updated>(&outcome)) complete(updated->book);
+    if (auto* refused = std::get_if<UpdateRefused>(&outcome)) complete(refused->book);
+    if (auto* changed = std::get_if<TotalChanged>(&outcome))
+        for (SoldLine& line : changed->lines)
+            if (const Book* book = catalog.inventory.find(line.item)) line.title = book->title;
+    return outcome;
+}
+
+CatalogOutcome decide(Catalog& catalog, const ForgetKeys& forget) {
+    catalog.sales.forget(forget.sales);
+    catalog.outcomes.forget(Kind::refusal, forget.refusals);
+    catalog.outcomes.forget(Kind::change, forget.changes);
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const KeyAge& age) {
+    ShopRow& shop = catalog.shop;
+    if (age.sales > shop.orders || age.outcomes > shop.outcomes || age.seconds > ShopRow::age_seconds_max)
+        return InvalidCommand{};
+    shop.age_sales = age.sales;
+    shop.age_outcomes = age.outcomes;
+    shop.age_seconds = age.seconds;
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const HashKeys&) {
+    catalog.shop.hash_keys = true;
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const MatchQuotedKeys&) {
+    catalog.shop.quoted_keys = true;
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const LimitMemory& limit) {
+    if (limit.bytes == 0 || limit.bytes > INT64_MAX) return InvalidCommand{};
+    catalog.shop.memory = limit.bytes;
+    return Done{};
+}
+
+// ---- Sales ----
+
+/// `refusal` lists items of `lines` in the same order.
+std::vector<RefusedLine> refused_lines(const std::vector<Line>& lines, const OutOfStock& refusal) {
+    std::vector<RefusedLine> refused;
+    auto shortage = refusal.items.begin();
+    for (const Line& line : lines) {
+        refused.push_back({line});
+        if (shortage != refusal.items.end() && shortage->item == line.item)
+            refused.back().left = shortage++->stock;
+    }
+    return refused;
+}
+
+std::vector<RefusedLine> refused_lines(const std::vector<Line>& lines, const UnknownItem& unknown) {
+    std::vector<RefusedLine> refused;
+    for (const Line& line : lines)
+        refused.push_back({line, std::nullopt, line.item == unknown.item});
+    return refused;
+}
+
+std::vector<RefusedLine> refused_lines(const std::vector<Line>& /*lines*/, const TotalChanged& changed) {
+    std::vector<RefusedLine> refused;
+    for (const SoldLine& line : changed.lines)
+        refused.push_back({{line.item, line.quantity}, std::nullopt, false, line.cost});
+    return refused;
+}
+
+CatalogOutcome refuse(Catalog& catalog, const Sell& sell, const auto& refusal) {
+    if (catalog.outcomes.bytes(Kind::refusal) >= catalog.refusals_bytes_max()) return MemoryFull{};
+    catalog.outcomes.add_refusal(sell.key, sell.at, refused_lines(sell.lines, refusal));
+    return refusal;
+}
+
+CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
+    OutOfStock refusal;
+    Order sale{OrderNumber{number(catalog.shop.orders) + 1}, sell.key, sell.at, {}, 0};
+    sale.lines.reserve(sell.lines.size());
+    for (const Line& line : sell.lines) {
+        const Book* book = catalog.inventory.find(line.item);
+        if (book == nullptr) return refuse(catalog, sell, UnknownItem{line.item});
+        if (book->stock < line.quantity) refusal.items.push_back({line.item, book->stock});
+        sale.lines.push_back({line.item, book->title, line.quantity, book->cost});
+    }
+    if (!refusal.items.empty()) return refuse(catalog, sell, refusal);
+    sale.total = total_of(sale.lines);
+    if (total && total != sale.total) return refuse(catalog, sell, TotalChanged{std::move(sale.lines)});
+    if (catalog.sales.bytes() >= catalog.memory_max()) return MemoryFull{};
+
+    for (const Line& line : sell.lines)
+        catalog.inventory.move(line.item, -line.quantity, true);
+    catalog.sales.add(sale);
+    return Sold{sale.number, std::move(sale.lines), sale.total, sale.at};
+}
+
+CatalogOutcome sell_again(Catalog& catalog, const Sell& sell, ExpectedTotal total, OrderNumber number) {
+    if (MUTANT("takes-copies-again"))
+        for (const Line& line : sell.lines)
+            if (const Book* book = catalog.inventory.find(line.item); book && book->stock >= line.quantity)
+                catalog.inventory.move(line.item, -line.quantity, true);
+    const SaleRow* row = catalog.sales.unconfirmed().find(number);
+    if (row == nullptr) return AlreadySold{number};
+    Order sale = row->order();
+    if (sale.key != sell.key || !same_lines(lines_asked(sale.lines), sell.lines)) return KeyReused{};
+    if (total && total != sale.total) return KeyReused{};
+    return Sold{number, std::move(sale.lines), sale.total, sale.at};
+}
+
+CatalogOutcome decide(Catalog& catalog, const Sell& sell, ExpectedTotal total = {}) {
+    if (!catalog.is_open() || catalog.is_waiting()) return NotReady{};
+    if (!is_idempotency_key(sell.key) || problem_with(sell.lines)) return InvalidCommand{};
+    const auto other = remembered_form(catalog, sell.key);
+    const std::string& key = other ? *other : sell.key;
+    // Sold would let the caller record the order under its own form of the key.
+    if (const auto number = catalog.sales.find(key))
+        return other ? AlreadySold{*number} : sell_again(catalog, sell, total, *number);
+    auto remembered = catalog.outcomes.find(key);
+    if (!remembered) return sell_new(catalog, sell, total);
+    if (!same_lines(remembered->lines, sell.lines)) return KeyReused{};
+    const auto* changed = std::get_if<TotalChanged>(&remembered->outcome);
+    if (changed != nullptr && (!total || total == total_of(changed->lines))) return KeyReused{};
+    // Another attempt may be as recent as this one, so keep the refusal as long as a new one.
+    catalog.outcomes.renew_refusal(key);
+    return with_books(catalog, std::move(remembered->outcome));
+}
+
+CatalogOutcome decide(Catalog& catalog, const SellAtTotal& sale) {
+    return decide(catalog, sale.sell, sale.total);
+}
+
+CatalogOutcome decide(Catalog& catalog, const ConfirmSales& confirm) {
+    for (const OrderRange& range : confirm.recorded)
+        catalog.sales.confirm(range);
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const ContinueOrders& orders) {
+    if (orders.next <= catalog.shop.orders || orders.next > OrderNumber{order_number_max / 2})
+        return InvalidCommand{};
+    if (!catalog.is_waiting()) return Done{}; // repeated
+    catalog.shop.open = ShopRow::Open::yes;
+    catalog.shop.orders = OrderNumber{number(orders.next) - 1};
+    return Done{};
+}
+
+// ---- Books ----
+
+CatalogOutcome decide(Catalog& catalog, const LoadCatalog& load) {
+    if (catalog.is_open() || load.part != catalog.shop.parts) return Done{};
+    std::set<ItemId> ids;
+    for (const Book& book : load.books) {
+        const bool is_new = catalog.inventory.find(book.id) == nullptr && ids.insert(book.id).second;
+        if (!is_new || number(book.id) == 0 || record::check(book)) return InvalidCommand{};
+    }
+    for (const Book& book : load.books)
+        catalog.inventory.put(book);
+    ++catalog.shop.parts;
+    if (load.last)
+        catalog.shop.open = load.waits_for_order_number ? ShopRow::Open::waiting : ShopRow::Open::yes;
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
+    if (renumber.next == 0 || renumber.next > change_number_max / 2) return InvalidCommand{}; // leaves room
+    catalog.inventory.renumber_changes(renumber.last_known, renumber.next);
+    if (catalog.is_open()) catalog.shop.open = ShopRow::Open::waiting;
+    return Done{};
+}
+
+// A command with ChangeTerms has a function change() instead. It is called once for each key.
+
+CatalogOutcome change(Catalog& catalog, const Update& update) {
+    const Book* book = catalog.inventory.find(update.item);
+    if (book == nullptr) return UnknownItem{update.item};
+    const auto& expected = update.terms.expected;
+    if (expected && std::ranges::find(*expected, book->change_number) == expected->end())
+        return ConditionFailed{book->change_number};
+    if (!update.delta && !update.cost) return Updated{*book};
+    if (record::check(update)) return UpdateRefused{*book}; // so the sum below cannot overflow
+    Book changed = *book;
+    changed.stock += update.delta.value_or(0);
+    changed.cost = update.cost.value_or(book->cost);
+    if (record::check(changed)) return UpdateRefused{*book};
+    return Updated{catalog.inventory.put(std::move(changed))};
+}
+
+CatalogOutcome change(Catalog& catalog, const AddBook& add) {
+    Book book = add.book;
+    if (number(book.id) == 0) {
+        const auto free = catalog.inventory.next_free();
+        if (!free) return IdTaken{};
+        book.id = *free;
+    }
+    if (record::check(book)) return InvalidCommand{};
+    if (catalog.inventory.find(book.id) != nullptr) return IdTaken{};
+    return Updated{catalog.inventory.put(std::move(book))};
+}
+
+/// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.
+template <typename Command>
+std::uint64_t request_hash(const Command& command) {
+    base::Row values;
+    record::flatten<ChangeTerms>(command, values);
+    constexpr bool has_kind = !std::is_same_v<Command, Update> && !std::is_same_v<Command, AddBook>;
+    return base::row_hash(has_kind ? boost::mp11::mp_find<CatalogCommand, Command>::value : 0, values);
+}
+
+template <typename Command>
+    requires requires(Command command) { command.terms; }
+CatalogOutcome decide(Catalog& catalog, const Command& command) {
+    const ChangeTerms& terms = command.terms;
+    if (!catalog.is_open()) return NotReady{};
+    if (terms.key.empty()) return change(catalog, command);
+    if (!is_idempotency_key(terms.key)) return InvalidCommand{};
+    const std::string key = remembered_form(catalog, terms.key).value_or(terms.key);
+    if (catalog.sales.find(key)) return KeyReused{};
+    const std::uint64_t request = request_hash(command);
+    if (auto remembered = catalog.outcomes.find(key)) {
+        if (remembered->request != request) return KeyReused{};
+        if (MUTANT("changes-again")) change(catalog, command);
+        return with_books(catalog, std::move(remembered->outcome));
+    }
+    if (catalog.outcomes.bytes(Kind::change) >= catalog.changes_bytes_max()) return MemoryFull{};
+
+    CatalogOutcome outcome = change(catalog, command);
+    const bool decided =
+        !std::holds_alternative<ConditionFailed>(outcome) && !std::holds_alternative<InvalidCommand>(outcome);
+    if (decided) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
+    return outcome;
+}
+
+} // namespace
+
+CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command) {
+    return std::visit([&](const auto& specific) { return decide(catalog, specific); }, command);
+}
+
+} // namespace bookstore::shop
