@@ -4,8 +4,6 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
-#include <limits>
-#include <set>
 #include <stdexcept>
 #include <system_error>
 #include <utility>
@@ -177,7 +175,7 @@ BackupContents BackupWriter::finish(const BackupSummary& summary) {
 
 BackupContents verify_backup(const std::filesystem::path& file) {
     BackupReader backup(file);
-    backup.visit_orders([](const shop::Order&) {});
+    backup.verify_orders();
     return backup.contents();
 }
 
@@ -196,36 +194,30 @@ void BackupReader::visit_catalog(const VisitRow& visit) {
     visit_part("catalog", contents_.summary.catalog, visit);
 }
 
-void BackupReader::visit_orders(const std::function<void(shop::Order order)>& visit) {
-    std::set<shop::OrderNumber> without_order;
-    for (const shop::Order& sale : catalog_.unconfirmed(catalog_.last_order(), SIZE_MAX))
-        without_order.insert(sale.number);
-    const auto take = [&](const base::Row& row) {
-        shop::Order order = shop::OrderState::order_of(row);
-        if (order.number > catalog_.last_order()) return; // its copies are in stock
-        ++contents_.orders;
-        without_order.erase(order.number);
-        visit(std::move(order));
+void BackupReader::read_orders(shop::OrderState& into, const std::function<void()>& full) {
+    const auto take = [&](std::uint8_t table, const base::Row& row) {
+        into.restore(table, row, catalog_.last_order(), catalog_.journal().head.number);
+        if (into.changed_rows() >= changes_at_once) full();
     };
+    visit_part("order", contents_.summary.order, take);
 
-    // Confirmed sales whose orders the order group has lost. Both tables are read by number, side by side.
-    Statement sales(database_, "read the confirmed sales",
-                    "SELECT number, key, at, total, lines FROM confirmed_sales ORDER BY 1");
-    bool more = sales.next();
-    const auto take_lost = [&](std::int64_t before) {
-        for (; more && sales.integer(0) < before; more = sales.next())
-            take({sales.integer(0), std::string(sales.text(1)), sales.integer(2), sales.integer(3),
-                  std::string(sales.text(4))});
-    };
-    visit_part("order", contents_.summary.order, [&](std::uint8_t table, const base::Row& row) {
-        if (table != shop::OrderState::orders_table) return;
-        const auto number = std::get<std::int64_t>(row.front());
-        take_lost(number);
-        if (more && sales.integer(0) == number) more = sales.next();
-        take(row);
-    });
-    take_lost(std::numeric_limits<std::int64_t>::max());
-    contents_.unrecorded = without_order.size();
+    // Confirmed sales whose orders the order group has lost. The others change nothing.
+    const auto confirmed = catalog_.tables()[shop::confirmed_table];
+    Statement sales(database_, "read the confirmed sales", storage::select_sql(confirmed) + " ORDER BY 1");
+    while (sales.next())
+        if (!into.is_recorded(shop::OrderNumber{static_cast<std::uint64_t>(sales.integer(0))}))
+            take(shop::OrderState::orders_table, storage::read_row(sales, confirmed, shop::confirmed_table));
+    full();
+
+    for (const auto& [first, last] : into.recorded({}, SIZE_MAX))
+        contents_.orders += number(last) - number(first) + 1;
+    for (const shop::Order& sale : catalog_.unconfirmed(catalog_.last_order(), SIZE_MAX))
+        if (!into.is_recorded(sale.number)) ++contents_.unrecorded;
+}
+
+void BackupReader::verify_orders() {
+    shop::OrderState orders;
+    read_orders(orders, [&] { orders.take_changes(); });
 }
 
 void BackupReader::visit_part(const std::string& group, const BackupPart& part, const VisitRow& visit) {

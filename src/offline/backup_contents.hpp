@@ -9,10 +9,14 @@
 #include <bookstore/base/state_machine.hpp>
 #include <bookstore/offline/backup.hpp>
 #include <bookstore/shop/catalog_state.hpp>
+#include <bookstore/shop/order_state.hpp>
 
 #include "storage/sqlite.hpp"
 
 namespace bookstore::offline {
+
+/// Rows between two checkpoints. Larger syncs would delay the purchases of a shop on the same disk.
+inline constexpr std::size_t changes_at_once = 5'000;
 
 class BackupReader {
 public:
@@ -21,13 +25,15 @@ public:
     /// Verifies the summary and the catalog's part. Throws as verify_backup().
     explicit BackupReader(const std::filesystem::path& file);
 
-    /// `orders` and `unrecorded` are 0 until visit_orders() has returned.
+    /// `orders` and `unrecorded` are 0 until read_orders() has returned.
     const BackupContents& contents() const { return contents_; }
     void visit_catalog(const VisitRow& visit);
-    /// Visits the orders that are restored, by number: those of all sales in the catalog's part that are
-    /// confirmed, and of others that have one. Also verifies the order group's part, and throws at the end,
-    /// as verify_backup(), if it is damaged. Call it once.
-    void visit_orders(const std::function<void(shop::Order order)>& visit);
+    /// Gives `into` the order group's part, cut at the catalog's position, with the confirmed sales whose
+    /// orders it lacks. Calls `full` now and then, and last, to take the changes of `into`. Also verifies the
+    /// part, and throws at the end, as verify_backup(), if it is damaged. Call it once.
+    void read_orders(shop::OrderState& into, const std::function<void()>& full);
+    /// The same, without a result.
+    void verify_orders();
 
 private:
     void visit_part(const std::string& group, const BackupPart& part, const VisitRow& visit);

@@ -17,9 +17,6 @@
 namespace bookstore::offline {
 namespace {
 
-/// Rows between two checkpoints. Larger syncs would delay the purchases of a shop on the same disk.
-constexpr std::size_t changes_at_once = 5'000;
-
 /// The folder of a group while it is written. Removed at the end, unless it was renamed.
 struct UnfinishedFolder {
     explicit UnfinishedFolder(const storage::DataDirectory& directory)
@@ -50,17 +47,13 @@ std::uint64_t write_orders(storage::StateStore& state, BackupReader& backup,
         orders.changes_stored();
         state.checkpoint();
     };
-    backup.visit_orders([&](shop::Order order) {
-        orders.apply(shop::RecordOrder{std::move(order)});
-        if (orders.changed_rows() == changes_at_once) write();
-    });
-    write();
+    backup.read_orders(orders, write);
     return orders.digest();
 }
 
 std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
                             storage::StateStore::Position position) {
-    backup.visit_orders([](const shop::Order&) {}); // verifies them
+    backup.verify_orders();
     shop::CatalogState machine;
     base::RowChanges changes;
     std::uint64_t digest = 0;

@@ -112,7 +112,7 @@ awaitable<base::result<std::string>> BackupSource::begin(base::TimePoint deadlin
     current->asked = context_.scheduler.now();
     current->name = context_.random.uuid();
     current_ = current;
-    const auto reached = co_await replica_.read_barrier(deadline);
+    const auto reached = co_await barrier_(deadline);
     if (reached.has_error()) {
         if (current_ == current) give_up();
         co_return reached.error();

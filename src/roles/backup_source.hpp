@@ -41,6 +41,12 @@ public:
                  std::span<const base::Table> tables);
     ~BackupSource();
 
+    /// Completes when the replica has all that was answered before the call, and returns its version.
+    using Barrier =
+        std::function<boost::asio::awaitable<base::result<std::uint64_t>>(base::TimePoint deadline)>;
+    /// In place of the replica's own read barrier.
+    void use_barrier(Barrier barrier) { barrier_ = std::move(barrier); }
+
     struct Made {
         bool complete = false;
         std::uint64_t generation = 0;
@@ -76,6 +82,7 @@ private:
 
     NodeContext context_;
     replication::RaftNode& replica_;
+    Barrier barrier_ = [this](base::TimePoint deadline) { return replica_.read_barrier(deadline); };
     const std::filesystem::path folder_;
     const std::span<const base::Table> tables_;
     const MakeWorker make_worker_;

@@ -27,6 +27,12 @@ std::optional<http::Response> set_terms(const ChangePath& path, http::Request& r
     if (terms.expected && !conditional)
         return http::problem(412,
                              "If-Match names versions of a book; this request changes none that exists.");
+    if (path.feature_level() >= shop::journal_level) {
+        const http::Credentials& credentials = path.context.config.credentials;
+        terms.author.at = path.context.scheduler.wall_now();
+        if (!credentials.administrators.empty())
+            terms.author.name = http::administrator(credentials, request.headers).value_or("");
+    }
     return std::nullopt;
 }
 

@@ -22,7 +22,7 @@ struct ChangePath {
     std::function<boost::asio::awaitable<base::result<replication::CommandResult>>(
         std::string command, base::TimePoint deadline, cluster::Repeat repeat)>
         propose;
-    std::function<std::uint64_t()> feature_level; ///< of the group; 0: unknown
+    std::function<std::uint64_t()> feature_level; ///< that the shop uses; 0: unknown
     std::function<std::string()> full_disks;      ///< why writes are refused; empty: they are not
 };
 

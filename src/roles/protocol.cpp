@@ -1,5 +1,7 @@
 #include <bookstore/roles/protocol.hpp>
 
+#include <algorithm>
+
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles {
@@ -66,6 +68,11 @@ base::result<PurchaseAnswer> answer_repeated(const Purchase& purchase, const Pur
     if (same) answer.order = order;
     answer.times = repeated.times;
     return answer;
+}
+
+bool ReadJournal::selects(const ShownEntry& entry) const {
+    return (order == shop::OrderNumber{} || order == entry.order) &&
+           (item == shop::ItemId{} || std::ranges::find(entry.items, item) != entry.items.end());
 }
 
 bool Purchases::decodable() const {

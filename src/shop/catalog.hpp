@@ -4,10 +4,31 @@
 /// The contents of a CatalogState, for the rules that change them.
 
 #include "shop/inventory.hpp"
+#include "shop/journal.hpp"
 #include "shop/remembered_outcomes.hpp"
 #include "shop/sales.hpp"
 
 namespace bookstore::shop {
+
+/// A book before its title, its topic or anything else but its numbers changed.
+struct FormerBook {
+    /// With more such changes in the retention time, a repeated change may show a later title.
+    static constexpr std::size_t count_max = 10'000;
+
+    std::uint64_t version = 0;
+    Book book;
+    static constexpr auto fields() {
+        return list(field("version", &FormerBook::version), field("book", &FormerBook::book));
+    }
+};
+
+/// `book` with the stock, cost and version of `numbers`.
+inline Book with_numbers_of(Book book, const Book& numbers) {
+    book.stock = numbers.stock;
+    book.cost = numbers.cost;
+    book.change_number = numbers.change_number;
+    return book;
+}
 
 struct Catalog {
     explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
@@ -26,8 +47,26 @@ struct Catalog {
     Inventory inventory;
     Sales sales{tables, shop};
     RememberedOutcomes outcomes{tables, shop};
+    Journal journal{tables, shop};
+    record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
+
+// ---- journal_rules.cpp ----
+
+/// An entry of the type order.placed, without deltas.
+Entry entry_of(Order order);
+
+/// Makes the change that `entry` describes, and appends it to the journal if there is one. Every decision
+/// ends here, so a catalog that takes the entry over reaches the same state. Sets the numbers of the entry
+/// and of its book.
+void publish(Catalog& catalog, Entry& entry);
+
+CatalogOutcome decide(Catalog& catalog, const StartJournal& start);
+CatalogOutcome decide(Catalog& catalog, const OpenStock& open);
+CatalogOutcome decide(Catalog& catalog, const ConfirmJournal& confirm);
+CatalogOutcome decide(Catalog& catalog, const TakeOver& take);
+CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume);
 
 } // namespace bookstore::shop

@@ -1,4 +1,5 @@
-// What the commands of the catalog do: a function decide() for each.
+// What the commands of the catalog do: a function decide() for each. Those that concern the journal are
+// in journal_rules.cpp.
 
 #include <algorithm>
 #include <set>
@@ -33,10 +34,10 @@ CatalogOutcome with_books(const Catalog& catalog, CatalogOutcome outcome) {
     const auto complete = [&](Book& book) {
         const Book* current = catalog.inventory.find(book.id);
         INVARIANT(current != nullptr);
-        const Book numbers = std::exchange(book, *current);
-        book.stock = numbers.stock;
-        book.cost = numbers.cost;
-        book.change_number = numbers.change_number;
+        const auto later = catalog.former_books.rows_from(book.change_number);
+        const auto former =
+            std::ranges::find(later, book.id, [](const FormerBook& row) { return row.book.id; });
+        book = with_numbers_of(former == later.end() ? *current : (*former).book, book);
     };
     if (auto* updated = std::get_if<Updated>(&outcome)) complete(updated->book);
     if (auto* refused = std::get_if<UpdateRefused>(&outcome)) complete(refused->book);
@@ -50,16 +51,19 @@ CatalogOutcome decide(Catalog& catalog, const ForgetKeys& forget) {
     catalog.sales.forget(forget.sales);
     catalog.outcomes.forget(Kind::refusal, forget.refusals);
     catalog.outcomes.forget(Kind::change, forget.changes);
+    catalog.journal.forget(forget.entries);
     return Done{};
 }
 
 CatalogOutcome decide(Catalog& catalog, const KeyAge& age) {
     ShopRow& shop = catalog.shop;
-    if (age.sales > shop.orders || age.outcomes > shop.outcomes || age.seconds > ShopRow::age_seconds_max)
+    if (age.sales > shop.orders || age.outcomes > shop.outcomes ||
+        age.entries > catalog.journal.head().number || age.seconds > ShopRow::age_seconds_max)
         return InvalidCommand{};
     shop.age_sales = age.sales;
     shop.age_outcomes = age.outcomes;
     shop.age_seconds = age.seconds;
+    shop.age_entries = age.entries;
     return Done{};
 }
 
@@ -126,12 +130,15 @@ CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total)
     if (!refusal.items.empty()) return refuse(catalog, sell, refusal);
     sale.total = total_of(sale.lines);
     if (total && total != sale.total) return refuse(catalog, sell, TotalChanged{std::move(sale.lines)});
-    if (catalog.sales.bytes() >= catalog.memory_max()) return MemoryFull{};
+    if (catalog.sales.bytes() >= catalog.memory_max() || catalog.journal.is_full()) return MemoryFull{};
 
+    if (!catalog.shop.journal) catalog.sales.keep_unconfirmed(sale);
+    Entry entry = entry_of(std::move(sale));
+    entry.stock.reserve(sell.lines.size());
     for (const Line& line : sell.lines)
-        catalog.inventory.move(line.item, -line.quantity, true);
-    catalog.sales.add(sale);
-    return Sold{sale.number, std::move(sale.lines), sale.total, sale.at};
+        entry.stock.push_back({line.item, -line.quantity});
+    publish(catalog, entry);
+    return Sold{entry.order, std::move(entry.lines), entry.total.value_or(0), entry.at, entry.number};
 }
 
 CatalogOutcome sell_again(Catalog& catalog, const Sell& sell, ExpectedTotal total, OrderNumber number) {
@@ -140,11 +147,12 @@ CatalogOutcome sell_again(Catalog& catalog, const Sell& sell, ExpectedTotal tota
             if (const Book* book = catalog.inventory.find(line.item); book && book->stock >= line.quantity)
                 catalog.inventory.move(line.item, -line.quantity, true);
     const SaleRow* row = catalog.sales.unconfirmed().find(number);
-    if (row == nullptr) return AlreadySold{number};
-    Order sale = row->order();
+    const auto entry = catalog.journal.find_waiting(number);
+    if (row == nullptr && !entry) return AlreadySold{number};
+    Order sale = entry ? entry->placed() : row->order();
     if (sale.key != sell.key || !same_lines(lines_asked(sale.lines), sell.lines)) return KeyReused{};
     if (total && total != sale.total) return KeyReused{};
-    return Sold{number, std::move(sale.lines), sale.total, sale.at};
+    return Sold{number, std::move(sale.lines), sale.total, sale.at, entry ? entry->number : EntryNumber{}};
 }
 
 CatalogOutcome decide(Catalog& catalog, const Sell& sell, ExpectedTotal total = {}) {
@@ -176,6 +184,7 @@ CatalogOutcome decide(Catalog& catalog, const ConfirmSales& confirm) {
 }
 
 CatalogOutcome decide(Catalog& catalog, const ContinueOrders& orders) {
+    if (catalog.shop.journal) return InvalidCommand{};
     if (orders.next <= catalog.shop.orders || orders.next > OrderNumber{order_number_max / 2})
         return InvalidCommand{};
     if (!catalog.is_waiting()) return Done{}; // repeated
@@ -208,9 +217,10 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
     return Done{};
 }
 
-// A command with ChangeTerms has a function change() instead. It is called once for each key.
+// A command with ChangeTerms has a function change() instead. It is called once for each key, with an
+// entry that has the terms.
 
-CatalogOutcome change(Catalog& catalog, const Update& update) {
+CatalogOutcome change(Catalog& catalog, const Update& update, Entry entry) {
     const Book* book = catalog.inventory.find(update.item);
     if (book == nullptr) return UnknownItem{update.item};
     const auto& expected = update.terms.expected;
@@ -222,10 +232,20 @@ CatalogOutcome change(Catalog& catalog, const Update& update) {
     changed.stock += update.delta.value_or(0);
     changed.cost = update.cost.value_or(book->cost);
     if (record::check(changed)) return UpdateRefused{*book};
-    return Updated{catalog.inventory.put(std::move(changed))};
+
+    entry.type = entry_type::stock_changed;
+    if (update.delta) entry.stock = {{update.item, *update.delta}};
+    entry.changed = record::differences(*book, changed);
+    std::erase(entry.changed, "stock");
+    if (!entry.changed.empty() || !update.delta) {
+        entry.type = entry_type::book_changed;
+        entry.book = std::move(changed);
+    }
+    publish(catalog, entry);
+    return Updated{*book};
 }
 
-CatalogOutcome change(Catalog& catalog, const AddBook& add) {
+CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry) {
     Book book = add.book;
     if (number(book.id) == 0) {
         const auto free = catalog.inventory.next_free();
@@ -234,7 +254,11 @@ CatalogOutcome change(Catalog& catalog, const AddBook& add) {
     }
     if (record::check(book)) return InvalidCommand{};
     if (catalog.inventory.find(book.id) != nullptr) return IdTaken{};
-    return Updated{catalog.inventory.put(std::move(book))};
+    entry.type = entry_type::book_added;
+    entry.stock = {{book.id, book.stock}};
+    entry.book = book;
+    publish(catalog, entry);
+    return Updated{*catalog.inventory.find(book.id)};
 }
 
 /// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.
@@ -250,20 +274,25 @@ template <typename Command>
     requires requires(Command command) { command.terms; }
 CatalogOutcome decide(Catalog& catalog, const Command& command) {
     const ChangeTerms& terms = command.terms;
-    if (!catalog.is_open()) return NotReady{};
-    if (terms.key.empty()) return change(catalog, command);
+    if (!catalog.is_open() || (catalog.is_waiting() && catalog.shop.journal)) return NotReady{};
+    Entry entry;
+    entry.at = terms.author.at == base::WallTime{} ? terms.at : terms.author.at;
+    entry.by = terms.author.name;
+    if (terms.key.empty()) return catalog.journal.is_full() ? MemoryFull{} : change(catalog, command, entry);
     if (!is_idempotency_key(terms.key)) return InvalidCommand{};
     const std::string key = remembered_form(catalog, terms.key).value_or(terms.key);
     if (catalog.sales.find(key)) return KeyReused{};
-    const std::uint64_t request = request_hash(command);
+    entry.key = terms.key;
+    const std::uint64_t request = entry.request = request_hash(command);
     if (auto remembered = catalog.outcomes.find(key)) {
         if (remembered->request != request) return KeyReused{};
-        if (MUTANT("changes-again")) change(catalog, command);
+        if (MUTANT("changes-again")) change(catalog, command, entry);
         return with_books(catalog, std::move(remembered->outcome));
     }
-    if (catalog.outcomes.bytes(Kind::change) >= catalog.changes_bytes_max()) return MemoryFull{};
+    if (catalog.outcomes.bytes(Kind::change) >= catalog.changes_bytes_max() || catalog.journal.is_full())
+        return MemoryFull{};
 
-    CatalogOutcome outcome = change(catalog, command);
+    CatalogOutcome outcome = change(catalog, command, std::move(entry));
     const bool decided =
         !std::holds_alternative<ConditionFailed>(outcome) && !std::holds_alternative<InvalidCommand>(outcome);
     if (decided) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});

@@ -98,7 +98,7 @@ std::vector<Order> CatalogState::unconfirmed(OrderNumber until, std::size_t limi
 }
 
 std::size_t CatalogState::unconfirmed_count() const {
-    return impl_->sales.unconfirmed().size();
+    return impl_->sales.unconfirmed().size() + impl_->journal.waiting_count();
 }
 
 OrderNumber CatalogState::first_unconfirmed() const {
@@ -111,6 +111,44 @@ OrderNumber CatalogState::last_order() const {
 
 bool CatalogState::waits_for_order_number() const {
     return impl_->is_waiting();
+}
+
+JournalStatus CatalogState::journal() const {
+    const ShopRow& shop = impl_->shop;
+    return {shop.journal, shop.opening != ItemId{}, impl_->journal.confirmed(), impl_->journal.head(),
+            shop.restored};
+}
+
+std::size_t CatalogState::journal_bytes() const {
+    return impl_->journal.waiting_bytes();
+}
+
+JournalPage CatalogState::waiting_entries(EntryNumber after) const {
+    return impl_->journal.waiting_after(after);
+}
+
+JournalPage CatalogState::confirmed_entries(const std::vector<base::Row>& rows, EntryNumber after) {
+    JournalPage all;
+    Cursor end;
+    std::size_t bytes = 0;
+    for (const base::Row& row : rows) {
+        const auto stored =
+            record::RowReader({"confirmed_entries", record::columns_of<PageRow>}, row).record<PageRow>();
+        JournalPage page = record::decode<JournalPage>(stored.page).value();
+        page.drop_until(after);
+        if (all.entries.empty()) all.after = end = page.after;
+        if (page.after != end) break; // the entries between them were taken over
+        end = page.end();
+        for (std::string& entry : page.entries) {
+            if (all.entries.size() == JournalPage::entries_max || bytes >= JournalPage::bytes_max) return all;
+            bytes += all.entries.emplace_back(std::move(entry)).size();
+        }
+    }
+    return all;
+}
+
+bool CatalogState::keeps_entries() const {
+    return impl_->shop.forgotten < impl_->shop.confirmed;
 }
 
 std::size_t CatalogState::outcome_count() const {
@@ -132,7 +170,8 @@ std::uint64_t CatalogState::sales_bytes() const {
 std::optional<KeyAge> CatalogState::key_age() const {
     const ShopRow& shop = impl_->shop;
     if (!shop.age_seconds) return std::nullopt;
-    return KeyAge{shop.age_sales.value_or(OrderNumber{}), shop.age_outcomes.value_or(0), *shop.age_seconds};
+    return KeyAge{shop.age_sales.value_or(OrderNumber{}), shop.age_outcomes.value_or(0), *shop.age_seconds,
+                  shop.age_entries};
 }
 
 bool CatalogState::hashes_keys() const {
@@ -148,9 +187,11 @@ bool CatalogState::crowded_by_refusals() const {
 }
 
 ForgetKeys CatalogState::forgettable(const ForgetKeys& until, std::size_t limit) const {
+    const EntryNumber entries = std::min(until.entries, impl_->shop.confirmed);
     return {impl_->sales.forgettable(until.sales, limit),
             impl_->outcomes.forgettable(RememberedOutcomes::Kind::refusal, until.refusals, limit),
-            impl_->outcomes.forgettable(RememberedOutcomes::Kind::change, until.changes, limit)};
+            impl_->outcomes.forgettable(RememberedOutcomes::Kind::change, until.changes, limit),
+            entries > impl_->shop.forgotten ? entries : EntryNumber{}};
 }
 
 void CatalogState::check_invariants() const {

@@ -1,5 +1,6 @@
 #include <bookstore/shop/order_state.hpp>
 
+#include <unordered_map>
 #include <utility>
 
 #include <boost/icl/interval_set.hpp>
@@ -71,9 +72,118 @@ private:
     bool changed_ = false;
 };
 
+struct EntryRow {
+    static constexpr std::size_t order_column = 3;
+
+    EntryNumber number{};
+    base::WallTime at{};
+    std::string_view type;
+    OrderNumber order{};
+    std::uint64_t hash = 0;
+    std::string details;
+    static constexpr auto fields() {
+        using E = EntryRow;
+        return list(field("number", &E::number, {.min = 1, .max = entry_number_max}), field("at", &E::at),
+                    field("type", &E::type), field("order_number", &E::order, {.indexed = true}),
+                    field("hash", &E::hash), field("details", &E::details, {.free_text = true}));
+    }
+};
+
+struct Movement {
+    static constexpr std::size_t item_column = 1;
+    static constexpr std::int64_t per_entry = 1'024;
+
+    std::int64_t id = 0;
+    ItemId item{};
+    std::int64_t delta = 0;
+    static constexpr auto fields() {
+        return list(field("id", &Movement::id), field("item", &Movement::item, {.indexed = true}),
+                    field("delta", &Movement::delta));
+    }
+};
+static_assert(EntryDetails::stock_max < Movement::per_entry &&
+              entry_number_max <= INT64_MAX / Movement::per_entry);
+
+struct StockRow {
+    ItemId item{};
+    std::int64_t copies = 0;
+    static constexpr auto fields() {
+        return list(field("item", &StockRow::item), field("copies", &StockRow::copies));
+    }
+};
+
+struct CursorRow {
+    EntryNumber number{};
+    std::uint64_t hash = 0, digest = 0;
+    static constexpr auto fields() {
+        return list(field("number", &CursorRow::number, {.min = 1, .max = entry_number_max}),
+                    field("hash", &CursorRow::hash), field("digest", &CursorRow::digest));
+    }
+};
+
+/// Wraps around instead of overflowing: only a damaged log has such deltas.
+std::int64_t wrapping_sum(std::int64_t a, std::int64_t b, bool subtract = false) {
+    const auto other = static_cast<std::uint64_t>(b);
+    return static_cast<std::int64_t>(static_cast<std::uint64_t>(a) + (subtract ? 0 - other : other));
+}
+
 } // namespace
 
 struct OrderState::Impl {
+    OrderOutcome apply(const FollowJournal& command) {
+        std::vector<StoredEntry> entries;
+        entries.reserve(command.page.entries.size());
+        Cursor end = command.page.after;
+        for (const std::string& bytes : command.page.entries) {
+            auto entry = decode_entry(bytes);
+            if (!entry) throw base::UnknownCommand(encode(command));
+            if (entry->number <= end.number || number(entry->number) > entry_number_max)
+                return InvalidCommand{};
+            end = end.next(bytes);
+            entries.push_back({std::move(*entry), end.hash});
+        }
+        const bool follows = command.page.after == Cursor{cursor.number, cursor.hash};
+        const bool restores = !entries.empty() && entries.front().entry.kept == cursor.number &&
+                              entries.front().entry.number > cursor.number;
+        if (!follows && !restores && !MUTANT("applies-entry-twice")) return InvalidCommand{};
+        for (StoredEntry& stored : entries) {
+            if (MUTANT("skips-entry") && number(stored.entry.number) % 16 == 0 && &stored != &entries.back())
+                continue;
+            complete(stored.entry, command.at);
+            store(stored);
+        }
+        return Done{};
+    }
+
+    /// Records the order of an entry, and sets what the catalog could not know.
+    void complete(Entry& entry, base::WallTime now) {
+        if (entry.type == entry_type::order_placed) {
+            apply(RecordOrder{{entry.order, std::exchange(entry.key, {}), entry.at,
+                               std::exchange(entry.lines, {}), entry.total.value_or(0)}});
+        } else if (entry.type == entry_type::stock_opened) {
+            // After a gap the journal explains a part of the stock already.
+            for (StockDelta& change : entry.stock)
+                if (const StockRow* known = stock.find(change.item))
+                    change.delta = wrapping_sum(change.delta, known->copies, true);
+        }
+        if (entry.at == base::WallTime{}) entry.at = now;
+    }
+
+    void store(const StoredEntry& stored) {
+        const Entry& entry = stored.entry;
+        journal.put({entry.number, entry.at, entry.type, entry.order, stored.hash,
+                     record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written)});
+        std::int64_t id = static_cast<std::int64_t>(entry.number) * Movement::per_entry;
+        for (const auto& [item, delta] : entry.stock) {
+            movements.put({id++, item, delta});
+            const StockRow* known = stock.find(item);
+            stock.put({item, wrapping_sum(known == nullptr ? 0 : known->copies, delta)});
+        }
+        if (entry.book && entry.items().size() > entry.stock.size()) movements.put({id, entry.book->id, 0});
+        cursor.number = entry.number;
+        cursor.hash = stored.hash;
+    }
+
     OrderOutcome apply(const RecordOrder& command) {
         if (record::check(command.order)) return InvalidCommand{};
         SaleRow row = SaleRow::of(command.order);
@@ -89,6 +199,12 @@ struct OrderState::Impl {
     record::Tables tables;
     RecordedNumbers recorded{tables};
     record::Archive<SaleRow> orders{tables, {orders_table, "orders"}, &recorded.orders_digest};
+    CursorRow cursor;
+    record::Numbers<CursorRow> cursor_rows{tables, {cursor_table, "cursor", journal_level}, cursor};
+    record::Archive<EntryRow> journal{tables, {journal_table, "journal", journal_level}, &cursor.digest};
+    record::Archive<Movement> movements{
+        tables, {movements_table, "movements", journal_level}, &cursor.digest};
+    record::Table<StockRow, std::unordered_map> stock{tables, {stock_table, "stock", journal_level}};
 };
 
 OrderState::OrderState() : impl_(std::make_unique<Impl>()) {}
@@ -105,7 +221,18 @@ OrderOutcome OrderState::apply(const OrderCommand& command) {
 }
 
 std::optional<std::uint64_t> OrderState::feature_level_of(std::string_view command) const {
-    return record::feature_level_of<OrderCommand>(command);
+    OrderCommand decoded;
+    record::Decoder decoder;
+    if (!decoder.decode(command, decoded)) return std::nullopt;
+    std::uint64_t level = decoder.feature_level();
+    if (const auto* follow = std::get_if<FollowJournal>(&decoded)) {
+        for (const std::string& entry : follow->page.entries) {
+            const auto needed = record::feature_level_of<Entry>(entry);
+            if (!needed) return std::nullopt;
+            level = std::max(level, *needed);
+        }
+    }
+    return level;
 }
 
 std::shared_ptr<void> OrderState::clear() {
@@ -131,6 +258,55 @@ bool OrderState::is_recorded(OrderNumber number) const {
 
 std::vector<OrderRange> OrderState::recorded(OrderNumber first, std::size_t limit) const {
     return impl_->recorded.ranges(first, limit);
+}
+
+Cursor OrderState::cursor() const {
+    return {impl_->cursor.number, impl_->cursor.hash};
+}
+
+void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber last_order,
+                         EntryNumber last_entry) {
+    // No default: a new table does not compile until it has its rule here.
+    switch (static_cast<Table>(table)) {
+    case orders_table:
+        if (Order order = order_of(row); order.number <= last_order)
+            impl_->apply(RecordOrder{std::move(order)});
+        return;
+    case journal_table:
+        if (const StoredEntry stored = entry_of(row); stored.entry.number <= last_entry) impl_->store(stored);
+        return;
+    case recorded_table:
+    case movements_table:
+    case stock_table:
+    case cursor_table:
+        return; // these follow from the others
+    }
+}
+
+base::Selection OrderState::select_entries(EntryNumber after, std::size_t limit, OrderNumber order) {
+    return {journal_table, static_cast<std::int64_t>(after), limit,
+            order == OrderNumber{} ? 0 : EntryRow::order_column, static_cast<std::int64_t>(order)};
+}
+
+base::Selection OrderState::select_movements(EntryNumber after, std::size_t limit, ItemId item) {
+    return {movements_table,
+            static_cast<std::int64_t>(after) * Movement::per_entry + (Movement::per_entry - 1), limit,
+            Movement::item_column, static_cast<std::int64_t>(item)};
+}
+
+StoredEntry OrderState::entry_of(const base::Row& row) {
+    const base::Table table{"journal", record::columns_of<EntryRow>};
+    record::RowReader in(table, row);
+    const auto stored = in.record<EntryRow>();
+    auto details = record::parse_json<EntryDetails>(stored.details, record::Source::own);
+    if (!details.value || std::cmp_greater(details.value->stock.size(), EntryDetails::stock_max))
+        in.reject("is not in its format");
+    return {{std::move(*details.value), stored.number, stored.at, std::string(stored.type), stored.order},
+            stored.hash};
+}
+
+EntryNumber OrderState::entry_of_movement(const base::Row& row) {
+    return EntryNumber{static_cast<std::uint64_t>(std::get<std::int64_t>(row.front()) / Movement::per_entry)};
 }
 
 Order OrderState::order_of(const base::Row& row) {

@@ -102,6 +102,16 @@ void RememberedOutcomes::forget(Kind kind, std::uint64_t until) {
     }
 }
 
+void RememberedOutcomes::erase(std::string_view key) {
+    for (Store* from : {&refusals_, &changes_}) {
+        const Record* found = find(*from, key);
+        if (found == nullptr) continue;
+        const Record old = *found;
+        erase(*from, old);
+        from->release(old.outcome);
+    }
+}
+
 void RememberedOutcomes::insert(Store& into, const Record& record) {
     into.records.push_back(record);
     if (record.number > reported_) ++added_;

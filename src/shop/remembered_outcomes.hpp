@@ -55,6 +55,7 @@ public:
     /// A refusal was repeated: it becomes as recent as a new one.
     void renew_refusal(std::string_view key);
     void forget(Kind kind, std::uint64_t until);
+    void erase(std::string_view key); ///< if it is remembered
 
     /// Aborts when the outcomes are inconsistent.
     void check_invariants() const;

@@ -40,6 +40,12 @@ struct ShopRow {
     bool quoted_keys = false;
     std::optional<OrderNumber> age_sales;
     std::optional<std::uint64_t> age_outcomes, age_seconds;
+    EntryNumber age_entries{};
+    bool journal = false;
+    EntryNumber confirmed{}, forgotten{}, restored{};
+    std::uint64_t confirmed_hash = 0;
+    ItemId opening{};
+    std::uint64_t opening_change = 0;
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -52,7 +58,12 @@ struct ShopRow {
                     field("changes", &S::changes, counter), field("memory", &S::memory, {.min = 1}),
                     field("hash_keys", &S::hash_keys, flag), field("quoted_keys", &S::quoted_keys, flag),
                     field("age_sales", &S::age_sales, aged), field("age_outcomes", &S::age_outcomes, aged),
-                    field("age_seconds", &S::age_seconds, {.min = 0, .max = age_seconds_max}));
+                    field("age_seconds", &S::age_seconds, {.min = 0, .max = age_seconds_max}),
+                    field("age_entries", &S::age_entries, counter), field("journal", &S::journal, flag),
+                    field("confirmed", &S::confirmed, counter), field("confirmed_hash", &S::confirmed_hash),
+                    field("forgotten", &S::forgotten, counter), field("restored", &S::restored, counter),
+                    field("opening", &S::opening, item_rules),
+                    field("opening_change", &S::opening_change, counter));
     }
 };
 

@@ -38,10 +38,22 @@ OrderNumber Sales::forgettable(OrderNumber until, std::size_t limit) const {
 
 // ---- Changes ----
 
-void Sales::add(const Order& sale) {
-    unconfirmed_bytes_ += bytes_of(unconfirmed_.put(SaleRow::of(sale)));
-    insert({sale.number, base::hash64(sale.key)});
+void Sales::add(OrderNumber number, std::string_view key) {
+    shop_.orders = std::max(shop_.orders, number);
+    const OrderNumber before{shop::number(number) - 1};
+    if (number == OrderNumber{} || key.empty() || !keys_.after(before).empty()) return;
+    if (shop_.open == ShopRow::Open::waiting) erase(key); // it had expired, and was used again
+    reported_ = std::min(reported_, before);
+    insert({number, base::hash64(key)});
     ++new_keys_;
+}
+
+void Sales::erase(std::string_view key) {
+    if (const SoldKey* found = keys_.find(as_key(base::hash64(key)))) erase(*found);
+}
+
+void Sales::keep_unconfirmed(const Order& sale) {
+    unconfirmed_bytes_ += bytes_of(unconfirmed_.put(SaleRow::of(sale)));
 }
 
 void Sales::confirm(OrderRange recorded) {

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// What the catalog group remembers of its sales: those without a confirmed order whole, of the others only
-/// the idempotency key. The order group has the rest.
+/// What the catalog group remembers of its sales: their idempotency keys. The journal has the rest.
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -45,8 +45,11 @@ public:
     /// See CatalogState::forgettable(); 0: none.
     OrderNumber forgettable(OrderNumber until, std::size_t limit) const;
 
-    /// Keeps a sale with a new key, and a number above all others.
-    void add(const Order& sale);
+    /// Remembers the key of a sale, unless it is empty or a later sale has one.
+    void add(OrderNumber number, std::string_view key);
+    void erase(std::string_view key);
+    /// Without a journal, a sale stays whole until its order is recorded.
+    void keep_unconfirmed(const Order& sale);
     void confirm(OrderRange recorded);
     /// Keeps the key of an unconfirmed sale, and all after it.
     void forget(OrderNumber until);

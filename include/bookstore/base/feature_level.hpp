@@ -13,6 +13,7 @@ namespace bookstore::base {
 ///   3: the command KeyAge
 ///   4: the command HashKeys
 ///   5: the commands SellAtTotal and MatchQuotedKeys; purchases with an expected total
-inline constexpr std::uint64_t feature_level = 5;
+///   6: the journal
+inline constexpr std::uint64_t feature_level = 6;
 
 } // namespace bookstore::base

@@ -1,8 +1,8 @@
 #pragma once
 /// \file
 /// A backup of the shop: one SQLite file with the tables of both groups, and a table `backup` that says which
-/// versions they are. The part of the orders is begun after that of the catalog has ended, so it has the
-/// order of every confirmed sale. It may also have later orders, which are not restored: their copies are in
+/// versions they are. The part of the orders is begun after that of the catalog has ended, so it has every
+/// confirmed sale and every entry. It may also have later ones, which are not restored: their copies are in
 /// stock in the catalog's part.
 #include <cstdint>
 #include <filesystem>

@@ -42,10 +42,14 @@ inline constexpr rpc::Method lease{0x1002};
 inline constexpr rpc::Method invalidate{0x1003};
 // catalog leader → frontend, one-way: NewLeader
 inline constexpr rpc::Method new_leader{0x1004};
+// order replica → catalog leader: FetchJournal → FetchJournalAnswer
+inline constexpr rpc::Method fetch_journal{0x1005};
 // frontend → any order replica: Purchases → PurchaseAnswers
 inline constexpr rpc::Method purchase{0x2000};
 // frontend → any order replica: FindOrderRequest → FindOrderAnswer
 inline constexpr rpc::Method find_order{0x2001};
+// frontend → any order replica: ReadJournal → ReadJournalAnswer
+inline constexpr rpc::Method read_journal{0x2002};
 } // namespace method
 
 /// A read of the catalogue. Equal requests have the same cache_key().
@@ -228,6 +232,64 @@ struct FindOrderRequest {
 struct FindOrderAnswer {
     std::optional<shop::Order> order;
     static constexpr auto fields() { return list(&FindOrderAnswer::order); }
+};
+
+struct FetchJournal {
+    /// The follower asks for the entries with higher numbers. Nothing: a reader asks for the head.
+    std::optional<shop::Cursor> after;
+    static constexpr auto fields() { return list(&FetchJournal::after); }
+};
+
+struct FetchJournalAnswer {
+    std::uint64_t level = 0; ///< the feature level of the catalog group
+    bool waiting = false;    ///< CatalogState::waits_for_order_number()
+    shop::OrderNumber last_order{};
+    shop::JournalStatus journal;
+    shop::JournalPage page; ///< begins at another cursor than the one asked for if the catalog lacks that
+    static constexpr auto fields() {
+        using A = FetchJournalAnswer;
+        return list(&A::level, &A::waiting, &A::last_order, &A::journal, &A::page);
+    }
+};
+
+/// An entry for readers. Frontends pass its JSON on, so they need not know the fields of later releases.
+struct ShownEntry {
+    shop::EntryNumber number{};
+    shop::OrderNumber order{};
+    std::vector<shop::ItemId> items;
+    std::optional<shop::EntryNumber> kept; ///< of shop.restored
+    std::string json;
+    static constexpr auto fields() {
+        using E = ShownEntry;
+        return list(&E::number, &E::order, &E::items, &E::kept, &E::json);
+    }
+};
+
+struct ReadJournal {
+    static constexpr std::uint64_t limit_max = 1'000;
+
+    shop::EntryNumber after{};
+    std::uint64_t limit = 0;
+    shop::ItemId item{};       ///< 0: any
+    shop::OrderNumber order{}; ///< 0: any
+    /// Waits this long, and at most half the call's time, for any entry after `after`, selected or not.
+    std::uint32_t wait_ms = 0;
+    static constexpr auto fields() {
+        using R = ReadJournal;
+        return list(&R::after, &R::limit, &R::item, &R::order, &R::wait_ms);
+    }
+
+    /// By `item` and `order`.
+    bool selects(const ShownEntry& entry) const;
+};
+
+struct ReadJournalAnswer {
+    std::vector<ShownEntry> entries; ///< fewer than the limit when they are large
+    shop::EntryNumber next{};        ///< all selected entries up to this one are in `entries`
+    shop::EntryNumber last{};        ///< of the journal; it may be below `after`
+    static constexpr auto fields() {
+        return list(&ReadJournalAnswer::entries, &ReadJournalAnswer::next, &ReadJournalAnswer::last);
+    }
 };
 
 /// The answer to `purchase` after the order server has answered `repeated`, and `found` is the order that it

@@ -1,6 +1,7 @@
 #pragma once
 /// \file
-/// The catalog group's state machine: books, stock, and sales that the order group has yet to record.
+/// The catalog group's state machine: books, stock, keys, and the entries that the order group has yet to
+/// store.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -34,6 +35,9 @@ enum CatalogTable : std::uint8_t {
     sold_keys_table,
     outcomes_table,
     shop_table,
+    waiting_entries_table,
+    confirmed_entries_table,
+    former_books_table,
 };
 
 struct Catalog;
@@ -45,11 +49,12 @@ struct Catalog;
 ///   books(id, title, topic, cost, stock, sold, received, version)
 ///       received = stock + sold, counted separately as a check
 ///   sales(number, key, at, total, lines)
-///       sales whose order is perhaps not recorded yet, under the number of the order. `lines` has a line of
-///       text per item, e.g. "3 x 2 @ 300 Xen and the Art of Surviving Graduate School" (item x quantity @
+///       sales before the journal whose order is perhaps not recorded yet, by its number. `lines` has a line
+///       of text per item, e.g. "3 x 2 @ 300 Xen and the Art of Surviving Graduate School" (item x quantity @
 ///       cost title)
 ///   confirmed_sales(number, key, at, total, lines)
-///       the other sales that are remembered. For `restore`, if the order group has lost their orders.
+///       the other sales before the journal that are remembered. For `restore`, if the order group has lost
+///       their orders.
 ///   sold_keys(number, hash)
 ///       XXH3 of the idempotency key of each remembered sale, confirmed or not
 ///   outcomes(number, key, at, kind, outcome)
@@ -59,16 +64,30 @@ struct Catalog;
 ///       rounded down to the hour.
 ///   shop(name, value)
 ///       parts     loaded parts of the first catalogue
-///       open      1 when it is complete; 2 while nothing is sold, until ContinueOrders
+///       open      1 when it is complete; 2 while nothing is sold, until ContinueOrders or ResumeJournal
 ///       orders    number of the last sale
 ///       outcomes  number of the last row of `outcomes`
 ///       changes   last change number
 ///       memory    limit for remembered outcomes in bytes
 ///       hash_keys 1 after HashKeys
 ///       quoted_keys 1 after MatchQuotedKeys
-///       age_sales, age_outcomes, age_seconds   the last KeyAge
+///       age_sales, age_outcomes, age_seconds, age_entries   the last KeyAge
+///       journal   1 when the journal has started
+///       confirmed, confirmed_hash   the cursor that the order group has confirmed
+///       forgotten the last entry that has left the disk
+///       restored  the last shop.restored
+///       opening, opening_change   books from this id on with at most this version lack their stock.opened
+///   waiting_entries(number, hash, entry)
+///       entries that the order group perhaps does not have yet, encoded
+///   confirmed_entries(last, page)
+///       the others of the retention time, in encoded pages. For an order group that has lost them.
+///   former_books(version, book)
+///       the last books that had another title or topic, for the outcomes of repeated changes
 class CatalogState final : public record::Machine {
 public:
+    /// When waiting entries take this much memory, decisions get MemoryFull.
+    static constexpr std::size_t journal_bytes_max = 64u << 20;
+
     /// `observer` may be null, and outlives the state.
     explicit CatalogState(InventoryObserver* observer = nullptr);
     ~CatalogState() override;
@@ -95,11 +114,24 @@ public:
 
     /// At most `limit` sales with numbers up to `until` whose orders are perhaps not recorded yet, by number.
     std::vector<Order> unconfirmed(OrderNumber until, std::size_t limit) const;
-    std::size_t unconfirmed_count() const;
+    std::size_t unconfirmed_count() const; ///< of those sales, and of waiting entries
     OrderNumber first_unconfirmed() const; ///< 0: none
     OrderNumber last_order() const;        ///< number of the last sale
-    /// Nothing is sold until ContinueOrders.
+    /// Nothing is sold until ContinueOrders or ResumeJournal.
     bool waits_for_order_number() const;
+    /// It waits, and the order group may have later entries. Nothing is changed or shown meanwhile.
+    bool may_be_outdated() const { return waits_for_order_number() && journal().started; }
+
+    JournalStatus journal() const;
+    std::size_t journal_bytes() const; ///< of waiting entries
+    /// The waiting entries after the one with the number `after`; from the first, if none has it. An empty
+    /// page at the head when `after` is not below it.
+    JournalPage waiting_entries(EntryNumber after) const;
+    /// The first consecutive entries above `after` in `rows` of the table confirmed_entries. Throws
+    /// std::runtime_error when a row is invalid.
+    static JournalPage confirmed_entries(const std::vector<base::Row>& rows, EntryNumber after);
+    /// The disk has confirmed entries.
+    bool keeps_entries() const;
 
     /// Remembered purchases, refusals and keyed changes.
     std::size_t outcome_count() const;

@@ -58,6 +58,14 @@ struct SellAtTotal {
     bool operator==(const SellAtTotal&) const = default;
 };
 
+/// Who asked for a change, and when: for its entry in the journal.
+struct Author {
+    std::string name; ///< empty: no administrator is configured
+    base::WallTime at{};
+    static constexpr auto fields() { return list(&Author::name, &Author::at); }
+    bool operator==(const Author&) const = default;
+};
+
 /// Idempotency key and precondition of a change to a book.
 struct ChangeTerms {
     /// The change is made once per key. Empty: no key.
@@ -65,7 +73,11 @@ struct ChangeTerms {
     base::WallTime at{}; ///< when the change was requested, for operators; only with a key
     /// If set, the change is made only when the book's change number is in this list. Only Update encodes it.
     std::optional<std::vector<std::uint64_t>> expected = {};
-    static constexpr auto fields() { return list(&ChangeTerms::key, &ChangeTerms::at); }
+    Author author = {};
+    static constexpr auto fields() {
+        return list(&ChangeTerms::key, &ChangeTerms::at,
+                    field(&ChangeTerms::author, {.since = journal_level}));
+    }
 
     bool operator==(const ChangeTerms&) const = default;
 
@@ -121,8 +133,10 @@ struct ForgetKeys {
     OrderNumber sales{};
     std::uint64_t refusals = 0;
     std::uint64_t changes = 0;
+    EntryNumber entries{}; ///< confirmed entries of the journal leave the disk
     static constexpr auto fields() {
-        return list(&ForgetKeys::sales, &ForgetKeys::refusals, &ForgetKeys::changes);
+        return list(&ForgetKeys::sales, &ForgetKeys::refusals, &ForgetKeys::changes,
+                    field(&ForgetKeys::entries, {.since = journal_level}));
     }
 
     bool operator==(const ForgetKeys&) const = default;
@@ -137,7 +151,11 @@ struct KeyAge {
     OrderNumber sales{};
     std::uint64_t outcomes = 0;
     std::uint64_t seconds = 0;
-    static constexpr auto fields() { return list(&KeyAge::sales, &KeyAge::outcomes, &KeyAge::seconds); }
+    EntryNumber entries{};
+    static constexpr auto fields() {
+        return list(&KeyAge::sales, &KeyAge::outcomes, &KeyAge::seconds,
+                    field(&KeyAge::entries, {.since = journal_level}));
+    }
 
     bool operator==(const KeyAge&) const = default;
 };
@@ -171,7 +189,7 @@ struct LimitMemory {
 /// The first command of a restored or recovered group. The former group may have used change numbers above
 /// `last_known` for changes that were lost. So numbering continues at `next`, which is above all of them, and
 /// books with a number above `last_known` get new numbers. Order numbers may be in use, too: nothing is sold
-/// until ContinueOrders.
+/// until ContinueOrders or ResumeJournal.
 struct RenumberChanges {
     std::uint64_t last_known = 0;
     std::uint64_t next = 1;
@@ -180,7 +198,7 @@ struct RenumberChanges {
     bool operator==(const RenumberChanges&) const = default;
 };
 
-/// Opens the sale: the order group has used no number from `next` on.
+/// Opens the sale: the order group has used no number from `next` on. Only without a journal.
 struct ContinueOrders {
     OrderNumber next{};
     static constexpr auto fields() { return list(&ContinueOrders::next); }
@@ -188,9 +206,60 @@ struct ContinueOrders {
     bool operator==(const ContinueOrders&) const = default;
 };
 
+/// From now on each decision appends an entry. The first ones open the stock and enter the unconfirmed sales.
+struct StartJournal {
+    static constexpr std::uint64_t feature_level = journal_level;
+    base::WallTime at{};
+    static constexpr auto fields() { return list(&StartJournal::at); }
+    bool operator==(const StartJournal&) const = default;
+};
+
+/// Appends stock.opened for the next books that have none.
+struct OpenStock {
+    static constexpr std::uint64_t feature_level = journal_level;
+    base::WallTime at{};
+    static constexpr auto fields() { return list(&OpenStock::at); }
+    bool operator==(const OpenStock&) const = default;
+};
+
+/// The order group has the entries up to `cursor`.
+struct ConfirmJournal {
+    static constexpr std::uint64_t feature_level = journal_level;
+    Cursor cursor;
+    static constexpr auto fields() { return list(&ConfirmJournal::cursor); }
+    bool operator==(const ConfirmJournal&) const = default;
+};
+
+/// Gives a recovered or restored catalog the order group's entries after its confirmed ones. They replace
+/// waiting entries that differ.
+struct TakeOver {
+    static constexpr std::uint64_t feature_level = journal_level;
+    Cursor after;
+    std::vector<StoredEntry> entries; ///< with the keys that have not expired
+    static constexpr auto fields() { return list(&TakeOver::after, &TakeOver::entries); }
+    bool operator==(const TakeOver&) const = default;
+};
+
+/// Appends shop.restored, and opens the sale. Opens the stock again unless the order group's journal explains
+/// it.
+struct ResumeJournal {
+    static constexpr std::uint64_t feature_level = journal_level;
+    Cursor after;           ///< of the order group
+    EntryNumber restored{}; ///< JournalStatus::restored, so that a late or repeated command changes nothing
+    EntryNumber first{};    ///< of the new entry
+    OrderNumber next_order{};
+    base::WallTime at{};
+    static constexpr auto fields() {
+        return list(&ResumeJournal::after, &ResumeJournal::restored, &ResumeJournal::first,
+                    &ResumeJournal::next_order, &ResumeJournal::at);
+    }
+    bool operator==(const ResumeJournal&) const = default;
+};
+
 using CatalogCommand =
     std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory, RenumberChanges,
-                 ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys>;
+                 ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
+                 ConfirmJournal, TakeOver, ResumeJournal>;
 
 // ---- Commands of the order group ----
 
@@ -202,7 +271,17 @@ struct RecordOrder {
     bool operator==(const RecordOrder&) const = default;
 };
 
-using OrderCommand = std::variant<RecordOrder>;
+/// Stores the entries, and the orders that they place. InvalidCommand unless the page follows the group's
+/// cursor, or begins with a shop.restored that keeps the entries up to there.
+struct FollowJournal {
+    static constexpr std::uint64_t feature_level = journal_level;
+    JournalPage page;
+    base::WallTime at{}; ///< for entries that have no time
+    static constexpr auto fields() { return list(&FollowJournal::page, &FollowJournal::at); }
+    bool operator==(const FollowJournal&) const = default;
+};
+
+using OrderCommand = std::variant<RecordOrder, FollowJournal>;
 
 // ---- record::encode() and record::decode(), compiled once ----
 

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The order group's state machine: the recorded orders.
+/// The order group's state machine: the orders and the journal.
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -14,8 +14,8 @@
 
 namespace bookstore::shop {
 
-/// Orders are in the store, not in memory: this knows which numbers are recorded, and holds the orders that
-/// are not stored yet.
+/// Orders and entries are in the store, not in memory: this knows which orders are recorded, the cursor and
+/// the stock of each book, and holds the rows that are not stored yet.
 ///
 /// Thread: the event loop.
 ///
@@ -24,10 +24,26 @@ namespace bookstore::shop {
 ///       `lines` as in the catalog's table of sales
 ///   recorded(id, numbers, digest)
 ///       one row: the numbers in `orders`, e.g. "1-1204 1207-1207", and the sum of the rows' hashes
+///   journal(number, at, type, order_number, hash, details)
+///       `details` is JSON. The key and the lines of an order are in `orders` only.
+///   movements(id, item, delta)
+///       a row for each book in each entry; `id` is 1024 times the entry's number, plus the position in it
+///   stock(item, copies)
+///       the sum of the item's deltas
+///   cursor(name, value)
+///       number, hash   of the last entry
+///       digest         the sum of the hashes of the rows in `journal` and `movements`
 class OrderState final : public record::Machine {
 public:
     /// Indexes into tables().
-    enum Table : std::uint8_t { orders_table, recorded_table };
+    enum Table : std::uint8_t {
+        orders_table,
+        recorded_table,
+        journal_table,
+        movements_table,
+        stock_table,
+        cursor_table
+    };
 
     OrderState();
     ~OrderState() override;
@@ -42,8 +58,21 @@ public:
     bool is_recorded(OrderNumber number) const;
     /// At most `limit` ranges of recorded numbers from `first` on.
     std::vector<OrderRange> recorded(OrderNumber first, std::size_t limit) const;
-    /// A row of `orders`. Throws std::runtime_error when it is invalid.
+    Cursor cursor() const;
+
+    /// Fills an empty state with the rows of a backup, each table by key, without what follows the catalog's
+    /// `last_order` and `last_entry`. Throws std::runtime_error when a row is invalid.
+    void restore(std::uint8_t table, const base::Row& row, OrderNumber last_order, EntryNumber last_entry);
+
+    /// Rows of `journal`: of one order, unless that is 0.
+    static base::Selection select_entries(EntryNumber after, std::size_t limit, OrderNumber order = {});
+    /// Rows of `movements`.
+    static base::Selection select_movements(EntryNumber after, std::size_t limit, ItemId item);
+
+    // These read a row of their table, and throw std::runtime_error when it is invalid.
     static Order order_of(const base::Row& row);
+    static StoredEntry entry_of(const base::Row& row);
+    static EntryNumber entry_of_movement(const base::Row& row);
 
 private:
     const record::Tables& contents() const override;

@@ -5,7 +5,7 @@
 
 #include <variant>
 
-#include <bookstore/shop/order.hpp>
+#include <bookstore/shop/journal.hpp>
 
 namespace bookstore::shop {
 
@@ -40,8 +40,10 @@ struct Sold {
     std::vector<SoldLine> lines;
     std::int64_t total = 0;
     base::WallTime at{};
+    EntryNumber entry{}; ///< 0: there is no journal yet, so the caller records the order
     static constexpr auto fields() {
-        return list(&Sold::number, field(&Sold::lines, lines_rules), &Sold::total, &Sold::at);
+        return list(&Sold::number, field(&Sold::lines, lines_rules), &Sold::total, &Sold::at,
+                    field(&Sold::entry, {.since = journal_level}));
     }
 
     bool operator==(const Sold&) const = default;
@@ -125,20 +127,20 @@ struct IdTaken {
         return {409, "id-taken", "There is a book with this id already. Without an id it gets the next one."};
     }
 };
-/// The first catalogue is not loaded completely, or a recovered group waits for ContinueOrders.
+/// The first catalogue is not loaded completely, or a recovered group waits for the order group.
 struct NotReady {
     static constexpr auto fields() { return list(); }
     bool operator==(const NotReady&) const = default;
     Refusal refusal() const { return {503, "", "The shop is not open yet."}; }
 };
-/// The memory for remembered outcomes is full, so the request was not decided.
+/// The memory for remembered outcomes or for waiting entries is full, so the request was not decided.
 struct MemoryFull {
     static constexpr auto fields() { return list(); }
     bool operator==(const MemoryFull&) const = default;
     Refusal refusal() const {
         return {503, "",
-                "Too many changes with an Idempotency-Key are remembered; nothing was changed. Send it "
-                "without a key, or later."};
+                "Too many changes with an Idempotency-Key are remembered, or too many wait for the order "
+                "servers; nothing was changed. Send it later."};
     }
 };
 /// The book's change number is not an expected one. Nothing changed; the key can be used again.

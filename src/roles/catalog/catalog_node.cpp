@@ -12,6 +12,7 @@
 
 #include "roles/backup_routes.hpp"
 #include "roles/catalog/invalidation_barrier.hpp"
+#include "roles/catalog/journal_source.hpp"
 #include "roles/catalog/maintenance.hpp"
 #include "roles/catalog/query_service.hpp"
 #include "roles/change_route.hpp"
@@ -23,6 +24,14 @@ namespace {
 
 using base::Errc;
 using boost::asio::awaitable;
+
+/// A catalog that waits after a restore or a recovery may have entries that the order group will replace.
+awaitable<base::result<std::uint64_t>> barrier_unless_waiting(CatalogReplica& replica,
+                                                              base::TimePoint deadline) {
+    const auto reached = co_await replica.read_barrier(deadline);
+    if (reached && replica.state().may_be_outdated()) co_return Errc::not_ready;
+    co_return reached;
+}
 
 class CatalogNode final : public Node {
 public:
@@ -39,7 +48,9 @@ private:
         Serving(const NodeContext& context, CatalogReplica& replica, const catalog::TitleIndex& titles)
             : queries(context, replica, titles.text()),
               maintenance(context, replica),
-              backups(context, replica, context.config.data_dir / "catalog", replica.state().tables()) {}
+              backups(context, replica, context.config.data_dir / "catalog", replica.state().tables()) {
+            backups.use_barrier(std::bind_front(&barrier_unless_waiting, std::ref(replica)));
+        }
 
         catalog::QueryService queries;
         catalog::CatalogMaintenance maintenance;
@@ -62,6 +73,7 @@ private:
     GroupDisk disk_;
     catalog::InvalidationBarrier barrier_;
     CatalogReplica replica_;
+    catalog::JournalSource journal_{context_.scheduler, replica_};
     std::unique_ptr<Serving> serving_;
 };
 
@@ -78,10 +90,12 @@ CatalogNode::CatalogNode(const NodeContext& context, const OpenDisk& open_disk)
 }
 
 void CatalogNode::start() {
-    // The tie-breaker answers these two as well: while it leads, no other member can.
+    // The tie-breaker answers these three as well: while it leads, no other member can.
     serve<LeaseRequest>(context_.transport, method::lease, std::bind_front(&CatalogNode::grant_lease, this));
     serve<UnconfirmedRequest>(context_.transport, method::unconfirmed,
                               std::bind_front(&CatalogNode::list_unconfirmed, this));
+    serve<FetchJournal>(context_.transport, method::fetch_journal,
+                        std::bind_front(&catalog::JournalSource::answer, &journal_));
     if (serving_)
         serve<Query>(context_.transport, method::query,
                      std::bind_front(&catalog::QueryService::answer, &serving_->queries));

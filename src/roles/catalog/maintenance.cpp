@@ -33,11 +33,14 @@ CatalogMaintenance::CatalogMaintenance(const NodeContext& context, CatalogReplic
       replica_(replica),
       sale_clock_(context.config.sale_retention),
       outcome_clock_(context.config.sale_retention),
+      entry_clock_(context.config.sale_retention),
       refusal_clock_(std::min(refusal_age_min(context.config), context.config.sale_retention)),
       key_age_seen_(context.scheduler.now()),
       key_memory_(context.metrics.gauge("bookstored_key_memory_ratio",
-                                        "The used part of shop.remembered-mb; at 1, purchases are refused")) {
-}
+                                        "The used part of shop.remembered-mb; at 1, purchases are refused")),
+      journal_backlog_(context.metrics.gauge("bookstored_journal_backlog_ratio",
+                                             "The used part of the memory for entries that wait for the "
+                                             "order servers; at 1, purchases and changes are refused")) {}
 
 void CatalogMaintenance::stop() {
     stopped_ = true;
@@ -61,6 +64,8 @@ boost::asio::awaitable<void> CatalogMaintenance::run() {
     sale_clock_.record(shop::number(state.last_order()), now);
     outcome_clock_.record(state.last_outcome(), now);
     refusal_clock_.record(state.last_outcome(), now);
+    entry_clock_.record(number(state.journal().head.number), now);
+    journal_backlog_.Set(static_cast<double>(state.journal_bytes()) / shop::CatalogState::journal_bytes_max);
     if (key_age_ != state.key_age()) {
         key_age_ = state.key_age();
         key_age_seen_ = now;
@@ -168,7 +173,8 @@ shop::ForgetKeys CatalogMaintenance::expired_keys(base::TimePoint now) const {
     const shop::KeyAge stored = key_age_expired() ? *key_age_ : shop::KeyAge{};
     shop::ForgetKeys until{std::max(stored.sales, shop::OrderNumber{sale_clock_.old_number(now)}),
                            std::max(stored.outcomes, refusals.old_number(now)),
-                           std::max(stored.outcomes, outcome_clock_.old_number(now))};
+                           std::max(stored.outcomes, outcome_clock_.old_number(now)),
+                           std::max(stored.entries, shop::EntryNumber{entry_clock_.old_number(now)})};
     if (MUTANT("forgets-keys-early")) until.sales = state.last_order();
     return until;
 }
@@ -182,9 +188,11 @@ std::optional<shop::KeyAge> CatalogMaintenance::next_key_age(base::TimePoint now
     const base::Duration passed = now - key_age_seen_;
     const bool due =
         passed >= std::max(key_age_interval_min, context_.config.sale_retention / NumberClock::marks_max);
-    if (!due || state.outcome_count() == 0 || replica_.status().feature_level < shop::KeyAge::feature_level)
+    if (!due || (state.outcome_count() == 0 && !state.keeps_entries()) ||
+        replica_.status().feature_level < shop::KeyAge::feature_level)
         return std::nullopt;
-    if (!key_age_ || key_age_expired()) return shop::KeyAge{state.last_order(), state.last_outcome(), 0};
+    if (!key_age_ || key_age_expired())
+        return shop::KeyAge{state.last_order(), state.last_outcome(), 0, state.journal().confirmed.number};
     shop::KeyAge older = *key_age_;
     older.seconds += static_cast<std::uint64_t>(passed / base::seconds(1));
     return older;

@@ -53,10 +53,12 @@ private:
     CatalogReplica& replica_;
     NumberClock sale_clock_;              ///< sales older than the retention time
     NumberClock outcome_clock_;           ///< refusals and changes older than that
+    NumberClock entry_clock_;             ///< entries of the journal older than that
     NumberClock refusal_clock_;           ///< refusals older than any pending attempt of their purchase
     std::optional<shop::KeyAge> key_age_; ///< copy of CatalogState::key_age() at the last run
     base::TimePoint key_age_seen_;        ///< when this process first saw key_age_
     prometheus::Gauge& key_memory_;
+    prometheus::Gauge& journal_backlog_;
     std::unique_ptr<CatalogLoader> loader_;
     std::string problem_;
     std::unique_ptr<base::Timer> timer_;

@@ -91,7 +91,7 @@ void answer_one(const Query& query, const shop::CatalogState& state, QueryAnswer
 base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogState& state,
                                        const storage::TextIndex& titles, std::uint64_t version) {
     if (!is_valid(query)) return Errc::invalid_argument;
-    if (!state.open()) return Errc::not_ready;
+    if (!state.open() || state.may_be_outdated()) return Errc::not_ready;
     QueryAnswer answer;
     answer.version = version;
     if (query.shape == Query::Shape::search) {
@@ -186,6 +186,9 @@ http::Response resync_response(const http::Request& request, const shop::Catalog
     }
     auto response = http::json_response(body + "]");
     response.with("Bookstore-Unconfirmed", std::to_string(state.unconfirmed_count()));
+    if (const auto journal = state.journal(); journal.started)
+        response.with("Bookstore-Journal",
+                      std::to_string(number(journal.head.number)) + (journal.opening ? ", opening" : ""));
     response.with("Bookstore-Unsettled", std::to_string(state.unconfirmed_count())); // its obsolete name
     if (state.size() + state.outcome_count() <= resync_digest_rows_max)
         response.with("Bookstore-Digest", json::hex(state.recompute_digest()));

@@ -83,8 +83,8 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       reads_(context, cache_, lease_, selector_, metrics_),
       purchases_(context, selector_, metrics_, events_),
       changes_{context_, std::bind_front(&propose_to, std::ref(catalog_), catalog_group_methods),
-               [this] { return selector_.feature_level(Role::catalog); },
-               [this] { return selector_.full_disks(); }} {}
+               [this] { return selector_.shop_feature_level(); }, [this] { return selector_.full_disks(); }} {
+}
 
 std::vector<http::Route> FrontendNode::routes() {
     using http::Access;

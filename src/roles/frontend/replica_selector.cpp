@@ -48,6 +48,11 @@ std::uint64_t ReplicaSelector::feature_level(Role role) const {
     return level;
 }
 
+std::uint64_t ReplicaSelector::shop_feature_level() const {
+    const std::uint64_t catalog = feature_level(Role::catalog), order = feature_level(Role::order);
+    return order == 0 ? catalog : std::min(catalog, order);
+}
+
 std::size_t ReplicaSelector::up(Role role) const {
     std::size_t up = 0;
     for (unsigned id = 0; id < config_.of(role).size(); ++id)

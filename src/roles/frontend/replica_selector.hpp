@@ -32,6 +32,9 @@ public:
     std::size_t up(cluster::Role role) const;
     /// The feature level that the group of `role` uses, from the last heartbeats; 0: unknown.
     std::uint64_t feature_level(cluster::Role role) const;
+    /// The lower one of both groups, because the order group stores the entries of changes. That of the
+    /// catalog while the other is unknown.
+    std::uint64_t shop_feature_level() const;
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;
 

@@ -14,8 +14,8 @@
 #include "roles/backup_routes.hpp"
 #include "roles/group_member.hpp"
 #include "roles/member_routes.hpp"
+#include "roles/order/follower.hpp"
 #include "roles/order/order_service.hpp"
-#include "roles/order/reconciler.hpp"
 
 namespace bookstore::roles {
 namespace {
@@ -36,7 +36,9 @@ private:
     struct Serving {
         Serving(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
             : orders(context, replica, catalog),
-              backups(context, replica, context.config.data_dir / "order", replica.state().tables()) {}
+              backups(context, replica, context.config.data_dir / "order", replica.state().tables()) {
+            backups.use_barrier(std::bind_front(&order::JournalReader::catch_up, &orders.journal()));
+        }
 
         order::OrderService orders;
         BackupSource backups;
@@ -54,7 +56,7 @@ private:
     GroupDisk disk_;
     OrderReplica replica_;
     cluster::LeaderClient catalog_;
-    order::Reconciler reconciler_;
+    order::Follower follower_;
     std::unique_ptr<Serving> serving_;
 };
 
@@ -66,7 +68,7 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
                environment_of(context, disk_), state_),
       catalog_(context.transport, context.scheduler,
                cluster::group_of(context.config, cluster::Role::catalog)),
-      reconciler_(context, replica_, catalog_) {
+      follower_(context, replica_, catalog_) {
     if (!membership_.tie_breaker) serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
 }
 
@@ -78,17 +80,20 @@ void OrderNode::start() {
                          });
         serve<FindOrderRequest>(context_.transport, method::find_order,
                                 std::bind_front(&order::OrderService::find_order, &serving_->orders));
+        serve<ReadJournal>(context_.transport, method::read_journal,
+                           std::bind_front(&order::JournalReader::read, &serving_->orders.journal()));
     }
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     replica_.start();
     if (MUTANT("never-reconciles")) return;
-    reconciler_.start(); // the tie-breaker's too: while it leads, no other member can reconcile
+    follower_.start(); // the tie-breaker's too: while it leads, no other member can follow the catalog
 }
 
 awaitable<void> OrderNode::stop(base::TimePoint deadline) {
-    reconciler_.stop();
+    follower_.stop();
     if (serving_) {
-        // A purchase whose copies are taken needs this replica to record its order.
+        // Pending purchases get their answers. Without a journal they also need this replica for their
+        // orders.
         const base::TimePoint now = context_.scheduler.now();
         co_await serving_->orders.drain(now + (deadline - now) / 2);
     }
@@ -147,13 +152,15 @@ awaitable<http::Response> OrderNode::find_order(http::Request request) {
     co_return find_order_response(answer);
 }
 
-/// The orders that this replica has applied, so that replicas can be compared.
+/// Read at this replica, so that replicas can be compared.
 awaitable<http::Response> OrderNode::list_orders(http::Request request) {
     namespace limits = base::limits;
     const auto parsed = parse_page(request, "an order number", limits::page_orders_max);
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
     const auto& page = std::get<PageRequest>(parsed);
     const std::size_t limit = page.limit.value_or(limits::page_orders_max);
+    const auto reached = co_await serving_->orders.journal().catch_up(request.deadline);
+    if (!reached) co_return http::problem_from(reached.error());
     const std::uint64_t version = replica_.applied();
     if (!replica_.status().contents_whole) co_return http::problem_from(base::Errc::not_ready);
     auto orders = co_await serving_->orders.list(shop::OrderNumber{page.after}, limit + 1, request.deadline);

@@ -144,20 +144,26 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
     }
     std::vector<std::size_t> sold;
     std::vector<shop::RecordOrder> records;
-    sold.reserve(batch.admitted.size());
-    records.reserve(batch.admitted.size());
     for (std::size_t n = 0; n < batch.admitted.size(); ++n) {
         const std::size_t i = batch.admitted[n];
-        if (auto* sale_of = std::get_if<shop::Sold>(&sale->outcomes[n])) {
-            sold.push_back(i);
-            records.push_back({{sale_of->number, batch.purchases[i].key, sale_of->at,
-                                std::move(sale_of->lines), sale_of->total}});
-        } else {
+        auto* sale_of = std::get_if<shop::Sold>(&sale->outcomes[n]);
+        if (sale_of == nullptr) {
             batch.answers[i] = std::visit(NotSold{}, sale->outcomes[n]);
+            continue;
+        }
+        shop::Order order{sale_of->number, std::move(batch.purchases[i].key), sale_of->at,
+                          std::move(sale_of->lines), sale_of->total};
+        if (sale_of->entry != shop::EntryNumber{}) {
+            batch.answers[i] = bought(std::move(order));
+        } else {
+            sold.push_back(i);
+            records.push_back({std::move(order)});
         }
     }
-    auto shared = std::make_shared<const std::vector<shop::RecordOrder>>(std::move(records));
-    if (!sold.empty()) co_await record(batch, std::move(sold), std::move(shared), deadline);
+    if (!sold.empty()) {
+        auto shared = std::make_shared<const std::vector<shop::RecordOrder>>(std::move(records));
+        co_await record(batch, std::move(sold), std::move(shared), deadline);
+    }
     for (const std::size_t i : batch.admitted)
         if (batch.answers[i]) batch.answers[i]->times.catalog = sale->took;
 }
@@ -187,7 +193,8 @@ OrderService::OrderService(const NodeContext& context, OrderReplica& replica, cl
     : scheduler_(context.scheduler),
       replica_(replica),
       catalog_(catalog),
-      executor_(context.scheduler, *this, context.metrics) {}
+      executor_(context.scheduler, *this, context.metrics),
+      journal_(context, replica, catalog) {}
 
 awaitable<base::result<PurchaseAnswers>> OrderService::purchase(Purchases batch, base::TimePoint deadline) {
     if (draining_) co_return Errc::stopping;
@@ -216,7 +223,9 @@ awaitable<base::result<FindOrderAnswer>> OrderService::find_order(FindOrderReque
                                                                   base::TimePoint deadline) {
     const shop::OrderNumber number{request.number};
     FindOrderAnswer answer;
-    const auto reached = co_await replica_.read_barrier(deadline);
+    // An order never changes, so one that is here can be read while the catalog is down.
+    auto reached = co_await replica_.read_barrier(deadline);
+    if (reached && !replica_.state().is_recorded(number)) reached = co_await journal_.catch_up(deadline);
     if (!reached) co_return reached.error();
     if (replica_.phase() != replication::Phase::serving) co_return Errc::not_ready;
     if (!replica_.state().is_recorded(number)) co_return answer;

@@ -1,7 +1,8 @@
 #pragma once
 /// \file
-/// Purchases, exactly once each, across two groups (docs/architecture/shop.md): the catalog group takes the
-/// copies from stock, then the order group records the order.
+/// Purchases, exactly once each (docs/architecture/shop.md): the catalog group takes the copies from stock,
+/// and the order group gets the order from the journal. Until there is one, each purchase records its order.
+
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -17,7 +18,7 @@
 #include <bookstore/roles/protocol.hpp>
 #include <bookstore/shop/commands.hpp>
 
-#include "roles/group_member.hpp"
+#include "roles/order/journal_reader.hpp"
 
 namespace bookstore::roles::order {
 
@@ -80,10 +81,10 @@ public:
 
     PurchaseExecutor(base::Scheduler& scheduler, PurchaseBackends& backends, base::Metrics& metrics);
 
-    /// One call to each group for the whole batch, and an answer for each purchase, in order. Refused:
-    /// invalid_argument, overloaded, not_ready. Unknown: the copies may be taken; then the reconciler records
-    /// the order, unless the caller repeats the purchase with the same key. Concurrent purchases with one key
-    /// are safe, because the catalog group sells once and numbers the order.
+    /// One call to the catalog for the whole batch, and an answer for each purchase, in order. Refused:
+    /// invalid_argument, overloaded, not_ready. Unknown: the copies may be taken; then the order is recorded
+    /// all the same. Concurrent purchases with one key are safe, because the catalog group sells once and
+    /// numbers the order.
     boost::asio::awaitable<std::vector<Answer>> execute(std::vector<Purchase> purchases,
                                                         base::TimePoint deadline);
     std::size_t in_flight() const { return in_flight_; }
@@ -121,6 +122,8 @@ public:
     /// At most `limit` orders with numbers above `after`, by number, as far as this replica has applied them.
     boost::asio::awaitable<base::result<std::vector<shop::Order>>>
     list(shop::OrderNumber after, std::size_t limit, base::TimePoint deadline);
+    JournalReader& journal() { return journal_; }
+
     /// Refuses new purchases (stopping) and waits for pending ones.
     boost::asio::awaitable<void> drain(base::TimePoint deadline);
 
@@ -133,6 +136,7 @@ private:
     OrderReplica& replica_;
     cluster::LeaderClient& catalog_;
     PurchaseExecutor executor_;
+    JournalReader journal_;
     bool draining_ = false;
 };
 

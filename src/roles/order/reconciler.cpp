@@ -9,7 +9,6 @@
 namespace bookstore::roles::order {
 namespace {
 
-constexpr base::Duration interval = base::milliseconds(500);
 constexpr base::Duration call_time = base::seconds(2);
 constexpr std::size_t ranges_per_command = 1'000;
 /// A purchase takes less. An older sale without an order has lost the replica that executed it.
@@ -20,29 +19,8 @@ constexpr base::Duration orphan_age = base::seconds(5);
 Reconciler::Reconciler(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
     : context_(context), replica_(replica), catalog_(catalog), clock_(orphan_age) {}
 
-void Reconciler::stop() {
-    stopped_ = true;
-    timer_.reset();
-}
-
-void Reconciler::schedule() {
-    if (stopped_) return;
-    timer_ = context_.scheduler.after(
-        interval, [this] { net::spawn(context_.executor, "reconciler", [this] { return run(); }); });
-}
-
 base::TimePoint Reconciler::deadline() const {
     return context_.scheduler.now() + call_time;
-}
-
-boost::asio::awaitable<void> Reconciler::run() {
-    try {
-        for (bool more = active(); more;)
-            more = co_await reconcile();
-    } catch (const std::exception& failure) { // the next run is due all the same
-        base::log::error("reconciling orders with the catalog failed", {{"reason", failure.what()}});
-    }
-    schedule();
 }
 
 boost::asio::awaitable<bool> Reconciler::reconcile() {
@@ -64,16 +42,23 @@ boost::asio::awaitable<bool> Reconciler::reconcile() {
     co_return !unconfirmed->sales.empty() && complete && confirmed && active();
 }
 
-boost::asio::awaitable<void> Reconciler::continue_orders(shop::OrderNumber last_sale) {
+bool Reconciler::is_new_shop(shop::OrderNumber last_sale) const {
+    return shop::number(std::max(last_sale, replica_.state().last_number())) == 0 &&
+           replica_.status().generation == 0;
+}
+
+boost::asio::awaitable<shop::OrderNumber> Reconciler::next_order(shop::OrderNumber last_sale) {
+    // An earlier shop with the same data may have used the numbers of this second.
     auto& clock = context_.scheduler;
-    const auto last = [&] { return std::max(last_sale, replica_.state().last_number()); };
-    const bool is_new_shop = shop::number(last()) == 0 && replica_.status().generation == 0;
-    if (!is_new_shop) { // an earlier shop with the same data may have used the numbers of this second
-        const auto into_second = base::milliseconds(static_cast<std::int64_t>(clock.wall_now()) % 1'000);
-        co_await net::sleep_until(clock, clock.now() + base::seconds(1) - into_second);
-    }
+    const auto into_second = base::milliseconds(static_cast<std::int64_t>(clock.wall_now()) % 1'000);
+    co_await net::sleep_until(clock, clock.now() + base::seconds(1) - into_second);
+    co_return shop::following(std::max(last_sale, replica_.state().last_number()), clock.wall_now());
+}
+
+boost::asio::awaitable<void> Reconciler::continue_orders(shop::OrderNumber last_sale) {
+    shop::OrderNumber next{1};
+    if (!is_new_shop(last_sale)) next = co_await next_order(last_sale);
     if (!active()) co_return;
-    const auto next = is_new_shop ? shop::following(last()) : shop::following(last(), clock.wall_now());
     std::string command = encode(shop::CatalogCommand{shop::ContinueOrders{next}});
     co_await propose(std::move(command));
 }

@@ -1,7 +1,9 @@
 #pragma once
 /// \file
-/// Makes both groups agree (docs/architecture/shop.md). The order leader tells the catalog which sales
-/// have an order, and records the sales that have none because their replica failed.
+/// Makes both groups agree while the shop has no journal (docs/architecture/journal.md). The order leader
+/// tells the catalog which sales have an order, and records the sales that have none because their replica
+/// failed.
+
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,39 +18,39 @@
 
 namespace bookstore::roles::order {
 
-/// Thread: the loop. Every member of the group has one; it acts while its replica leads.
+/// Thread: the loop. The Follower calls it while its replica leads.
 class Reconciler {
 public:
     /// References outlive this, and this its executor's handlers.
     Reconciler(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog);
 
-    void start() { schedule(); }
-    void stop();
-
-private:
-    void schedule();
-    boost::asio::awaitable<void> run();
     /// True when the next page of sales without an order may follow at once.
     boost::asio::awaitable<bool> reconcile();
-    /// Tells a catalog that waits for it the number of its next sale.
-    boost::asio::awaitable<void> continue_orders(shop::OrderNumber last_sale);
     /// Tells the catalog which numbers from `first` on are recorded; does nothing if `first` is 0. Returns
     /// false if the proposal fails.
     boost::asio::awaitable<bool> confirm(shop::OrderNumber first);
-    boost::asio::awaitable<base::result<UnconfirmedAnswer>> fetch_unconfirmed();
     /// Records the orders of `sales` that have none. False unless all have one now.
     boost::asio::awaitable<bool> record_missing(const std::vector<shop::Order>& sales);
+
+    /// Neither group has ever had an order. `last_sale` is the catalog's.
+    bool is_new_shop(shop::OrderNumber last_sale) const;
+    /// A number above all that were ever used, after a restore or a recovery. Takes up to a second.
+    boost::asio::awaitable<shop::OrderNumber> next_order(shop::OrderNumber last_sale);
+
+private:
+    /// Tells a catalog that waits for it the number of its next sale.
+    boost::asio::awaitable<void> continue_orders(shop::OrderNumber last_sale);
+    boost::asio::awaitable<base::result<UnconfirmedAnswer>> fetch_unconfirmed();
     /// False unless the catalog has certainly applied it.
     boost::asio::awaitable<bool> propose(std::string command);
-    bool active() const { return !stopped_ && replica_.leading(); }
+
+    bool active() const { return replica_.leading(); }
     base::TimePoint deadline() const;
 
     NodeContext context_;
     OrderReplica& replica_;
     cluster::LeaderClient& catalog_;
     NumberClock clock_; ///< tells when a sale without an order has been abandoned
-    std::unique_ptr<base::Timer> timer_;
-    bool stopped_ = false;
 };
 
 } // namespace bookstore::roles::order

@@ -1,0 +1,143 @@
+#pragma once
+
+/// \file
+/// The journal: one numbered entry for each decision of the catalog (docs/architecture/journal.md).
+
+#include <bookstore/base/error.hpp>
+#include <bookstore/shop/order.hpp>
+
+namespace bookstore::shop {
+
+/// The feature level that both groups need for the journal.
+inline constexpr std::uint64_t journal_level = 6;
+
+/// 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever used.
+enum class EntryNumber : std::uint64_t {};
+constexpr std::uint64_t number(EntryNumber n) {
+    return static_cast<std::uint64_t>(n);
+}
+/// JSON numbers are exact up to here.
+inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
+
+namespace entry_type {
+inline constexpr std::string_view order_placed = "order.placed";
+inline constexpr std::string_view book_added = "book.added";
+inline constexpr std::string_view book_changed = "book.changed";
+inline constexpr std::string_view stock_changed = "stock.changed";
+inline constexpr std::string_view stock_opened = "stock.opened";
+inline constexpr std::string_view shop_restored = "shop.restored";
+} // namespace entry_type
+
+struct StockDelta {
+    ItemId item{};
+    std::int64_t delta = 0;
+    static constexpr auto fields() {
+        return list(field("item", &StockDelta::item, item_rules), field("delta", &StockDelta::delta));
+    }
+    bool operator==(const StockDelta&) const = default;
+};
+
+/// What changed. It is enough for a catalog that lacks the entry to make the same change.
+struct EntryDetails {
+    static constexpr std::int64_t stock_max = 1'000;
+
+    std::optional<std::int64_t> total; ///< of the order
+    std::string by;                    ///< the administrator
+    std::vector<StockDelta> stock;     ///< each item once
+    std::optional<Book> book;          ///< after the change; absent when only its stock changed
+    std::vector<std::string> changed;  ///< members of `book`
+    std::optional<EntryNumber> kept;   ///< of shop.restored: the entry before it
+    std::string key;                   ///< idempotency key
+    std::uint64_t request = 0;         ///< hash of a change that has a key
+    std::vector<SoldLine> lines;       ///< of a new order
+
+    static constexpr auto fields() {
+        using E = EntryDetails;
+        constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
+        return list(field("total", &E::total, optional),
+                    field("by", &E::by, {.optional = true, .free_text = true}),
+                    field("stock", &E::stock, {.max = stock_max}), field("book", &E::book, optional),
+                    field("changed", &E::changed, optional), field("kept", &E::kept, optional),
+                    field("key", &E::key, hidden), field("request", &E::request, hidden),
+                    field("lines", &E::lines, {.max = lines_rules.max, .optional = true, .hidden = true}));
+    }
+    bool operator==(const EntryDetails&) const = default;
+};
+
+struct Entry : EntryDetails {
+    EntryNumber number{};
+    base::WallTime at{}; ///< 0: the command had no time, and the order group sets it
+    std::string type;
+    OrderNumber order{};
+
+    static constexpr auto fields() {
+        return std::tuple_cat(
+            list(field("number", &Entry::number, {.min = 1, .max = entry_number_max}),
+                 field("at", &Entry::at), field("type", &Entry::type),
+                 field("order", &Entry::order, {.min = 1, .max = order_number_max, .optional = true})),
+            EntryDetails::fields());
+    }
+    bool operator==(const Entry&) const = default;
+
+    /// The books that it concerns, each once.
+    std::vector<ItemId> items() const;
+    /// The order that an entry of the type order.placed makes, while it has its key and lines.
+    Order placed() const { return {order, key, at, lines, total.value_or(0)}; }
+};
+
+/// A position in a journal. A recovered log may end with entries that were never committed, so two groups can
+/// have different entries with one number. The hash covers all entries up to here: equal cursors have equal
+/// histories.
+struct Cursor {
+    EntryNumber number{};
+    std::uint64_t hash = 0;
+    static constexpr auto fields() { return list(&Cursor::number, field(&Cursor::hash, {.fixed = true})); }
+    bool operator==(const Cursor&) const = default;
+
+    /// The position after `entry`, an encoded Entry that follows this position.
+    Cursor next(std::string_view entry) const;
+};
+
+/// Consecutive entries, as the catalog encoded them.
+struct JournalPage {
+    /// A page for the order group ends when it has reached one of these. It fits into a command.
+    static constexpr std::size_t entries_max = 2'000, bytes_max = 256u << 10;
+
+    Cursor after;
+    std::vector<std::string> entries = {};
+    static constexpr auto fields() { return list(&JournalPage::after, &JournalPage::entries); }
+    bool operator==(const JournalPage&) const = default;
+
+    Cursor end() const;
+    /// Removes the entries up to `number`.
+    void drop_until(EntryNumber number);
+};
+
+/// An entry as the order group has it.
+struct StoredEntry {
+    Entry entry;
+    std::uint64_t hash = 0; ///< of the cursor after it
+    static constexpr auto fields() {
+        return list(&StoredEntry::entry, field(&StoredEntry::hash, {.fixed = true}));
+    }
+    bool operator==(const StoredEntry&) const = default;
+
+    Cursor cursor() const { return {entry.number, hash}; }
+};
+
+/// Where the catalog's journal stands.
+struct JournalStatus {
+    bool started = false;
+    bool opening = false; ///< some books have no stock.opened yet
+    Cursor confirmed, head;
+    EntryNumber restored{}; ///< the latest shop.restored
+    static constexpr auto fields() {
+        using S = JournalStatus;
+        return list(&S::started, &S::opening, &S::confirmed, &S::head, &S::restored);
+    }
+};
+
+/// Errc::corrupt unless the catalog encoded `bytes`.
+base::result<Entry> decode_entry(std::string_view bytes);
+
+} // namespace bookstore::shop

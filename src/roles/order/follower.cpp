@@ -1,0 +1,244 @@
+#include "roles/order/follower.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include <bookstore/base/log.hpp>
+#include <bookstore/net/loop.hpp>
+
+#include "roles/order/journal_reader.hpp"
+
+namespace bookstore::roles::order {
+namespace {
+
+using boost::asio::awaitable;
+
+constexpr base::Duration follower_pause = base::milliseconds(25);
+constexpr base::Duration follower_call_time = base::seconds(2);
+/// Of reconciliations, and of confirmations in a quiet shop.
+constexpr base::Duration follower_interval = base::milliseconds(500);
+/// More in one confirmation would delay the catalog's loop.
+constexpr std::uint64_t confirmed_at_once = 1'000;
+constexpr std::size_t handed_over_max = 500;
+
+} // namespace
+
+Follower::Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
+    : context_(context), replica_(replica), catalog_(catalog), reconciler_(context, replica, catalog) {}
+
+void Follower::stop() {
+    stopped_ = true;
+    timer_.reset();
+}
+
+void Follower::schedule() {
+    if (stopped_) return;
+    timer_ = context_.scheduler.after(follower_pause, [this] {
+        if (replica_.leading()) return net::spawn(context_.executor, "follower", [this] { return run(); });
+        // The groups of a new shop raise their feature level meanwhile, and need no reconciler.
+        next_reconciliation_ = context_.scheduler.now() + follower_interval;
+        schedule();
+    });
+}
+
+awaitable<void> Follower::run() {
+    term_ = replica_.status().term;
+    try {
+        for (bool more = active(); more;) {
+            more = co_await step();
+            more = more && active();
+        }
+    } catch (const std::exception& failure) { // the next run is due all the same
+        base::log::error("following the catalog's journal failed", {{"reason", failure.what()}});
+    }
+    schedule();
+}
+
+bool Follower::active() const {
+    return !stopped_ && replica_.leading() && replica_.status().term == term_;
+}
+
+base::TimePoint Follower::deadline() const {
+    return context_.scheduler.now() + follower_call_time;
+}
+
+awaitable<bool> Follower::step() {
+    cursor_ = replica_.state().cursor();
+    if (replica_.feature_level() < shop::journal_level) co_return co_await reconcile_when_due();
+    auto catalog = co_await fetch(cursor_);
+    if (lacks_journal(catalog)) co_return co_await reconcile_when_due();
+    if (!catalog || !active()) co_return false;
+
+    const bool linked = catalog->journal.started && catalog->page.after == cursor_;
+    if (linked && (!catalog->page.entries.empty() || !catalog->waiting))
+        co_return co_await keep_up(std::move(*catalog));
+
+    // What follows depends on the cursor. An earlier page may still be in the log, so commit something first.
+    shop::JournalPage nothing{cursor_};
+    const bool settled = co_await follow(std::move(nothing));
+    if (!settled) co_return false;
+    if (!catalog->journal.started) {
+        // A recovered log may end with sales that were never committed, and whose numbers other orders have.
+        const bool confirmed = co_await reconciler_.confirm(shop::OrderNumber{1});
+        if (!confirmed) co_return false;
+        if (cursor_ == shop::Cursor{}) co_return co_await start_journal(std::move(*catalog));
+    }
+    if (linked) co_return co_await resume(std::move(*catalog)) != shop::EntryNumber{};
+    if (catalog->waiting) {
+        const auto handed = co_await hand_over(catalog->journal.confirmed);
+        if (handed || handed.error() != base::Errc::not_found) co_return handed.has_value();
+    }
+    co_return co_await close_gap(std::move(*catalog));
+}
+
+awaitable<bool> Follower::reconcile_when_due() {
+    // A catalog that is behind this group's journal must take it over before it sells.
+    if (cursor_ != shop::Cursor{} || context_.scheduler.now() < next_reconciliation_) co_return false;
+    const bool more = co_await reconciler_.reconcile();
+    if (!more) next_reconciliation_ = context_.scheduler.now() + follower_interval;
+    co_return more;
+}
+
+awaitable<bool> Follower::keep_up(FetchJournalAnswer catalog) {
+    if (!catalog.page.entries.empty()) {
+        const bool followed = co_await follow(std::move(catalog.page));
+        if (!followed) co_return false;
+    }
+    const shop::Cursor cursor = replica_.state().cursor();
+    const std::uint64_t confirmed = number(catalog.journal.confirmed.number);
+    const auto now = context_.scheduler.now();
+    if (number(cursor.number) > confirmed &&
+        (now >= next_confirmation_ || number(cursor.number) - confirmed >= confirmed_at_once)) {
+        next_confirmation_ = now + follower_interval;
+        shop::CatalogCommand confirm = shop::ConfirmJournal{cursor};
+        co_await propose(std::move(confirm));
+    }
+    if (!catalog.journal.opening || catalog.waiting || cursor != catalog.journal.head) co_return true;
+    shop::CatalogCommand open = shop::OpenStock{context_.scheduler.wall_now()};
+    co_return co_await propose(std::move(open));
+}
+
+awaitable<bool> Follower::start_journal(FetchJournalAnswer catalog) {
+    if (catalog.waiting && !reconciler_.is_new_shop(catalog.last_order))
+        co_return co_await resume(std::move(catalog)) != shop::EntryNumber{};
+    replication::PackedStrings commands;
+    if (catalog.waiting) commands.add(shop::encode(shop::ContinueOrders{shop::OrderNumber{1}}));
+    commands.add(shop::encode(shop::StartJournal{context_.scheduler.wall_now()}));
+    const auto applied = co_await propose_all_to(catalog_, catalog_group_methods, std::move(commands),
+                                                 deadline(), cluster::Repeat::if_refused);
+    const bool started = applied && *std::next(applied->outcomes.begin(), catalog.waiting ? 1 : 0) ==
+                                        shop::encode(shop::CatalogOutcome{shop::Done{}});
+    if (started) base::log::info("the journal has started");
+    co_return started;
+}
+
+awaitable<shop::EntryNumber> Follower::resume(FetchJournalAnswer catalog) {
+    const shop::OrderNumber next_order = co_await reconciler_.next_order(catalog.last_order);
+    if (!active()) co_return shop::EntryNumber{};
+    // The time in microseconds is above any number in use, because entries are rarer than that. The margin
+    // is for a catalog that goes on selling.
+    constexpr std::uint64_t margin = 1'000'000;
+    const base::WallTime now = context_.scheduler.wall_now();
+    const auto ms =
+        std::clamp<std::int64_t>(static_cast<std::int64_t>(now), 0, shop::entry_number_max / 2'000);
+    const shop::EntryNumber first{
+        std::max(static_cast<std::uint64_t>(ms) * 1'000,
+                 number(std::max(cursor_.number, catalog.journal.head.number)) + margin)};
+    shop::CatalogCommand command =
+        shop::ResumeJournal{cursor_, catalog.journal.restored, first, next_order, now};
+    const bool resumed = co_await propose(std::move(command));
+    if (!resumed) co_return shop::EntryNumber{};
+    base::log::info("the journal continues after a restore or a recovery",
+                    {{"kept", number(cursor_.number)}, {"next", number(first)}});
+    co_return first;
+}
+
+awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
+    if (after.number >= cursor_.number) co_return base::Errc::not_found;
+    const base::Selection selection{shop::OrderState::journal_table,
+                                    static_cast<std::int64_t>(after.number) - 1, handed_over_max};
+    auto found = co_await read_entries(replica_, selection, deadline());
+    if (!found) co_return found.error();
+    auto& entries = found->entries;
+    if (after != shop::Cursor{}) {
+        if (entries.empty() || entries.front().cursor() != after) co_return base::Errc::not_found;
+        entries.erase(entries.begin());
+    }
+
+    base::Selection placed{shop::OrderState::orders_table, 0, entries.size()};
+    for (const shop::StoredEntry& stored : entries)
+        if (stored.entry.type == shop::entry_type::order_placed)
+            placed.keys.push_back(static_cast<std::int64_t>(stored.entry.order));
+    std::ranges::sort(placed.keys);
+    std::map<shop::OrderNumber, std::string> keys;
+    if (!placed.keys.empty()) {
+        const auto orders = co_await read_archive(replica_, replica_.state(), placed, deadline());
+        if (!orders) co_return orders.error();
+        for (const base::Row& row : *orders) {
+            shop::Order order = shop::OrderState::order_of(row);
+            keys[order.number] = std::move(order.key);
+        }
+    }
+    // Keys that have expired would fill the catalog's memory.
+    const base::WallTime expired{static_cast<std::int64_t>(context_.scheduler.wall_now()) -
+                                 context_.config.sale_retention / base::milliseconds(1)};
+    for (auto& [entry, hash] : entries) {
+        if (entry.type == shop::entry_type::order_placed) entry.key = keys[entry.order];
+        if (entry.at < expired) entry.key.clear();
+    }
+    shop::CatalogCommand command = shop::TakeOver{after, std::move(entries)};
+    const bool taken = co_await propose(std::move(command));
+    co_return taken ? base::result<void>() : base::Errc::outcome_unknown;
+}
+
+/// The entries before shop.restored cannot enter the journal, whose numbers rise by one, but their orders
+/// count.
+awaitable<bool> Follower::close_gap(FetchJournalAnswer catalog) {
+    base::log::warning(
+        "the catalog's journal does not continue that of the orders; opening the stock again",
+        {{"orders_at", number(cursor_.number)}, {"catalog_at", number(catalog.journal.head.number)}});
+    const shop::EntryNumber restored = co_await resume(std::move(catalog));
+    for (shop::Cursor after; after.number < restored && active();) {
+        auto fetched = co_await fetch(after);
+        if (!fetched || fetched->page.entries.empty()) co_return false;
+        shop::JournalPage& page = fetched->page;
+        after = page.end();
+        std::vector<std::string> before = page.entries;
+        page.drop_until(shop::EntryNumber{number(restored) - 1});
+        before.resize(before.size() - page.entries.size());
+        const bool recorded = co_await record_orders(std::move(before));
+        if (!recorded) co_return false;
+        if (!page.entries.empty()) co_return co_await follow(std::move(page));
+    }
+    co_return false;
+}
+
+awaitable<bool> Follower::record_orders(std::vector<std::string> entries) {
+    std::vector<shop::Order> orders;
+    for (const std::string& bytes : entries)
+        if (const auto entry = shop::decode_entry(bytes).value();
+            entry.type == shop::entry_type::order_placed)
+            orders.push_back(entry.placed());
+    co_return co_await reconciler_.record_missing(orders);
+}
+
+awaitable<bool> Follower::follow(shop::JournalPage page) {
+    if (!active()) co_return false;
+    std::string command = shop::encode(shop::FollowJournal{std::move(page), context_.scheduler.wall_now()});
+    const auto applied = co_await replica_.propose(std::move(command), deadline());
+    co_return applied && applied->outcome == shop::encode(shop::OrderOutcome{shop::Done{}});
+}
+
+awaitable<bool> Follower::propose(shop::CatalogCommand command) {
+    const auto applied = co_await propose_to(catalog_, catalog_group_methods, shop::encode(command),
+                                             deadline(), cluster::Repeat::always);
+    co_return applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Done{}});
+}
+
+awaitable<base::result<FetchJournalAnswer>> Follower::fetch(shop::Cursor after) {
+    const std::string request = encode(FetchJournal{after});
+    co_return decode_answer<FetchJournalAnswer>(
+        co_await catalog_.call(method::fetch_journal, request, deadline(), cluster::Repeat::always));
+}
+
+} // namespace bookstore::roles::order

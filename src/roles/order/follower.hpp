@@ -1,0 +1,58 @@
+#pragma once
+
+/// \file
+/// The order group's leader copies the catalog's journal into its group, and makes the two groups agree after
+/// a restore or a recovery. docs/architecture/journal.md explains the protocol, tests/model/journal.pml
+/// checks it.
+
+#include "roles/order/reconciler.hpp"
+
+namespace bookstore::roles::order {
+
+/// Thread: the loop. Every member of the group has one; it acts while its replica leads.
+class Follower {
+public:
+    /// References outlive this, and this its executor's handlers.
+    Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog);
+
+    void start() { schedule(); }
+    void stop();
+
+private:
+    void schedule();
+    boost::asio::awaitable<void> run();
+
+    // These return false when something failed or nothing is left to do. The follower pauses then.
+    boost::asio::awaitable<bool> step();
+    boost::asio::awaitable<bool> reconcile_when_due();
+    /// Copies the page, confirms what the group has, and lets the catalog open more books.
+    boost::asio::awaitable<bool> keep_up(FetchJournalAnswer catalog);
+    boost::asio::awaitable<bool> start_journal(FetchJournalAnswer catalog);
+    boost::asio::awaitable<bool> close_gap(FetchJournalAnswer catalog);
+    boost::asio::awaitable<bool> follow(shop::JournalPage page);
+    boost::asio::awaitable<bool> record_orders(std::vector<std::string> entries);
+    boost::asio::awaitable<bool> propose(shop::CatalogCommand command);
+
+    /// Gives the catalog the next entries that it lacks. not_found: the group's journal does not continue the
+    /// catalog's.
+    boost::asio::awaitable<base::result<void>> hand_over(shop::Cursor after);
+    /// Returns the number of the entry shop.restored; 0: failed.
+    boost::asio::awaitable<shop::EntryNumber> resume(FetchJournalAnswer catalog);
+    boost::asio::awaitable<base::result<FetchJournalAnswer>> fetch(shop::Cursor after);
+
+    /// This replica leads in the term in which the step began.
+    bool active() const;
+    base::TimePoint deadline() const;
+
+    NodeContext context_;
+    OrderReplica& replica_;
+    cluster::LeaderClient& catalog_;
+    Reconciler reconciler_;
+    std::uint64_t term_ = 0;
+    shop::Cursor cursor_; ///< of the group, when the step began
+    base::TimePoint next_reconciliation_{}, next_confirmation_{};
+    std::unique_ptr<base::Timer> timer_;
+    bool stopped_ = false;
+};
+
+} // namespace bookstore::roles::order

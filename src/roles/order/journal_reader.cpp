@@ -1,0 +1,123 @@
+#include "roles/order/journal_reader.hpp"
+
+#include <algorithm>
+
+#include <bookstore/base/mutant.hpp>
+#include <bookstore/record/json.hpp>
+
+namespace bookstore::roles::order {
+
+using base::Errc;
+using boost::asio::awaitable;
+using shop::OrderState;
+
+bool lacks_journal(const base::result<FetchJournalAnswer>& answer) {
+    return answer ? answer->level < shop::journal_level : answer.error() == Errc::protocol_error;
+}
+
+awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::Selection selection,
+                                                   base::TimePoint deadline) {
+    // Entries are added in order. A reader at the end of the journal need not wait for the disk.
+    std::vector<base::Row> rows = replica.state().not_stored(selection);
+    if (rows.empty() || rows.front().front() != base::Value(selection.after + 1)) {
+        auto all = co_await read_archive(replica, replica.state(), selection, deadline);
+        if (!all) co_return all.error();
+        rows = std::move(*all);
+    }
+    FoundEntries found;
+    auto& entries = found.entries;
+    std::size_t bytes = 0;
+    for (const base::Row& row : rows) {
+        if (bytes >= shop::JournalPage::bytes_max && entries.size() >= 2) break;
+        for (const base::Value& value : row)
+            if (const auto* text = std::get_if<std::string>(&value)) bytes += text->size();
+        entries.push_back(OrderState::entry_of(row));
+    }
+    found.more = entries.size() < rows.size() || rows.size() == selection.limit;
+    co_return found;
+}
+
+awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint deadline) {
+    const auto has_journal = [this] { return replica_.state().cursor() != shop::Cursor{}; };
+    if (!has_journal()) { // purchases may still record their orders themselves
+        const auto reached = co_await replica_.read_barrier(deadline);
+        if (!reached) co_return reached.error();
+    }
+    shop::EntryNumber head{};
+    if (replica_.feature_level() >= shop::journal_level && !MUTANT("reads-without-waiting")) {
+        const std::string request = encode(FetchJournal{});
+        const auto catalog = decode_answer<FetchJournalAnswer>(
+            co_await catalog_.call(method::fetch_journal, request, deadline, cluster::Repeat::always));
+        if (!lacks_journal(catalog) && !catalog) co_return catalog.error();
+        if (catalog) head = catalog->journal.head.number;
+        const bool may_be_behind = !catalog || !catalog->journal.started || catalog->waiting;
+        if (may_be_behind && (has_journal() || head != shop::EntryNumber{})) co_return Errc::not_ready;
+    }
+    co_return co_await wait_for(head, deadline);
+}
+
+awaitable<base::result<std::uint64_t>> JournalReader::wait_for(shop::EntryNumber entry,
+                                                               base::TimePoint deadline) {
+    while (replica_.phase() == replication::Phase::serving) {
+        if (replica_.state().cursor().number >= entry) co_return replica_.applied();
+        const auto now = context_.scheduler.now();
+        if (now >= deadline) co_return Errc::timed_out;
+        // Each call makes the leader send its commits at once, for the time of one heartbeat.
+        const auto until = std::min(deadline, now + context_.config.timings.peer_heartbeat);
+        const auto applied = co_await replica_.wait_applied(replica_.applied() + 1, until);
+        if (!applied && applied.error() != Errc::timed_out) co_return applied.error();
+    }
+    co_return Errc::not_ready;
+}
+
+awaitable<base::result<ReadJournalAnswer>> JournalReader::read(ReadJournal request,
+                                                               base::TimePoint deadline) {
+    if (request.limit == 0 || request.limit > ReadJournal::limit_max) co_return Errc::invalid_argument;
+    const shop::EntryNumber next{number(request.after) + 1};
+    base::result<std::uint64_t> reached = Errc::timed_out;
+    if (request.wait_ms > 0) {
+        const auto now = context_.scheduler.now();
+        const base::Duration wait = base::milliseconds(request.wait_ms);
+        reached = co_await wait_for(next, now + std::min(wait, (deadline - now) / 2));
+    }
+    if (!reached) reached = co_await catch_up(deadline);
+    if (reached) reached = co_await wait_for(shop::EntryNumber{1}, deadline); // the journal is about to start
+    if (!reached) co_return reached.error();
+    co_return co_await select(request, deadline);
+}
+
+awaitable<base::result<ReadJournalAnswer>> JournalReader::select(ReadJournal request,
+                                                                 base::TimePoint deadline) {
+    ReadJournalAnswer answer;
+    answer.next = answer.last = replica_.state().cursor().number;
+    if (request.after >= answer.last) co_return answer;
+
+    base::Selection selection = OrderState::select_entries(request.after, request.limit, request.order);
+    if (request.item != shop::ItemId{} && request.order == shop::OrderNumber{}) {
+        const base::Selection of_item =
+            OrderState::select_movements(request.after, request.limit, request.item);
+        const auto movements = co_await read_archive(replica_, replica_.state(), of_item, deadline);
+        if (!movements) co_return movements.error();
+        if (movements->empty()) co_return answer;
+        for (const base::Row& row : *movements)
+            selection.keys.push_back(static_cast<std::int64_t>(OrderState::entry_of_movement(row)));
+    }
+    const auto found = co_await read_entries(replica_, selection, deadline);
+    if (!found) co_return found.error();
+    // The disk has lost rows. Scrubbing will repair that; until then another replica must answer.
+    const bool unfiltered = request.item == shop::ItemId{} && request.order == shop::OrderNumber{};
+    shop::EntryNumber before = request.after;
+    if (unfiltered && found->entries.empty()) co_return Errc::storage_failed;
+    for (const auto& [entry, hash] : found->entries) {
+        if (entry.number > answer.last) co_return answer; // applied during this read
+        if (unfiltered && !entry.kept && number(entry.number) != number(before) + 1)
+            co_return Errc::storage_failed;
+        before = entry.number;
+        ShownEntry shown{entry.number, entry.order, entry.items(), entry.kept, record::to_json(entry)};
+        if (request.selects(shown)) answer.entries.push_back(std::move(shown));
+    }
+    if (found->more) answer.next = before;
+    co_return answer;
+}
+
+} // namespace bookstore::roles::order

@@ -1,0 +1,49 @@
+#pragma once
+
+/// \file
+/// Reads of the journal at an order replica, and the wait that makes every read there linearizable.
+
+#include <bookstore/roles/protocol.hpp>
+
+#include "roles/group_member.hpp"
+
+namespace bookstore::roles::order {
+
+/// The catalog group is below the journal's feature level. An earlier release does not know the method.
+bool lacks_journal(const base::result<FetchJournalAnswer>& answer);
+
+struct FoundEntries {
+    std::vector<shop::StoredEntry> entries;
+    bool more = false; ///< a limit has ended the list
+};
+
+/// The selected entries that this replica has applied. Fewer when they are large, but at least two.
+boost::asio::awaitable<base::result<FoundEntries>>
+read_entries(OrderReplica& replica, base::Selection selection, base::TimePoint deadline);
+
+/// Thread: the loop. References outlive this, and this its executor's handlers.
+class JournalReader {
+public:
+    JournalReader(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
+        : context_(context), replica_(replica), catalog_(catalog) {}
+
+    /// Completes when this replica has every order and entry that was answered before the call, and returns
+    /// its version. not_ready while the catalog waits after a restore or a recovery.
+    boost::asio::awaitable<base::result<std::uint64_t>> catch_up(base::TimePoint deadline);
+
+    /// Answers method::read_journal. Linearizable, unless it waits and finds an entry.
+    boost::asio::awaitable<base::result<ReadJournalAnswer>> read(ReadJournal request,
+                                                                 base::TimePoint deadline);
+
+private:
+    boost::asio::awaitable<base::result<std::uint64_t>> wait_for(shop::EntryNumber entry,
+                                                                 base::TimePoint deadline);
+    boost::asio::awaitable<base::result<ReadJournalAnswer>> select(ReadJournal request,
+                                                                   base::TimePoint deadline);
+
+    NodeContext context_;
+    OrderReplica& replica_;
+    cluster::LeaderClient& catalog_;
+};
+
+} // namespace bookstore::roles::order

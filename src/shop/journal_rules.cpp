@@ -1,0 +1,197 @@
+// How the catalog makes a change and enters it into the journal, and the commands that concern the journal.
+
+#include <algorithm>
+
+#include "shop/catalog.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+constexpr std::size_t books_per_opening = 500;
+
+// ---- Making the change of an entry ----
+
+/// Keeps what a remembered outcome lacks of the book's former version.
+const Book& put_book(Catalog& catalog, const Book& book) {
+    const Book* old = catalog.inventory.find(book.id);
+    if (old != nullptr && with_numbers_of(book, *old) != *old &&
+        catalog.outcomes.bytes(RememberedOutcomes::Kind::change) > 0) {
+        if (catalog.former_books.size() == FormerBook::count_max)
+            catalog.former_books.erase(catalog.former_books.front().version);
+        catalog.former_books.put({old->change_number, *old});
+    }
+    return catalog.inventory.put(book);
+}
+
+/// A decision fits the stock. An entry from another history may not, and is then applied as far as it does.
+void move_stock(Catalog& catalog, ItemId item, std::int64_t delta, bool sale) {
+    const StoredBook* book = catalog.inventory.find(item);
+    if (book == nullptr) return;
+    const std::int64_t room = amount_max - book->stock;
+    catalog.inventory.move(item, std::clamp(delta, -book->stock, sale ? std::min(room, book->sold) : room),
+                           sale);
+}
+
+void enact(Catalog& catalog, Entry& entry) {
+    if (entry.book)
+        entry.book = put_book(catalog, *entry.book);
+    else
+        for (const StockDelta& change : entry.stock)
+            move_stock(catalog, change.item, change.delta, entry.order != OrderNumber{});
+    if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, entry.key);
+}
+
+/// Takes back the copies and the key of an entry that was never committed. Any other change stays, and enters
+/// the journal when its book is opened again.
+void undo(Catalog& catalog, const Entry& entry) {
+    if (entry.type == entry_type::stock_opened || entry.stock.empty()) return;
+    for (const StockDelta& change : entry.stock)
+        move_stock(catalog, change.item, -change.delta, entry.order != OrderNumber{});
+    if (entry.order != OrderNumber{})
+        catalog.sales.erase(entry.key);
+    else
+        catalog.outcomes.erase(entry.key);
+}
+
+// ---- Opening the stock ----
+
+void open_all_again(ShopRow& shop) {
+    shop.opening = ItemId{1};
+    shop.opening_change = shop.changes;
+}
+
+/// A book that has changed since the opening began was opened before that change.
+void open_book(Catalog& catalog, const Book& book, base::WallTime at) {
+    const ShopRow& shop = catalog.shop;
+    if (shop.opening == ItemId{} || book.id < shop.opening || book.change_number > shop.opening_change)
+        return;
+    Entry entry;
+    entry.at = at;
+    entry.type = entry_type::stock_opened;
+    entry.stock = {{book.id, book.stock}};
+    entry.book = book;
+    catalog.journal.append(entry);
+}
+
+void open_page(Catalog& catalog, base::WallTime at) {
+    if (catalog.shop.opening == ItemId{}) return;
+    const ItemId after{number(catalog.shop.opening) - 1};
+    const auto books = catalog.inventory.page(std::nullopt, after, books_per_opening + 1);
+    for (const Book* book : books | std::views::take(books_per_opening))
+        open_book(catalog, *book, at);
+    catalog.shop.opening = books.size() > books_per_opening ? books.back()->id : ItemId{};
+}
+
+/// Sales from before the journal get entries without deltas: the opened stock lacks their copies already.
+void enter_unconfirmed_sales(Catalog& catalog) {
+    for (const SaleRow& sale : catalog.sales.unconfirmed().rows()) {
+        Entry entry = entry_of(sale.order());
+        catalog.journal.append(entry);
+    }
+    catalog.sales.confirm({OrderNumber{}, catalog.shop.orders});
+}
+
+void take_over(Catalog& catalog, const StoredEntry& taken) {
+    if (catalog.journal.continues_with(taken.cursor())) return catalog.journal.confirm(taken.cursor());
+    while (catalog.journal.waiting_count() > 0) {
+        undo(catalog, catalog.journal.take_back());
+        open_all_again(catalog.shop);
+    }
+    Entry entry = taken.entry;
+    enact(catalog, entry);
+    catalog.journal.skip_to(taken.cursor());
+    // The order group may have been in the middle of an opening.
+    if (entry.type == entry_type::stock_opened || entry.type == entry_type::shop_restored)
+        open_all_again(catalog.shop);
+
+    const auto items = entry.items();
+    const Book* book = items.empty() ? nullptr : catalog.inventory.find(items.front());
+    if (entry.order != OrderNumber{} || !is_idempotency_key(entry.key) || book == nullptr) return;
+    catalog.outcomes.erase(entry.key);
+    catalog.outcomes.add_change(entry.key, entry.at, {entry.request, Updated{*book}});
+}
+
+} // namespace
+
+Entry entry_of(Order order) {
+    Entry entry;
+    entry.at = order.at;
+    entry.type = entry_type::order_placed;
+    entry.order = order.number;
+    entry.total = order.total;
+    entry.key = std::move(order.key);
+    entry.lines = std::move(order.lines);
+    return entry;
+}
+
+void publish(Catalog& catalog, Entry& entry) {
+    if (catalog.shop.opening != ItemId{})
+        for (const ItemId item : entry.items())
+            if (const Book* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
+    enact(catalog, entry);
+    if (catalog.shop.journal) catalog.journal.append(entry);
+}
+
+CatalogOutcome decide(Catalog& catalog, const StartJournal& start) {
+    if (catalog.shop.journal) return Done{};
+    if (!catalog.is_open() || catalog.is_waiting()) return NotReady{};
+    catalog.shop.journal = true;
+    open_all_again(catalog.shop);
+    open_page(catalog, start.at);
+    enter_unconfirmed_sales(catalog);
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const OpenStock& open) {
+    if (catalog.is_waiting()) return NotReady{};
+    if (catalog.journal.is_full()) return MemoryFull{};
+    open_page(catalog, open.at);
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const ConfirmJournal& confirm) {
+    catalog.journal.confirm(confirm.cursor);
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const TakeOver& take) {
+    if (!catalog.is_waiting() || take.after != catalog.journal.confirmed()) return InvalidCommand{};
+    EntryNumber last = take.after.number;
+    for (const auto& [entry, hash] : take.entries) {
+        if (entry.number <= std::exchange(last, entry.number) || record::check(entry))
+            return InvalidCommand{};
+        if (entry.book && entry.book->id == ItemId{}) return InvalidCommand{};
+    }
+    if (!std::exchange(catalog.shop.journal, true)) open_all_again(catalog.shop);
+    for (const StoredEntry& entry : take.entries)
+        take_over(catalog, entry);
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume) {
+    ShopRow& shop = catalog.shop;
+    if (!catalog.is_open()) return NotReady{};
+    if (resume.restored != shop.restored ||
+        resume.first <= std::max(resume.after.number, catalog.journal.head().number) ||
+        number(resume.first) > entry_number_max / 4 * 3 || resume.next_order == OrderNumber{} ||
+        resume.next_order > OrderNumber{order_number_max / 2})
+        return InvalidCommand{};
+    const bool explained = std::exchange(shop.journal, true) && shop.opening == ItemId{} &&
+                           resume.after == catalog.journal.head();
+    shop.open = ShopRow::Open::yes;
+    shop.orders = std::max(shop.orders, OrderNumber{number(resume.next_order) - 1});
+    shop.restored = resume.first;
+
+    Entry entry;
+    entry.number = resume.first;
+    entry.at = resume.at;
+    entry.type = entry_type::shop_restored;
+    entry.kept = resume.after.number;
+    catalog.journal.append(entry);
+    if (!explained) open_all_again(shop);
+    open_page(catalog, resume.at);
+    enter_unconfirmed_sales(catalog);
+    return Done{};
+}
+
+} // namespace bookstore::shop
