@@ -168,6 +168,10 @@ bool serves(const Route& route, Verb verb) {
     return route.verb == verb || (verb == Verb::head && route.verb == Verb::get);
 }
 
+bool changes(const Route& route) {
+    return route.verb != Verb::get || !route.safe;
+}
+
 /// Browsers fetch links ahead of a click that may never come, and say so: in Sec-Purpose by the standard, in
 /// the other headers before it.
 bool is_prefetch(const Request& request) {
@@ -303,8 +307,7 @@ std::optional<Response> Router::refuse(const Entry& entry, const Request& reques
         if (auto refusal = refuse_parameters(entry.parameters, request)) return refusal;
     }
     if (!route.safe && request.verb == Verb::head) return text_response("");
-    const bool changes = route.verb != Verb::get || !route.safe;
-    if (changes && is_prefetch(request))
+    if (changes(route) && is_prefetch(request))
         return problem(503, "This request changes something, so it is not served as a prefetch.");
     return std::nullopt;
 }
@@ -314,7 +317,7 @@ void Router::handle(Request& request, Responder responder) const {
     if (found == nullptr) return std::move(responder).send(not_served(request));
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));
     const Route& route = found->route;
-    if (route.access == Access::administrator) {
+    if (route.access == Access::administrator && changes(route)) {
         const auto log_change = [name = administrator(credentials_, request.headers).value_or(""),
                                  method = to_string(request.verb), path = request.path](Response& response) {
             base::log::info("change by an administrator",

@@ -15,6 +15,7 @@
 
 #include "roles/change_route.hpp"
 #include "roles/frontend/event_feed.hpp"
+#include "roles/frontend/journal_handler.hpp"
 #include "roles/frontend/leased_cache.hpp"
 #include "roles/frontend/purchase_handler.hpp"
 #include "roles/frontend/read_handler.hpp"
@@ -67,6 +68,7 @@ private:
     frontend::LeaseRenewer lease_;
     frontend::ReadHandler reads_;
     frontend::PurchaseHandler purchases_;
+    frontend::JournalHandler journal_;
     ChangePath changes_;
 };
 
@@ -82,6 +84,7 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       lease_(context, catalog_, cache_, metrics_, events_),
       reads_(context, cache_, lease_, selector_, metrics_),
       purchases_(context, selector_, metrics_, events_),
+      journal_(context, selector_),
       changes_{context_, std::bind_front(&propose_to, std::ref(catalog_), catalog_group_methods),
                [this] { return selector_.shop_feature_level(); }, [this] { return selector_.full_disks(); }} {
 }
@@ -124,6 +127,8 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::post, "/v1/orders",
          [this](Request& r, http::Responder to) { purchases_.create_order(r, std::move(to)); }},
         {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},
+        {Verb::get, "/v1/journal?after&limit&wait&item&order",
+         [this](Request r) { return journal_.answer(std::move(r)); }, Access::administrator},
         {Verb::get, "/heartbeat",
          [this](Request) {
              return heartbeat_response(context_.config, replication::Status(), readiness().ready);
