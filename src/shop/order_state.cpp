@@ -114,10 +114,12 @@ struct StockRow {
 
 struct CursorRow {
     EntryNumber number{};
-    std::uint64_t hash = 0, digest = 0;
+    std::uint64_t hash = 0;
+    std::uint64_t journal_digest = 0, movements_digest = 0;
     static constexpr auto fields() {
         return list(field("number", &CursorRow::number, {.min = 1, .max = entry_number_max}),
-                    field("hash", &CursorRow::hash), field("digest", &CursorRow::digest));
+                    field("hash", &CursorRow::hash), field("journal_digest", &CursorRow::journal_digest),
+                    field("movements_digest", &CursorRow::movements_digest));
     }
 };
 
@@ -201,9 +203,10 @@ struct OrderState::Impl {
     record::Archive<SaleRow> orders{tables, {orders_table, "orders"}, &recorded.orders_digest};
     CursorRow cursor;
     record::Numbers<CursorRow> cursor_rows{tables, {cursor_table, "cursor", journal_level}, cursor};
-    record::Archive<EntryRow> journal{tables, {journal_table, "journal", journal_level}, &cursor.digest};
+    record::Archive<EntryRow> journal{
+        tables, {journal_table, "journal", journal_level}, &cursor.journal_digest};
     record::Archive<Movement> movements{
-        tables, {movements_table, "movements", journal_level}, &cursor.digest};
+        tables, {movements_table, "movements", journal_level}, &cursor.movements_digest};
     record::Table<StockRow, std::unordered_map> stock{tables, {stock_table, "stock", journal_level}};
 };
 
