@@ -81,8 +81,10 @@ public:
         database_.execute("create", "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF"); // it is temporary
         storage::prepare_schema(database_, tables);
         database_.execute("write", "BEGIN");
-        for (const base::Table& table : tables)
+        for (const base::Table& table : tables) {
+            if (table.since > 0) break; // these come last, and a new file does not have them
             puts_.emplace_back(database_, "write", storage::put_sql(table));
+        }
     }
 
     template <typename... Values>
