@@ -23,8 +23,17 @@
 namespace bookstore::shop {
 namespace {
 
-enum Field : std::size_t { id, title, topic, cost, price, stock, fields, no_field };
-constexpr std::array<std::string_view, fields> field_names{"id", "title", "topic", "cost", "price", "stock"};
+/// Visits the fields of a book that a cell can give.
+constexpr void for_each_column(auto visit) {
+    record::for_each_field<Book>([&]<typename F>(F field) {
+        if constexpr (!F::rules.read_only && !F::rules.hidden && !record::is_list<typename F::Type>)
+            visit(field);
+    });
+}
+
+/// The name of such a field, or "price". Empty for a column that is ignored.
+using Field = std::string_view;
+constexpr Field id = "id", cost = "cost", price = "price", no_field;
 
 constexpr const char* not_utf8 =
     " is not UTF-8; save the file as UTF-8, or convert it from its encoding, e.g. with "
@@ -32,7 +41,9 @@ constexpr const char* not_utf8 =
     "--encoding=windows-1252";
 
 Field field_named(std::string_view name) {
-    return static_cast<Field>(std::ranges::find(field_names, name) - field_names.begin());
+    Field found = name == price ? price : no_field;
+    for_each_column([&]<typename F>(F) { found = F::name == name ? F::name : found; });
+    return found;
 }
 
 /// A column name for comparison: case-folded, without surrounding blanks.
@@ -101,6 +112,12 @@ std::optional<std::string> cell_of(const boost::json::value& value) {
 
 } // namespace
 
+std::string allowed_columns() {
+    std::string names;
+    for_each_column([&]<typename F>(F) { (names += ", ") += F::name == cost ? "cost or price" : F::name; });
+    return names.insert(names.rfind(',') + 1, " and").substr(2);
+}
+
 ByteSource open_file(const std::filesystem::path& file) {
     struct Descriptor {
         int number;
@@ -136,8 +153,6 @@ public:
     const std::vector<std::string>& ignored_columns() const { return ignored_; }
 
 private:
-    using Cells = std::array<std::string, fields>;
-
     void check_options();
     void read_header();
     Field field_of(const std::string& column);
@@ -156,8 +171,8 @@ private:
     std::vector<Field> columns_;                   ///< for CSV, in the file's order
     std::unordered_map<std::string, Field> known_; ///< column names seen so far
     std::vector<std::string> ignored_;
-    Cells cells_;         ///< of the current row
-    Field money_ = price; ///< the file's column: cost or price
+    std::map<Field, std::string> cells_; ///< of the current row
+    Field money_ = price;                ///< the file's column: cost or price
     boost::icl::interval_set<std::uint64_t> ids_;
     std::uint64_t highest_id_ = 0, rows_ = 0;
 };
@@ -177,10 +192,9 @@ CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
 void CatalogFile::Reader::check_options() {
     for (const auto* given : {&options_.columns, &options_.defaults})
         for (const auto& [field, value] : *given)
-            if (field_named(field) == fields)
-                throw std::invalid_argument("'" + field +
-                                            "' is no field of a book; allowed are id, title, topic, "
-                                            "cost or price, and stock");
+            if (field_named(field) == no_field)
+                throw std::invalid_argument("'" + field + "' is no field of a book; allowed are " +
+                                            allowed_columns());
     if (options_.defaults.contains("id") || options_.defaults.contains("title"))
         throw std::invalid_argument(
             "each book has an id and a title of its own; there is no default for them");
@@ -191,13 +205,10 @@ void CatalogFile::Reader::check_options() {
 Field CatalogFile::Reader::field_of(const std::string& column) {
     if (const auto known = known_.find(column); known != known_.end()) return known->second;
     const std::string name = folded(column);
-    const auto is_given = [&](std::string_view field) {
-        return options_.columns.contains(std::string(field));
-    };
+    const auto is_given = [&](Field field) { return options_.columns.contains(std::string(field)); };
     Field field = field_named(name);
     const bool money = field == cost || field == price;
-    if (field == fields || is_given(name) || (money && (is_given("cost") || is_given("price"))))
-        field = no_field;
+    if (is_given(name) || (money && (is_given(cost) || is_given(price)))) field = no_field;
     for (const auto& [given, theirs] : options_.columns)
         if (folded(theirs) == name) field = field_named(given);
     const bool is_version = name == "version"; // in responses of this shop
@@ -229,24 +240,25 @@ void CatalogFile::Reader::read_header() {
 
     const auto is_column = [&](Field field) { return std::ranges::find(columns_, field) != columns_.end(); };
     const auto there = [&](Field field) {
-        return is_column(field) || options_.defaults.contains(std::string(field_names[field]));
+        return is_column(field) || options_.defaults.contains(std::string(field));
     };
     if (is_column(cost) && is_column(price))
         throw CatalogFileError(where + "there are columns for cost and for price; one of them is needed");
     std::string missing;
     const auto need = [&](Field field, bool is_there) {
-        const auto theirs = options_.columns.find(std::string(field_names[field]));
+        const auto theirs = options_.columns.find(std::string(field));
         if (theirs != options_.columns.end()) is_there = is_column(field);
         if (is_there) return;
         missing += missing.empty() ? "" : ", ";
-        missing += theirs == options_.columns.end() ? field_names[field] : std::string_view(theirs->second);
+        missing += theirs == options_.columns.end() ? field : std::string_view(theirs->second);
     };
-    const Field money = options_.columns.contains("cost") ? cost : price;
-    need(id, options_.first_id || there(id));
-    need(title, there(title));
-    need(topic, there(topic));
-    need(money, there(cost) || there(price));
-    need(stock, there(stock));
+    for_each_column([&]<typename F>(F) {
+        if (F::name == cost)
+            need(options_.columns.contains("cost") ? cost : price, there(cost) || there(price));
+        else
+            need(F::name,
+                 there(F::name) || (F::name == id ? options_.first_id.has_value() : F::rules.optional));
+    });
     if (!missing.empty())
         throw CatalogFileError(where + "no column is named " + missing + "; it names " +
                                names.substr(0, 1'000) +
@@ -259,7 +271,7 @@ std::optional<BookRow> CatalogFile::Reader::next() {
     BookRow row;
     row.number = ++rows_;
     row.line = record->line;
-    for (std::string& cell : cells_)
+    for (auto& [field, cell] : cells_)
         cell.clear();
     if (!record->problem.empty())
         row.problems.push_back({row.line, "", record->problem});
@@ -303,8 +315,7 @@ void CatalogFile::Reader::take_members(const TextRecord& record, BookRow& row) {
             field == cost && member.value().is_double() ? written_fraction(record.json, name) : std::nullopt;
         if (!cell) cell = cell_of(member.value());
         if (!cell)
-            row.problems.push_back(
-                {row.line, std::string(field_names[field]), name + " must be a text or a number"});
+            row.problems.push_back({row.line, std::string(field), name + " must be a text or a number"});
         else
             cells_[field] = std::move(*cell);
     }
@@ -323,27 +334,26 @@ void CatalogFile::Reader::fill_gaps() {
 void CatalogFile::Reader::fill_book(BookRow& row) {
     fill_gaps();
     const auto check = [&](Field field, std::optional<std::string> problem) {
-        const bool known = std::ranges::any_of(
-            row.problems, [&](const RowProblem& p) { return p.field == field_names[field]; });
-        if (problem && !known) row.problems.push_back({row.line, std::string(field_names[field]), *problem});
+        if (problem && std::ranges::count(row.problems, field, &RowProblem::field) == 0)
+            row.problems.push_back({row.line, std::string(field), *problem});
     };
-    Book& book = row.book;
-    book.title = text_in(row, title);
-    check(title, record::check(book.title, "title", title_rules));
-    book.topic = text_in(row, topic);
-    check(topic, record::check(book.topic, "topic", topic_rules));
     const Field money = !cells_[price].empty() ? price : !cells_[cost].empty() ? cost : money_;
-    if (!cells_[price].empty() && !cells_[cost].empty())
-        check(price, "there is a cost and a price; one of them is needed");
-    book.cost = number_in(row, money);
-    check(money,
-          record::check(book.cost, money == cost ? "cost" : "price, in the smallest unit,", amount_rules));
-    book.stock = number_in(row, stock);
-    check(stock, record::check(book.stock, "stock", amount_rules));
+    for_each_column([&]<typename F>(F) {
+        const Field field = F::name == cost ? money : F::name;
+        if (field == id || (F::rules.optional && base::normalise(cells_[field]) == "")) return;
+        if (field == price && !cells_[cost].empty())
+            check(price, "there is a cost and a price; one of them is needed");
+        auto& value = F::of(row.book);
+        if constexpr (std::is_assignable_v<decltype(value), std::string>)
+            value = text_in(row, field);
+        else
+            value = static_cast<F::Type>(number_in(row, field));
+        check(field, record::check(value, field == price ? "price, in the smallest unit," : field, F::rules));
+    });
     if (base::normalise(cells_[id]) != "") {
         const std::int64_t given = number_in(row, id);
         check(id, given > 0 ? std::nullopt : std::optional<std::string>("id must be a positive number"));
-        book.id = ItemId{static_cast<std::uint64_t>(std::max<std::int64_t>(given, 0))};
+        row.book.id = ItemId{static_cast<std::uint64_t>(std::max<std::int64_t>(given, 0))};
     }
 }
 
@@ -351,13 +361,13 @@ void CatalogFile::Reader::fill_book(BookRow& row) {
 std::string CatalogFile::Reader::text_in(BookRow& row, Field field) {
     std::ranges::replace_if(cells_[field], [](char c) { return c == '\n' || c == '\t'; }, ' ');
     auto text = base::normalise(cells_[field]);
-    const std::string name(field_names[field]);
+    const std::string name(field);
     if (!text) row.problems.push_back({row.line, name, name + not_utf8});
     return text ? std::move(*text) : std::string();
 }
 
 std::int64_t CatalogFile::Reader::number_in(BookRow& row, Field field) {
-    const std::string name(field_names[field]);
+    const std::string name(field);
     const std::string text = base::normalise(cells_[field]).value_or("?");
     const auto refuse = [&](const std::string& reason) {
         row.problems.push_back({row.line, name, name + reason});

@@ -3,9 +3,10 @@
 /// Reads files of books for `bookstored --catalog-file` and `bookstorectl import`: CSV as spreadsheets, tills
 /// and pandas write it, or JSON objects.
 ///
-/// Columns (JSON members) are found by name, in any case and order: id, title, topic, stock, and either cost
-/// in the smallest currency unit, or price, e.g. 12.50 or 12,50. Whole numbers may be written as 5.0. One
-/// thread at a time. Memory use does not depend on the file's size.
+/// Columns (JSON members) are found by name, in any case and order. They are the texts and numbers among the
+/// fields of shop::Book. The cost is either `cost` in the smallest currency unit, or `price`, e.g. 12.50 or
+/// 12,50. Whole numbers may be written as 5.0. One thread at a time. Memory use does not depend on the file's
+/// size.
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -32,6 +33,9 @@ using ByteSource = std::function<std::size_t(char* buffer, std::size_t size)>;
 
 /// Throws CatalogFileError when the file cannot be opened or is a folder.
 ByteSource open_file(const std::filesystem::path& file);
+
+/// The names of the columns, for messages: "id, title, ..., and stock".
+std::string allowed_columns();
 
 struct CatalogFileOptions {
     /// ICU's name for the encoding of a file without a byte order mark; empty: UTF-8.

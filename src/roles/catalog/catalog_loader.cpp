@@ -11,10 +11,12 @@ namespace {
 
 constexpr std::size_t part_bytes_max = 256u << 10;
 
-/// An upper bound of the book's size in a command.
+/// About the book's size in a command. Leaders of all versions must cut a file into the same parts.
 std::size_t bytes_of(const shop::Book& book) {
-    constexpr std::size_t numbers_and_lengths = 40;
-    return book.title.size() + book.topic.size() + numbers_and_lengths;
+    std::size_t bytes = 40; // for numbers and lengths
+    const auto add = [&](const std::string& text) { bytes += text.size(); };
+    record::walk(book, add);
+    return bytes;
 }
 
 [[noreturn]] void reject(const std::string& file, const std::string& problem) {
@@ -39,9 +41,8 @@ shop::CatalogFile open_rows(const std::filesystem::path& file, std::string_view 
 /// With a misspelt "id" column every book would get another number.
 void require_known_columns(const std::string& file, const shop::CatalogFile& rows) {
     if (!rows.ignored_columns().empty())
-        reject(file, "there is a column '" + rows.ignored_columns().front() +
-                         "'; allowed are id, title, topic, cost or price, and stock. `bookstorectl import` "
-                         "takes files with others");
+        reject(file, "there is a column '" + rows.ignored_columns().front() + "'; allowed are " +
+                         shop::allowed_columns() + ". `bookstorectl import` takes files with others");
 }
 
 } // namespace

@@ -330,6 +330,21 @@ TEST_CASE("options map the columns of other programs' exports", "[shop][catalog_
     }
 }
 
+TEST_CASE("the columns are the fields that a client may set", "[shop][catalog_file]") {
+    CHECK_THAT(allowed_columns(),
+               Catch::StartsWith("id, title, topic, cost or price, ") && Contains(", and "));
+    CHECK_THAT(allowed_columns(), Contains("stock") && !Contains("version"));
+
+    const Contents read = contents("version,id,title,topic,cost,stock\n9,1,Sails,Sea,1300,5\n");
+    CHECK(read.books == std::vector<Book>{{ItemId{1}, "Sails", "Sea", 1300, 5}});
+    CHECK(read.ignored.empty());
+
+    CatalogFileOptions options;
+    options.defaults = {{"version", "9"}};
+    CHECK_THROWS_WITH(contents("", options),
+                      "'version' is no field of a book; allowed are " + allowed_columns());
+}
+
 TEST_CASE("unreadable files are errors, empty files are not", "[shop][catalog_file]") {
     CHECK_THROWS_WITH(open_file(std::filesystem::temp_directory_path()), Contains("is a folder"));
     CHECK_THROWS_WITH(open_file("/nowhere/books.csv"), Contains("No such file"));
