@@ -75,6 +75,14 @@ add_executable(make_orders tools/make_orders.cpp)
 target_link_libraries(make_orders PRIVATE bookstore_replication bookstore_shop bookstore_storage bookstore_options)
 set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
+# For tests/tools/update-openapi.
+add_executable(print_schemas tools/print_schemas.cpp)
+target_link_libraries(print_schemas PRIVATE bookstore_shop Boost::json bookstore_options)
+set_target_properties(print_schemas PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+add_custom_target(openapi COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/update-openapi $<TARGET_FILE:print_schemas>)
+add_test(NAME openapi_schemas COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/update-openapi $<TARGET_FILE:print_schemas> --check)
+set_tests_properties(openapi_schemas PROPERTIES LABELS style)
+
 add_test(NAME layering COMMAND ${CMAKE_SOURCE_DIR}/tests/checks/check-layers ${CMAKE_BINARY_DIR}/layers.txt)
 set_tests_properties(layering PROPERTIES LABELS style)
 

@@ -55,6 +55,7 @@ ACCESS = {
                  'PATCH /v1/books/{id}': 'administrator',
                  'POST /v1/orders': 'public',
                  'GET /v1/orders/{number}': 'public',   # for who knows its key
+                 'GET /v1/journal': 'administrator',
                  'GET /v1/status': 'internal',
                  'GET /v1/events': 'internal',
                  'GET /': 'public',

@@ -18,7 +18,7 @@ NODE = '0123456789abcdef'       # nobody's
 # Further parameters of a successful call, beside the parameters' examples.
 BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
-EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
+EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
             'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*'}
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
@@ -60,6 +60,7 @@ REFUSALS = [
     ('createOrder', 415, dict(body='item=1', headers=FORM)),
     ('createOrder', 422, {'body': {'lines': [{'item': 2}]}, 'Idempotency-Key': 'the-first'}),
     ('getOrder', 404, dict(number=99_999)),
+    ('readJournal', 410, dict(after=99_999_999)),
     ('queryCatalog', 404, dict(item=99_999)),
     ('queryCatalog', 422, dict(item=None, topic='long')),
     ('updateBook', 404, dict(item=99_999)),
@@ -107,7 +108,7 @@ def mismatches(value, schema, where='body'):
         wrong.append(f'{where} is {value!r}')
     if isinstance(value, str) and not re.search(schema.get('pattern', ''), value):
         wrong.append(f'{where} is {value!r}, not {schema["pattern"]}')
-    if isinstance(value, int) and value < schema.get('minimum', value):
+    if isinstance(value, int) and not schema.get('minimum', value) <= value <= schema.get('maximum', value):
         wrong.append(f'{where} is {value}')
     if isinstance(value, list):
         wrong += [found for i, item in enumerate(value[:100]) for found in mismatches(item, schema['items'], f'{where}[{i}]')]
@@ -194,6 +195,7 @@ class OpenApi(unittest.TestCase):
             self.shop.bought((1, 1), key='the-first')
             self.assertEqual(DOCUMENT, self.shop.get('/openapi.json').json())
             self.try_backup()
+            self.try_journal()
             for operation in OPERATIONS.values():
                 for role in operation.roles:
                     with self.subTest(f'{operation.name} at {role}'):
@@ -235,6 +237,14 @@ class OpenApi(unittest.TestCase):
         wait_until(lambda: self.ask('getBackup', 'catalog', backup=name).json()['complete'], what='a backup')
         self.assertGreater(len(self.ask('readBackup', 'catalog', backup=name).body), 1000)
         self.assertEqual(204, self.ask('deleteBackup', 'catalog', backup=name).status)
+
+    def try_journal(self):
+        """Entries of each type that a running shop makes have the documented members."""
+        book = self.ask('addBook', 'frontend').json()['id']
+        for change in ({'delta': 1}, {'cost': 1}):
+            self.ask('changeBook', 'frontend', id=book, body=change)
+        types = [entry['type'] for item in (1, book) for entry in self.ask('readJournal', 'frontend', item=item).json()['entries']]
+        self.assertEqual(['stock.opened', 'order.placed', 'book.added', 'stock.changed', 'book.changed'], types)
 
     def try_without_a_majority(self):
         """Then everybody says 503, with Retry-After."""

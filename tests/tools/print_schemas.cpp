@@ -1,0 +1,142 @@
+// Prints the JSON schemas that follow from the lists of fields, for update-openapi. The output is an object.
+// Each name is a place in docs/openapi.json, with spaces between the steps.
+#include <iostream>
+#include <string>
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
+
+#include <bookstore/record/json_reader.hpp>
+#include <bookstore/roles/json.hpp>
+#include <bookstore/roles/protocol.hpp>
+
+namespace {
+
+using namespace bookstore;
+using boost::json::array;
+using boost::json::object;
+using record::Rules;
+using record::Source;
+
+object limited(std::string_view type, std::string_view min, std::string_view max, const Rules& rules) {
+    object schema{{"type", type}};
+    if (rules.min != Rules{}.min) schema[min] = rules.min;
+    if (rules.max != Rules{}.max) schema[max] = rules.max;
+    return schema;
+}
+
+/// With the limits that other code than record::check() keeps.
+template <typename R, typename F>
+Rules rules_of() {
+    if (std::is_same_v<R, shop::Book> && F::name == "version") return {.min = 1};
+    if (std::is_same_v<R, roles::Purchase> && F::name == "lines") return shop::lines_rules;
+    if (std::is_same_v<R, roles::json::Shop> && F::name == "decimals") return {.min = 0, .max = 4};
+    return F::rules;
+}
+
+template <record::Record R>
+object record_schema(Source source);
+
+/// What record::parse_json() accepts in a request, or what record::append_json() writes.
+template <typename T>
+object schema_of(Source source, const Rules& rules = {}) {
+    if constexpr (record::Record<T>) {
+        return record_schema<T>(source);
+    } else if constexpr (record::is_list<T>) {
+        object schema = limited("array", "minItems", "maxItems", rules);
+        schema["items"] = schema_of<typename T::value_type>(source);
+        return schema;
+    } else if constexpr (record::is_optional<T>) {
+        object schema = schema_of<typename T::value_type>(source, rules);
+        if (source == Source::own && !rules.optional) schema["type"] = array{schema.at("type"), "null"};
+        return schema;
+    } else if constexpr (std::is_pointer_v<T>) {
+        return schema_of<std::remove_const_t<std::remove_pointer_t<T>>>(source, rules);
+    } else if constexpr (std::is_same_v<T, bool>) {
+        return {{"type", "boolean"}};
+    } else if constexpr (std::is_same_v<T, base::WallTime>) {
+        return {{"type", "string"}, {"format", "date-time"}};
+    } else if constexpr (record::Number<T>) {
+        return limited("integer", "minimum", "maximum", rules);
+    } else {
+        return limited("string", "minLength", "maxLength", rules);
+    }
+}
+
+template <record::Record R>
+object record_schema(Source source) {
+    const bool request = source == Source::request;
+    bool closed = request;
+    array required;
+    object properties;
+    record::for_each_field<R>([&]<typename F>(F) {
+        if constexpr (!F::name.empty() && !F::rules.hidden) {
+            using Type = F::Type;
+            if (request && F::rules.read_only) {
+                closed = false; // the request may have the member, which is ignored
+                return;
+            }
+            object schema = schema_of<Type>(source, rules_of<R, F>());
+            if (F::rules.read_only) schema["readOnly"] = true;
+            if constexpr (F::rules.optional && std::is_integral_v<Type>)
+                if (const Type initial = R().*F::member; !record::check(initial, F::name, F::rules))
+                    schema["default"] = initial;
+            const bool optional = F::rules.optional || (request && record::is_optional<Type>);
+            const bool assigned = !request && F::name == "id"; // only a new record may lack it
+            if (!optional || assigned) required.emplace_back(F::name);
+            properties[F::name] = std::move(schema);
+        }
+    });
+
+    object schema{{"type", "object"}};
+    if (!required.empty()) schema["required"] = std::move(required);
+    if (closed) schema["additionalProperties"] = false;
+    schema["properties"] = std::move(properties);
+    return schema;
+}
+
+struct Places {
+    object schemas;
+
+    template <typename T>
+    void request(const std::string& operation) {
+        schemas["paths " + operation + " requestBody content application/json schema"] =
+            schema_of<T>(Source::request);
+    }
+    template <typename T>
+    void response(const std::string& operation) {
+        schemas["paths " + operation + " responses 200 content application/json schema"] =
+            schema_of<T>(Source::own);
+    }
+    /// The fields of a refusal are members of its problem document.
+    template <typename T>
+    void refusal() {
+        const object schema = schema_of<T>(Source::own);
+        for (const auto& [name, member] : schema.at("properties").as_object())
+            schemas["components schemas Problem properties " + std::string(name)] = member;
+    }
+};
+
+} // namespace
+
+int main() try {
+    namespace json = roles::json;
+    Places places;
+    places.request<shop::Book>("/v1/books post");
+    places.request<shop::Update>("/v1/books/{id} patch");
+    places.request<json::ForwardedUpdate>("/update post");
+    places.request<roles::Purchase>("/v1/orders post");
+    for (const char* operation : {"/search get", "/lookup get", "/query get", "/update post"})
+        places.response<json::Books>(operation);
+    places.response<json::BookPage>("/v1/books get");
+    places.response<json::TopicPage>("/v1/topics get");
+    places.response<json::OrderPage>("/v1/orders get");
+    places.response<json::Shop>("/v1/shop get");
+    places.refusal<shop::OutOfStock>();
+    places.refusal<shop::TotalChanged>();
+    places.schemas["components schemas JournalEntry"] = schema_of<shop::Entry>(Source::own);
+    std::cout << boost::json::serialize(places.schemas) << '\n';
+} catch (const std::exception& e) {
+    std::cerr << "print_schemas: " << e.what() << '\n';
+    return 1;
+}
