@@ -11,8 +11,9 @@ def web_packages(test):
     """A copy of src/web with its packages in node_modules, without the built files. Skips the test where they cannot be installed."""
     if not shutil.which('npm'):
         test.skipTest('there is no Node with npm here, so the packages of src/web cannot be installed')
-    folder = Path(test.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-web-'))) / 'web'
+    folder = Path(test.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-web-'))) / 'src' / 'web'
     shutil.copytree(SOURCES, folder, ignore=shutil.ignore_patterns('node_modules', 'dist'))
+    (folder.parents[1] / 'docs').symlink_to(SOURCES.parents[1] / 'docs')     # the types come from openapi.json
     install = subprocess.run(['npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund'], cwd=folder, capture_output=True, text=True, timeout=600)
     if install.returncode != 0:
         test.skipTest(f'npm cannot install the packages of src/web: {install.stderr.strip()[-300:]}')

@@ -1,6 +1,7 @@
 /** The answer to a GET request, for a component. */
 import {useEffect, useState} from 'preact/hooks';
-import {Options, Problem, Refusal, backOff, pause, request} from './request';
+import type {Problem} from './api';
+import {Options, Refusal, backOff, pause, request} from './request';
 
 export interface Answer<T> {
     value?: T;         ///< the latest answer; while another path is asked, that of the former one

@@ -1,15 +1,5 @@
 /** A request to the server that served this page. Paths are relative to the page, as in v1/books: a proxy may add a prefix. */
-
-/** A problem document: docs/openapi.json, schema Problem. */
-export interface Problem {
-    type: string;
-    title: string;
-    status: number;
-    detail: string;
-    short?: {item: number; stock: number}[];
-    total?: number;
-    lines?: {item: number; cost: number}[];
-}
+import type {Problem} from './api';
 
 const own_type = 'urn:bookstored:';
 

@@ -1,11 +1,10 @@
 /** Stock, prices and orders, for an administrator. The token stays in the memory of this page. */
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
+import type {Book, Order} from '../common/api';
 import {request} from '../common/request';
 import {date, price} from '../common/settings';
-import {Book, save, set_form, useForm} from './changes';
-
-interface Order { order: number; at: string; lines: {item: number; title: string; quantity: number; cost: number}[]; total: number }
+import {save, set_form, useForm} from './changes';
 
 const credential = (token: string): Record<string, string> => token ? {Authorization: `Bearer ${token}`} : {};
 

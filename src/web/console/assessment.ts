@@ -1,5 +1,6 @@
 /** Is all well? If not, what is wrong, and what should be done? */
-import {Replica, Status} from './status';
+import type {Status} from '../common/api';
+import {Replica} from './status';
 
 export interface Problem {
     text: string;

@@ -1,11 +1,10 @@
 /** Changes of stock and prices, each made once. A change keeps its key until the shop itself has answered. The state is
  *  here and not in the form, because a search may remove the form and bring it back. */
+import type {Book} from '../common/api';
 import {Refusal, backOff, pause, random_key, request} from '../common/request';
 import {decimals, retention_ms} from '../common/settings';
 import {signal} from '../common/signal';
 import {parse_copies, parse_price} from './numbers';
-
-export interface Book { id: number; title: string; topic: string; cost: number; stock: number }
 
 /** The form of one book. */
 export interface Form {

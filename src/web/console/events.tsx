@@ -1,5 +1,6 @@
 /** Events in words. */
-import {Event, events} from './status';
+import type {Event} from '../common/api';
+import {events} from './status';
 
 const time = new Intl.DateTimeFormat(undefined, {timeStyle: 'medium', hourCycle: 'h23'});
 

@@ -7,7 +7,8 @@ import {Administration} from './administration';
 import {Assessment, assess} from './assessment';
 import {Events, duration} from './events';
 import {Processes} from './processes';
-import {Sample, Status, history_s, samples, silent_since, status, watch} from './status';
+import type {Status} from '../common/api';
+import {Sample, history_s, samples, silent_since, status, watch} from './status';
 
 const count = (value: number) => value >= 10 ? Math.round(value).toLocaleString() : value.toFixed(value > 0 && value < 1 ? 1 : 0);
 const share = (value: number) => `${Math.round(value * 100)} %`;

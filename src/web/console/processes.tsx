@@ -1,7 +1,8 @@
 /** A table of all processes. */
 import {differs, name_of} from './assessment';
 import {duration} from './events';
-import {Replica, Status} from './status';
+import type {Status} from '../common/api';
+import {Replica} from './status';
 
 const states = {
     up: {label: 'Up', kind: 'good'},

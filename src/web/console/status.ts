@@ -1,54 +1,9 @@
 /** What the console knows: the latest status, the events, and a history of both for the plots. */
+import type {Event, Status} from '../common/api';
 import {pause, request} from '../common/request';
 import {signal} from '../common/signal';
 
-// docs/openapi.json describes these documents.
-
-export interface Replica {
-    role: 'catalog' | 'order' | 'frontend';
-    id: number;
-    address: string;
-    state: 'up' | 'down' | 'resyncing';
-    leader: boolean;
-    version: number;
-    digest: string;
-    last_seen: string | null;
-    round_trip_us: number;
-    term?: number;
-    disk_free?: number | null;
-    shortage?: string;
-    damage?: string;
-}
-
-export interface Group {
-    group: 'catalog' | 'order';
-    slots: number;
-    without_voter?: {slot: number; address: string}[];
-}
-
-export interface Status {
-    frontend: {id: number; address: string; ready: boolean; reason: string};
-    replicas: Replica[];
-    groups: Group[];
-    tie_breakers?: {group: string; address: string}[];
-    unsafe?: string[];
-    cache: {hits: number; misses: number};
-    purchases: {bought: number; failed: number; times: {within_us: number | null; count: number}[]};
-    last_event: number;
-}
-
-export interface Event {
-    id: number;
-    at: string;
-    type: string;
-    replica?: string;
-    group?: string;
-    previous?: string | null;
-    takeover_ms?: number | null;
-    takeover?: number;
-    failed_purchases?: number;
-    after_ms?: number;
-}
+export type Replica = Status['replicas'][number];
 
 /** Measurements between two status requests; rates are per second. null: nothing to measure. */
 export interface Sample {

@@ -1,6 +1,7 @@
 /** The catalogue and the page of a book. */
 import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
+import type {Book} from '../common/api';
 import {Cover} from './cover';
 import {Heading, Stepper, Trouble} from './parts';
 import {Options, request} from '../common/request';
@@ -8,14 +9,6 @@ import {keep, kept, link, route, useKept} from './route';
 import {price} from '../common/settings';
 import {add_to_cart, cart, set_quantity} from './stored';
 import {t} from './texts';
-
-export interface Book {
-    id: number;
-    title: string;
-    topic: string;
-    cost: number;
-    stock: number;
-}
 
 /** The beginning of a list. */
 interface List<T> { items: T[]; has_more: boolean }

@@ -1,18 +1,11 @@
 /** Buying the cart, exactly once and at the total that the page shows. The purchase is stored with its key before the first
  *  request, and the request is repeated with the same key until the shop itself answers: after a lost answer, after a page of a
  *  proxy, at another frontend, and after the page was closed. */
-import {Problem, Refusal, backOff, pause, request} from '../common/request';
+import type {Order, Problem} from '../common/api';
+import {Refusal, backOff, pause, request} from '../common/request';
 import {signal} from '../common/signal';
 import {retention_ms} from '../common/settings';
 import {Purchase, cart, purchase, remember, set_cost, set_lines, total, unanswered} from './stored';
-
-export interface Order {
-    order: number;
-    key: string;
-    at: string;
-    lines: {item: number; title: string; quantity: number; cost: number}[];
-    total: number;
-}
 
 export type Progress =
     | {state: 'idle'}

@@ -1,8 +1,8 @@
 /** The cart with its checkout, an order, and all orders of this browser. */
 import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
-import {Book} from './books';
-import {Order, buy, progress} from './checkout';
+import type {Book, Order} from '../common/api';
+import {buy, progress} from './checkout';
 import {Cover} from './cover';
 import {Heading, Notice, Stepper, Trouble} from './parts';
 import {link} from './route';
