@@ -1,5 +1,6 @@
-// Makes the data directories of a shop with many orders: one catalog and one order replica, as after a
-// restore. Usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB SLOTS
+// Makes the data directories of a shop with many orders, each with its entry in the journal: one catalog and
+// one order replica.
+// Usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB SLOTS
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include <bookstore/base/error.hpp>
 #include <bookstore/base/random.hpp>
 #include <bookstore/replication/identity.hpp>
 #include <bookstore/shop/catalog_state.hpp>
@@ -42,7 +44,7 @@ public:
         base::Random random(base::random_seed());
         const auto log = storage::open_log(folder_.string());
         log->load();
-        auto cluster = replication::new_cluster_from_state({1, 1}, 0, 0, slots_, 1, random);
+        auto cluster = replication::new_cluster_from_state({1, 1}, 0, 0, slots_, base::feature_level, random);
         cluster.identity.provisional = false; // it serves before the other replicas start
         cluster.write.metadata = encode(cluster.identity);
         log->write(cluster.write);
@@ -61,6 +63,16 @@ std::string key_of(std::uint64_t number) {
     std::snprintf(text, sizeof text, "%08x-0000-4000-8000-%012llx",
                   static_cast<unsigned>(number * 2'654'435'761u), static_cast<unsigned long long>(number));
     return text;
+}
+
+/// Does the follower's work: the order group stores the waiting entries, and the catalog confirms them.
+void follow(shop::CatalogState& catalog, shop::OrderState& orders) {
+    while (orders.cursor() != catalog.journal().head) {
+        const auto outcome =
+            orders.apply(shop::FollowJournal{catalog.waiting_entries(orders.cursor().number), at});
+        INVARIANT(std::holds_alternative<shop::Done>(outcome));
+    }
+    catalog.apply(shop::ConfirmJournal{orders.cursor()});
 }
 
 } // namespace
@@ -82,14 +94,17 @@ int main(int argc, char** argv) {
     catalog.state.apply(shop::LoadCatalog{0, true, std::move(books)});
     catalog.state.apply(shop::LimitMemory{number(6) << 20});
     catalog.state.apply(shop::HashKeys{});
+    catalog.state.apply(shop::MatchQuotedKeys{});
+    catalog.state.apply(shop::StartJournal{at});
 
     for (std::uint64_t n = 1; n <= count; ++n) {
         const shop::Sell sell{key_of(n), {{shop::ItemId{1 + n % kinds}, 1}}, at};
-        auto sold = std::get<shop::Sold>(catalog.state.apply(sell));
-        orders.state.apply(shop::RecordOrder{{sold.number, sell.key, at, std::move(sold.lines), sold.total}});
+        const auto sold = std::get<shop::Sold>(catalog.state.apply(sell));
         if (n % orders_at_once == 0 || n == count) {
-            catalog.state.apply(shop::ConfirmSales{{{shop::OrderNumber{1}, sold.number}}});
-            catalog.state.apply(shop::ForgetKeys{shop::OrderNumber{n - std::min(n, remembered)}, 0, 0});
+            follow(catalog.state, orders.state);
+            const std::uint64_t kept = std::min(n, remembered);
+            catalog.state.apply(shop::ForgetKeys{shop::OrderNumber{n - kept}, 0, 0,
+                                                 shop::EntryNumber{shop::number(sold.entry) - kept}});
         }
         if (orders.state.changed_rows() >= rows_at_once) orders.write();
         if (catalog.state.changed_rows() >= rows_at_once) catalog.write();
