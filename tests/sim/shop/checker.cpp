@@ -138,11 +138,11 @@ void complete(verify::Buy& buy, const verify::BookedOrder& order) {
 
 } // namespace
 
-std::optional<std::string> check_history(const Journal& journal, const verify::OrderBook& orders) {
+std::optional<std::string> check_history(const Observations& seen, const verify::OrderBook& orders) {
     std::map<std::string, const verify::BookedOrder*> by_key;
     for (const auto& order : orders)
         by_key[order.key] = &order;
-    auto history = journal.history;
+    auto history = seen.history;
     for (auto& operation : history) {
         auto* buy = std::get_if<verify::Buy>(&operation.what);
         if (buy == nullptr) continue;

@@ -63,6 +63,6 @@ private:
 
 /// Checks what the clients saw against each other and against all recorded orders. Returns the violations, or
 /// nothing.
-std::optional<std::string> check_history(const Journal& journal, const verify::OrderBook& orders);
+std::optional<std::string> check_history(const Observations& seen, const verify::OrderBook& orders);
 
 } // namespace bookstore::shopsim

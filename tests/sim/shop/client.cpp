@@ -95,7 +95,7 @@ awaitable<void> Client::random_operation() {
     if (percent < 82) return list_books(frontend);
     if (percent < 84) return list_topics(frontend);
     if (percent < 90)
-        return look_up_order(frontend, 1 + random.below(context_.journal.order_numbers.size() + 3));
+        return look_up_order(frontend, 1 + random.below(context_.seen.order_numbers.size() + 3));
     if (percent < 98) return update_book();
     return add_book();
 }
@@ -104,7 +104,7 @@ awaitable<void> Client::read_everything(HostId frontend) {
     for (std::uint64_t item = 1; item < first_novel + 2; ++item)
         co_await look_up(frontend, item);
     co_await list_books(frontend);
-    const auto orders = context_.journal.order_numbers;
+    const auto orders = context_.seen.order_numbers;
     for (const auto order : orders)
         co_await look_up_order(frontend, order);
 }
@@ -113,7 +113,7 @@ awaitable<void> Client::read_everything(HostId frontend) {
 
 awaitable<void> Client::buy() {
     auto& random = context_.random;
-    const auto& keys = context_.journal.keys;
+    const auto& keys = context_.seen.keys;
     std::string key = "c" + std::to_string(number_) + "-" + std::to_string(++keys_);
     Lines lines = random_lines();
     if (!keys.empty() && one_in(random, 8)) {
@@ -146,7 +146,7 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     for (const auto& line : lines)
         buy.lines.push_back({shop::number(line.item), line.quantity, 0});
     auto& known =
-        context_.journal.keys.try_emplace(key, Journal::Key{context_.schedule.now(), {}, {}}).first->second;
+        context_.seen.keys.try_emplace(key, Observations::Key{context_.schedule.now(), {}, {}}).first->second;
     const bool must_be_refused = known.bought && *known.bought != lines;
     known.requested.insert(lines);
     const auto call = now();
@@ -175,7 +175,7 @@ verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::
         buy.shortages = parse_shortages(response);
         return out_of_stock;
     case 422:
-        if (context_.journal.keys[buy.key].requested.size() <= 1)
+        if (context_.seen.keys[buy.key].requested.size() <= 1)
             context_.fail("status 422 for the key " + buy.key + ", which was used for one purchase only");
         return refused;
     case 503:
@@ -187,7 +187,7 @@ verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::
 }
 
 void Client::record_order(const http::Response& response, verify::Buy& buy, const Lines& lines) {
-    Journal& journal = context_.journal;
+    Observations& seen = context_.seen;
     std::vector<verify::BuyLine> bought;
     if (response.status == 200) { // plain text, without lines: the checker looks the costs up
         buy.order = std::stoull(std::string(response.header("Bookstore-Order").value()));
@@ -201,9 +201,9 @@ void Client::record_order(const http::Response& response, verify::Buy& buy, cons
         }
         std::ranges::sort(bought, {}, &verify::BuyLine::item);
     }
-    ++journal.purchases;
-    journal.order_numbers.insert(buy.order);
-    auto& key = journal.keys[buy.key];
+    ++seen.purchases;
+    seen.order_numbers.insert(buy.order);
+    auto& key = seen.keys[buy.key];
     if (key.bought && *key.bought != lines)
         context_.fail("the key " + buy.key + " bought two different things");
     key.bought = lines;
@@ -221,7 +221,7 @@ awaitable<void> Client::read(HostId frontend, std::string path, http::Headers qu
     const auto response =
         co_await request(frontend, make_request(http::Verb::get, std::move(path), std::move(query)));
     if (!response || response->status == 503) {
-        ++context_.journal.unknown;
+        ++context_.seen.unknown;
         co_return;
     }
     if (response->status != 200 && response->status != 404)
@@ -236,7 +236,7 @@ awaitable<void> Client::read(HostId frontend, std::string path, http::Headers qu
     const auto source = std::string(response->header("Bookstore-Source").value_or(""));
     for (const auto item : missing)
         record(call, true, verify::Read{item, std::nullopt, 0, source});
-    ++context_.journal.reads;
+    ++context_.seen.reads;
 }
 
 /// Parses one book or {"books": [...]}. Checks that a change number always shows the same book.
@@ -253,7 +253,7 @@ std::vector<Client::ShownBook> Client::parse_books(const http::Response& respons
         next.read.version = std::stoull(std::string(response.header("Bookstore-Version").value()));
         next.read.source = response.header("Bookstore-Source").value_or("");
         next.version = positive(book.at("version"));
-        const auto [known, is_new] = context_.journal.versions.try_emplace(next.version, next.read);
+        const auto [known, is_new] = context_.seen.versions.try_emplace(next.version, next.read);
         if (!is_new && (known->second.item != next.read.item || known->second.shown != next.read.shown))
             context_.fail("version " + std::to_string(next.version) +
                           " was shown with two different contents");
@@ -264,7 +264,7 @@ std::vector<Client::ShownBook> Client::parse_books(const http::Response& respons
 std::set<std::uint64_t>
 Client::existing(const std::function<bool(std::uint64_t, const std::string&)>& filter) {
     std::set<std::uint64_t> items;
-    for (const auto& [item, topic] : context_.journal.topics)
+    for (const auto& [item, topic] : context_.seen.topics)
         if (filter(item, topic)) items.insert(item);
     return items;
 }
@@ -298,18 +298,18 @@ awaitable<void> Client::list_books(HostId frontend) {
 
 awaitable<void> Client::list_topics(HostId frontend) {
     std::set<std::string> missing;
-    for (const auto& [item, topic] : context_.journal.topics)
+    for (const auto& [item, topic] : context_.seen.topics)
         missing.insert(topic);
     const auto response = co_await request(frontend, make_request(http::Verb::get, "/v1/topics"));
     if (!response || response->status != 200) {
-        ++context_.journal.unknown;
+        ++context_.seen.unknown;
         co_return;
     }
     const auto body = json::parse(response->body).as_object();
     for (const auto& topic : body.at("topics").as_array())
         missing.erase(std::string(topic.as_string()));
     if (!missing.empty()) context_.fail("the list of topics lacks " + *missing.begin());
-    ++context_.journal.reads;
+    ++context_.seen.reads;
 }
 
 awaitable<void> Client::look_up_order(HostId frontend, std::uint64_t order) {
@@ -317,7 +317,7 @@ awaitable<void> Client::look_up_order(HostId frontend, std::uint64_t order) {
     const auto response =
         co_await request(frontend, make_request(http::Verb::get, "/v1/orders/" + std::to_string(order)));
     if (!response || response->status == 503) {
-        ++context_.journal.unknown;
+        ++context_.seen.unknown;
         co_return;
     }
     verify::ReadOrder seen{order, response->status == 200};
@@ -373,7 +373,7 @@ awaitable<void> Client::add_book() {
         const auto added = parse_books(*response);
         add.item = added.front().read.item;
         add.outcome = verify::Add::Outcome::done;
-        context_.journal.topics[add.item] = topic;
+        context_.seen.topics[add.item] = topic;
     } else if (response && response->status != 503) {
         context_.fail("status " + std::to_string(response->status) + " for a new book");
     }
@@ -438,8 +438,8 @@ void Client::record(verify::Instant call, bool answered, decltype(verify::Operat
     if (answered)
         operation.returned = now();
     else
-        ++context_.journal.unknown;
-    context_.journal.history.push_back(std::move(operation));
+        ++context_.seen.unknown;
+    context_.seen.history.push_back(std::move(operation));
 }
 
 } // namespace bookstore::shopsim

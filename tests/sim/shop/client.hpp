@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Simulated clients. Each performs one random operation after another through any frontend and records it in
-/// the journal, which the checker examines in the end.
+/// the observations, which the checker examines in the end.
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -21,7 +21,7 @@
 namespace bookstore::shopsim {
 
 /// Everything that clients requested and saw.
-struct Journal {
+struct Observations {
     /// Purchases attempted with one idempotency key.
     struct Key {
         base::TimePoint first_used{};
@@ -47,7 +47,7 @@ struct ClientContext {
     Network& network;
     std::shared_ptr<NetworkPeer> self; ///< all clients run in one process
     std::vector<HostId> frontends;
-    Journal& journal;
+    Observations& seen;
     std::function<void(const std::string&)> trace; ///< may be empty
     std::function<void(const std::string&)> fail;  ///< a promise was broken
 };

@@ -76,7 +76,7 @@ void Simulation::add_clients() {
     std::function<void(const std::string&)> trace_request;
     if (options_.trace) trace_request = [this](const std::string& line) { trace(line); };
     client_context_ = std::make_unique<ClientContext>(
-        ClientContext{schedule_, random_, scenario_, network_, self, frontends, journal_, trace_request,
+        ClientContext{schedule_, random_, scenario_, network_, self, frontends, seen_, trace_request,
                       [this](const std::string& reason) { fail(reason); }});
     for (unsigned number = 1; number <= scenario_.clients; ++number)
         clients_.push_back(std::make_unique<Client>(*client_context_, number));
@@ -88,20 +88,20 @@ Stats Simulation::run() {
     run_with_faults();
     end_faults();
     read_everything();
-    const auto violations = check_history(journal_, replica_checker_.check());
+    const auto violations = check_history(seen_, replica_checker_.check());
     if (violations) fail(*violations);
     if (failure_) throw_failure();
     for (const auto& host : hosts_)
         events_ += host->steps();
-    return {schedule_.now() - begin, events_,         journal_.purchases, journal_.reads,
-            journal_.history.size(), journal_.unknown};
+    return {schedule_.now() - begin, events_,      seen_.purchases, seen_.reads,
+            seen_.history.size(),    seen_.unknown};
 }
 
 void Simulation::open_shop() {
     for (const auto& book : shop::default_catalog()) {
         verify::Add add{shop::number(book.id), {book.stock, book.cost}, verify::Add::Outcome::done};
-        journal_.history.push_back({0, 0, 1, add});
-        journal_.topics[shop::number(book.id)] = book.topic;
+        seen_.history.push_back({0, 0, 1, add});
+        seen_.topics[shop::number(book.id)] = book.topic;
     }
     const auto message_delay = scenario_.message_delay;
     const auto disk_delay = scenario_.disk_delay;
@@ -151,9 +151,9 @@ void Simulation::wait_until_converged() {
 void Simulation::read_everything() {
     for (const HostId frontend : client_context_->frontends)
         spawn_client([this, frontend] { return clients_.front()->read_everything(frontend); });
-    const auto unknown = journal_.unknown;
+    const auto unknown = seen_.unknown;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout, "the final reads");
-    if (journal_.unknown > unknown) fail("a read failed although there are no faults");
+    if (seen_.unknown > unknown) fail("a read failed although there are no faults");
     wait_until_converged();
 }
 

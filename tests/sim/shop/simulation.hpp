@@ -99,7 +99,7 @@ private:
     Network network_;
     HostIds host_ids_;
     SimulationContext context_;
-    Journal journal_;
+    Observations seen_;
     ReplicaChecker replica_checker_;
     std::map<Role, net::Endpoint> leaders_;     ///< as last reported
     std::set<std::string> groups_without_disk_; ///< a replica of these has lost its disk
