@@ -10,6 +10,8 @@
 
 #include <bookstore/verify/check.hpp>
 
+#include "sim/shop/journal_checker.hpp"
+
 namespace bookstore::shopsim {
 namespace {
 
@@ -27,10 +29,15 @@ std::unique_ptr<State> load(GroupFiles& files) {
 // ---- Replicas ----
 
 void ReplicaChecker::on_heartbeat(Role role, const std::string& host, const cluster::Heartbeat& report) {
-    if (role == Role::frontend) return;
+    if (role == Role::frontend || report.term < first_terms_[role]) return;
     const auto [known, is_new] = digests_.try_emplace({role, report.version}, Digest{report.digest, host});
     if (!is_new && known->second.value != report.digest)
         fail_(host + " and " + known->second.host + " differ at version " + std::to_string(report.version));
+}
+
+void ReplicaChecker::on_recovery(Role role, std::uint64_t term) {
+    first_terms_[role] = term;
+    std::erase_if(digests_, [role](const auto& digest) { return digest.first.first == role; });
 }
 
 void ReplicaChecker::check_disk(HostDisk& disk) {
@@ -42,9 +49,19 @@ void ReplicaChecker::check_disk(HostDisk& disk) {
     }
 }
 
+bool ReplicaChecker::has_journal() {
+    return std::ranges::any_of(replicas_, [](const Replica& replica) {
+        auto& files = replica.disk->files();
+        return files.contains("order") &&
+               load<shop::OrderState>(files.at("order"))->cursor() != shop::Cursor{};
+    });
+}
+
 bool ReplicaChecker::converged() {
-    return same_version("catalog", Role::catalog) && same_version("order", Role::order) &&
-           load<shop::CatalogState>(files_of("catalog"))->unconfirmed_count() == 0;
+    if (!same_version("catalog", Role::catalog) || !same_version("order", Role::order)) return false;
+    const auto catalog = load<shop::CatalogState>(files_of("catalog"));
+    return catalog->journal().started && !catalog->waits_for_order_number() &&
+           catalog->unconfirmed_count() == 0;
 }
 
 /// Stored states may be behind the replicas' memory, so reported versions count, too.
@@ -64,11 +81,12 @@ GroupFiles& ReplicaChecker::files_of(const std::string& group) {
     throw std::logic_error("the group " + group + " has no replica");
 }
 
-verify::OrderBook ReplicaChecker::check() {
+verify::OrderBook ReplicaChecker::check(const Observations& seen) {
     compare_replicas<shop::CatalogState>("catalog", Role::catalog);
     compare_replicas<shop::OrderState>("order", Role::order);
     const auto catalog = load<shop::CatalogState>(files_of("catalog"));
     auto orders = read_orders();
+    check_journal(*catalog, files_of("order").state, seen);
     compare_groups(*catalog, orders);
     return orders;
 }
@@ -136,12 +154,48 @@ void complete(verify::Buy& buy, const verify::BookedOrder& order) {
         if (buy.lines[i].cost == 0) buy.lines[i].cost = order.lines[i].cost;
 }
 
+using OrdersByKey = std::map<std::string, const verify::BookedOrder*>;
+
+std::optional<std::string> check_totals(const Observations& seen, const OrdersByKey& orders) {
+    for (const auto& [key, order] : orders) {
+        const auto known = seen.keys.find(key);
+        if (known == seen.keys.end()) return "no client has used the key of an order, " + key;
+        std::int64_t total = 0;
+        for (const verify::BuyLine& line : order->lines)
+            total += line.quantity * line.cost;
+        if (total != known->second.expected_total.value_or(total))
+            return "the order with the key " + key + " has another total than the expected one";
+        if (known->second.total_refused && !seen.catalog_recovered)
+            return "the key " + key + " has an order, although its total was refused";
+    }
+    return std::nullopt;
+}
+
+/// A recovered catalog may lose what it has answered, but no order that the order group had.
+std::optional<std::string> check_orders_kept(const Observations& seen, const OrdersByKey& orders) {
+    const auto exists = [&](const std::string& key, std::uint64_t number) {
+        return orders.contains(key) && orders.at(key)->number == number;
+    };
+    for (const verify::Operation& operation : seen.history) {
+        const auto* read = std::get_if<verify::ReadOrder>(&operation.what);
+        if (read != nullptr && read->found && !exists(read->key, read->order))
+            return "order " + std::to_string(read->order) + " was read, and is lost";
+        const auto* buy = std::get_if<verify::Buy>(&operation.what);
+        if (buy != nullptr && buy->outcome == verify::Buy::Outcome::bought &&
+            !seen.may_be_lost(operation.call) && !exists(buy->key, buy->order))
+            return "order " + std::to_string(buy->order) + " was answered after the recovery, and is lost";
+    }
+    return std::nullopt;
+}
+
 } // namespace
 
 std::optional<std::string> check_history(const Observations& seen, const verify::OrderBook& orders) {
-    std::map<std::string, const verify::BookedOrder*> by_key;
+    OrdersByKey by_key;
     for (const auto& order : orders)
-        by_key[order.key] = &order;
+        if (!by_key.try_emplace(order.key, &order).second) return "the key " + order.key + " has two orders";
+    if (auto problem = check_totals(seen, by_key)) return problem;
+    if (seen.catalog_recovered) return check_orders_kept(seen, by_key);
     auto history = seen.history;
     for (auto& operation : history) {
         auto* buy = std::get_if<verify::Buy>(&operation.what);

@@ -30,13 +30,17 @@ public:
     void add_disk(std::string host, HostDisk& disk) { replicas_.push_back({std::move(host), &disk}); }
     /// Compares a reported digest with those of the other replicas at the same version.
     void on_heartbeat(cluster::Role role, const std::string& host, const cluster::Heartbeat& report);
+    /// The group continues from one replica in `term`, and uses versions again.
+    void on_recovery(cluster::Role role, std::uint64_t term);
 
     /// Checks that the states on a disk are consistent in themselves.
     static void check_disk(HostDisk& disk);
-    /// All replicas have stored the same version, and no sale is unconfirmed.
+    /// Some order replica has stored an entry.
+    bool has_journal();
+    /// All replicas have stored the same version, the journal has started, and nothing is unconfirmed.
     bool converged();
-    /// Compares all replicas and both groups once they have converged. Returns the orders.
-    verify::OrderBook check();
+    /// Compares all replicas, both groups and the journal once they have converged. Returns the orders.
+    verify::OrderBook check(const Observations& seen);
 
 private:
     struct Replica {
@@ -59,6 +63,7 @@ private:
     Fail fail_;
     std::vector<Replica> replicas_;
     std::map<std::pair<cluster::Role, std::uint64_t>, Digest> digests_; ///< by version
+    std::map<cluster::Role, std::uint64_t> first_terms_; ///< earlier reports are from before a recovery
 };
 
 /// Checks what the clients saw against each other and against all recorded orders. Returns the violations, or

@@ -19,6 +19,7 @@ using sim::one_in;
 /// Clients add books with ids from here on, titled "Novel ...".
 constexpr std::uint64_t first_novel = 8;
 constexpr sim::DurationRange retry_pause{base::milliseconds(1), base::milliseconds(200)};
+constexpr sim::DurationRange reader_pause{base::milliseconds(5), base::milliseconds(200)};
 
 http::Request make_request(http::Verb verb, std::string path, http::Headers query = {},
                            std::string body = {}) {
@@ -51,16 +52,17 @@ std::uint64_t positive(const json::value& value) {
     return value.to_number<std::uint64_t>();
 }
 
-std::string order_body(const std::vector<shop::Line>& lines) {
+std::string order_body(const std::vector<shop::Line>& lines, std::optional<std::int64_t> expected_total) {
     json::array array;
     for (const auto& line : lines)
         array.push_back(json::object{{"item", shop::number(line.item)}, {"quantity", line.quantity}});
-    return json::serialize(json::object{{"lines", std::move(array)}});
+    json::object body{{"lines", std::move(array)}};
+    if (expected_total) body["expected_total"] = *expected_total;
+    return json::serialize(body);
 }
 
-std::vector<verify::Shortage> parse_shortages(const http::Response& response) {
+std::vector<verify::Shortage> parse_shortages(const json::object& problem) {
     std::vector<verify::Shortage> shortages;
-    const auto problem = json::parse(response.body).as_object();
     for (const auto& value : problem.at("short").as_array()) {
         const auto& item = value.as_object();
         shortages.push_back({positive(item.at("item")), item.at("stock").to_number<std::int64_t>()});
@@ -78,9 +80,12 @@ bool same_lines(const std::vector<verify::BuyLine>& a, const std::vector<verify:
 }
 
 awaitable<void> Client::run(const bool& stopped) {
+    const bool is_reader = number_ > context_.scenario.clients;
+    const sim::DurationRange think_time = is_reader ? reader_pause : context_.scenario.think_time;
     while (!stopped) {
-        co_await random_operation();
-        co_await pause(context_.scenario.think_time);
+        auto operation = is_reader ? random_read() : random_operation();
+        co_await std::move(operation);
+        co_await pause(think_time);
     }
 }
 
@@ -94,10 +99,14 @@ awaitable<void> Client::random_operation() {
     if (percent < 80) return search_title(frontend);
     if (percent < 82) return list_books(frontend);
     if (percent < 84) return list_topics(frontend);
-    if (percent < 90)
-        return look_up_order(frontend, 1 + random.below(context_.seen.order_numbers.size() + 3));
+    if (percent < 90) return look_up_order(frontend, random_order());
     if (percent < 98) return update_book();
     return add_book();
+}
+
+awaitable<void> Client::random_read() {
+    const auto frontend = random_frontend();
+    return one_in(context_.random, 4) ? look_up_order(frontend, random_order()) : follow_journal(frontend);
 }
 
 awaitable<void> Client::read_everything(HostId frontend) {
@@ -107,6 +116,12 @@ awaitable<void> Client::read_everything(HostId frontend) {
     const auto orders = context_.seen.order_numbers;
     for (const auto order : orders)
         co_await look_up_order(frontend, order);
+    JournalRead page;
+    page.limit = 1'000;
+    for (bool more = true; more;) {
+        const std::uint64_t next = co_await read_journal(frontend, page);
+        more = std::exchange(page.after, next) < next;
+    }
 }
 
 // ---- Purchases ----
@@ -134,19 +149,25 @@ awaitable<void> Client::buy() {
 
 /// Returns whether the outcome is known.
 awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
-    const bool plain = lines.size() == 1 && lines.front().quantity == 1 && one_in(context_.random, 2);
+    const auto [place, is_new] = context_.seen.keys.try_emplace(key);
+    Observations::Key& known = place->second;
+    if (is_new) {
+        known.first_used = context_.schedule.now();
+        known.expected_total = random_total(lines);
+    }
+    const bool plain = !known.expected_total && lines.size() == 1 && lines.front().quantity == 1 &&
+                       one_in(context_.random, 2);
     const auto item = std::to_string(shop::number(lines.front().item));
     Lines sequence = lines; // the lines are a set: send them in any order
     if (one_in(context_.random, 2)) std::ranges::reverse(sequence);
-    auto sent = plain ? make_request(http::Verb::post, "/buy", {{"item", item}})
-                      : make_request(http::Verb::post, "/v1/orders", {}, order_body(sequence));
+    auto sent =
+        plain ? make_request(http::Verb::post, "/buy", {{"item", item}})
+              : make_request(http::Verb::post, "/v1/orders", {}, order_body(sequence, known.expected_total));
     sent.headers.emplace_back("Idempotency-Key", key);
 
     verify::Buy buy{key, {}, verify::Buy::Outcome::unknown};
     for (const auto& line : lines)
         buy.lines.push_back({shop::number(line.item), line.quantity, 0});
-    auto& known =
-        context_.seen.keys.try_emplace(key, Observations::Key{context_.schedule.now(), {}, {}}).first->second;
     const bool must_be_refused = known.bought && *known.bought != lines;
     known.requested.insert(lines);
     const auto call = now();
@@ -155,7 +176,8 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     const bool answered = buy.outcome != verify::Buy::Outcome::unknown;
     const bool accepted =
         buy.outcome == verify::Buy::Outcome::bought || buy.outcome == verify::Buy::Outcome::out_of_stock;
-    if (must_be_refused && accepted) context_.fail("the key " + key + " was accepted for another purchase");
+    if (must_be_refused && accepted && !context_.seen.catalog_recovered)
+        context_.fail("the key " + key + " was accepted for another purchase");
     record(call, answered, std::move(buy));
     co_return answered;
 }
@@ -172,8 +194,7 @@ verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::
     case 404:
         return unknown_item;
     case 409:
-        buy.shortages = parse_shortages(response);
-        return out_of_stock;
+        return outcome_of_conflict(response, buy);
     case 422:
         if (context_.seen.keys[buy.key].requested.size() <= 1)
             context_.fail("status 422 for the key " + buy.key + ", which was used for one purchase only");
@@ -184,6 +205,20 @@ verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::
         context_.fail("status " + std::to_string(response.status) + " for a purchase: " + response.body);
         return unknown;
     }
+}
+
+verify::Buy::Outcome Client::outcome_of_conflict(const http::Response& response, verify::Buy& buy) {
+    const auto problem = json::parse(response.body).as_object();
+    if (problem.contains("short")) {
+        buy.shortages = parse_shortages(problem);
+        return verify::Buy::Outcome::out_of_stock;
+    }
+    Observations::Key& key = context_.seen.keys[buy.key];
+    const auto total = problem.at("total").to_number<std::int64_t>();
+    if (total == key.expected_total.value_or(total))
+        context_.fail("the total of the key " + buy.key + " was refused without reason");
+    key.total_refused = true;
+    return verify::Buy::Outcome::refused;
 }
 
 void Client::record_order(const http::Response& response, verify::Buy& buy, const Lines& lines) {
@@ -204,7 +239,7 @@ void Client::record_order(const http::Response& response, verify::Buy& buy, cons
     ++seen.purchases;
     seen.order_numbers.insert(buy.order);
     auto& key = seen.keys[buy.key];
-    if (key.bought && *key.bought != lines)
+    if (key.bought && *key.bought != lines && !seen.catalog_recovered)
         context_.fail("the key " + buy.key + " bought two different things");
     key.bought = lines;
     if (bought.empty()) return;
@@ -252,6 +287,7 @@ std::vector<Client::ShownBook> Client::parse_books(const http::Response& respons
                                             book.at("cost").to_number<std::int64_t>()};
         next.read.version = std::stoull(std::string(response.header("Bookstore-Version").value()));
         next.read.source = response.header("Bookstore-Source").value_or("");
+        context_.seen.costs[next.read.item] = next.read.shown->cost;
         next.version = positive(book.at("version"));
         const auto [known, is_new] = context_.seen.versions.try_emplace(next.version, next.read);
         if (!is_new && (known->second.item != next.read.item || known->second.shown != next.read.shown))
@@ -308,7 +344,8 @@ awaitable<void> Client::list_topics(HostId frontend) {
     const auto body = json::parse(response->body).as_object();
     for (const auto& topic : body.at("topics").as_array())
         missing.erase(std::string(topic.as_string()));
-    if (!missing.empty()) context_.fail("the list of topics lacks " + *missing.begin());
+    if (!missing.empty() && !context_.seen.catalog_recovered)
+        context_.fail("the list of topics lacks " + *missing.begin());
     ++context_.seen.reads;
 }
 
@@ -320,9 +357,56 @@ awaitable<void> Client::look_up_order(HostId frontend, std::uint64_t order) {
         ++context_.seen.unknown;
         co_return;
     }
+    if (response->status != 200 && response->status != 404)
+        context_.fail("status " + std::to_string(response->status) + " for an order: " + response->body);
     verify::ReadOrder seen{order, response->status == 200};
     if (seen.found) seen.key = std::string(json::parse(response->body).as_object().at("key").as_string());
     record(call, true, std::move(seen));
+}
+
+/// Mostly continues at the client's cursor; sometimes looks back, or selects a book or an order.
+awaitable<void> Client::follow_journal(HostId frontend) {
+    auto& random = context_.random;
+    JournalRead wanted;
+    wanted.after = cursor_;
+    wanted.limit = sim::pick<std::uint64_t>(random, {1, 5, 100, 100});
+    wanted.waits = one_in(random, 3);
+    const bool follows = !one_in(random, 3);
+    if (!follows) {
+        const auto& earlier = context_.seen.journal_reads;
+        wanted.after = earlier.empty() ? 0 : earlier.at(random.below(earlier.size())).after;
+        if (one_in(random, 2)) wanted.item = random_item();
+        if (one_in(random, 3)) wanted.order = random_order();
+    }
+    const std::uint64_t next = co_await read_journal(frontend, std::move(wanted));
+    if (follows) cursor_ = next;
+}
+
+awaitable<std::uint64_t> Client::read_journal(HostId frontend, JournalRead wanted) {
+    http::Headers query{{"after", std::to_string(wanted.after)}, {"limit", std::to_string(wanted.limit)}};
+    if (wanted.item != 0) query.emplace_back("item", std::to_string(wanted.item));
+    if (wanted.order != 0) query.emplace_back("order", std::to_string(wanted.order));
+    if (wanted.waits) query.emplace_back("wait", "1");
+    wanted.call = now();
+    const auto response =
+        co_await request(frontend, make_request(http::Verb::get, "/v1/journal", std::move(query)));
+    if (!response || response->status != 200) {
+        if (response && response->status != 503)
+            context_.fail("status " + std::to_string(response->status) +
+                          " for the journal: " + response->body);
+        ++context_.seen.unknown;
+        co_return wanted.after;
+    }
+    wanted.returned = now();
+    const auto body = json::parse(response->body).as_object();
+    for (const auto& entry : body.at("entries").as_array()) {
+        const std::uint64_t number = positive(entry.at("number"));
+        if (!wanted.entries.empty() && number <= wanted.entries.rbegin()->first)
+            context_.fail("the journal's entries are not in order: " + response->body);
+        wanted.entries[number] = json::serialize(entry);
+    }
+    wanted.next = positive(body.at("next"));
+    co_return context_.seen.journal_reads.emplace_back(std::move(wanted)).next;
 }
 
 // ---- Changes to books ----
@@ -339,12 +423,15 @@ awaitable<void> Client::update_book() {
     auto sent = make_request(http::Verb::patch, "/v1/books/" + std::to_string(update.item), {},
                              json::serialize(body));
     const auto call = now();
-    const auto response = co_await request_with_key(std::move(sent));
+    const std::string key = new_change_key();
+    const auto response = co_await request_with_key(std::move(sent), key);
+    std::uint64_t version = 0;
     using enum verify::Update::Outcome;
     if (response && response->status == 200) {
         update.outcome = done;
         const auto after = parse_books(*response);
         update.after = after.front().read.shown;
+        version = after.front().version;
     } else if (response && response->status == 409) {
         update.outcome = refused;
     } else if (response && response->status == 404) {
@@ -352,6 +439,8 @@ awaitable<void> Client::update_book() {
     } else if (response && response->status != 503) {
         context_.fail("status " + std::to_string(response->status) + " for an update");
     }
+    if (update.outcome != unknown)
+        context_.seen.changes.push_back({call, now(), key, update.item, update.delta.value_or(0), version});
     record(call, update.outcome != unknown, update);
 }
 
@@ -368,12 +457,14 @@ awaitable<void> Client::add_book() {
         {"title", title}, {"topic", topic}, {"cost", add.shown.cost}, {"stock", add.shown.stock}};
     const auto call = now();
     auto sent = make_request(http::Verb::post, "/v1/books", {}, json::serialize(body));
-    const auto response = co_await request_with_key(std::move(sent));
+    const std::string key = new_change_key();
+    const auto response = co_await request_with_key(std::move(sent), key);
     if (response && response->status == 201) {
         const auto added = parse_books(*response);
         add.item = added.front().read.item;
         add.outcome = verify::Add::Outcome::done;
         context_.seen.topics[add.item] = topic;
+        context_.seen.changes.push_back({call, now(), key, add.item, add.shown.stock, added.front().version});
     } else if (response && response->status != 503) {
         context_.fail("status " + std::to_string(response->status) + " for a new book");
     }
@@ -382,9 +473,12 @@ awaitable<void> Client::add_book() {
 
 // ---- Requests ----
 
-awaitable<Client::Result> Client::request_with_key(http::Request request) {
-    request.headers.emplace_back("Idempotency-Key",
-                                 "change" + std::to_string(number_) + "-" + std::to_string(++keys_));
+std::string Client::new_change_key() {
+    return "change" + std::to_string(number_) + "-" + std::to_string(++keys_);
+}
+
+awaitable<Client::Result> Client::request_with_key(http::Request request, std::string key) {
+    request.headers.emplace_back("Idempotency-Key", std::move(key));
     Result response = base::Errc::timed_out;
     for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
         http::Request sent = request;
@@ -431,6 +525,22 @@ HostId Client::random_frontend() {
 std::uint64_t Client::random_item() {
     auto& random = context_.random;
     return one_in(random, 3) ? 1 + random.below(first_novel + 2) : 1 + random.below(3);
+}
+
+/// Often the newest one, which the order group perhaps does not have yet; sometimes one that does not exist.
+std::uint64_t Client::random_order() {
+    const auto& numbers = context_.seen.order_numbers;
+    if (!numbers.empty() && one_in(context_.random, 2)) return *numbers.rbegin();
+    return 1 + context_.random.below(numbers.size() + 3);
+}
+
+/// Sometimes the total by the costs that were shown last. Below its feature level such a purchase gets 503.
+std::optional<std::int64_t> Client::random_total(const Lines& lines) {
+    if (!one_in(context_.random, 8)) return std::nullopt;
+    std::int64_t total = 0;
+    for (const auto& line : lines)
+        total += line.quantity * context_.seen.costs[shop::number(line.item)];
+    return total;
 }
 
 void Client::record(verify::Instant call, bool answered, decltype(verify::Operation::what) what) {

@@ -4,7 +4,6 @@
 /// the observations, which the checker examines in the end.
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -17,27 +16,9 @@
 #include <bookstore/verify/history.hpp>
 
 #include "sim/shop/network.hpp"
+#include "sim/shop/observations.hpp"
 
 namespace bookstore::shopsim {
-
-/// Everything that clients requested and saw.
-struct Observations {
-    /// Purchases attempted with one idempotency key.
-    struct Key {
-        base::TimePoint first_used{};
-        std::set<std::vector<shop::Line>> requested;
-        std::optional<std::vector<shop::Line>> bought;
-    };
-
-    verify::History history;
-    std::map<std::string, Key> keys;
-    std::map<std::uint64_t, std::string> topics;    ///< by id, of the books that exist for certain
-    std::set<std::uint64_t> order_numbers;          ///< of successful purchases
-    std::map<std::uint64_t, verify::Read> versions; ///< by change number: the book as it was shown
-    std::uint64_t purchases = 0;                    ///< successful ones
-    std::uint64_t reads = 0;
-    std::uint64_t unknown = 0; ///< operations with an unknown outcome
-};
 
 /// Shared by all clients; outlives them.
 struct ClientContext {
@@ -58,7 +39,7 @@ public:
 
     /// Performs operations until `stopped`.
     boost::asio::awaitable<void> run(const bool& stopped);
-    /// Reads all books and orders through one frontend.
+    /// Reads all books, orders and entries through one frontend.
     boost::asio::awaitable<void> read_everything(HostId frontend);
 
 private:
@@ -70,10 +51,12 @@ private:
     };
 
     boost::asio::awaitable<void> random_operation();
+    boost::asio::awaitable<void> random_read();
 
     boost::asio::awaitable<void> buy();
     boost::asio::awaitable<bool> attempt_purchase(std::string key, Lines lines);
     verify::Buy::Outcome outcome_of(const http::Response& response, verify::Buy& buy, const Lines& lines);
+    verify::Buy::Outcome outcome_of_conflict(const http::Response& response, verify::Buy& buy);
     void record_order(const http::Response& response, verify::Buy& buy, const Lines& lines);
 
     boost::asio::awaitable<void> look_up(HostId frontend, std::uint64_t item);
@@ -86,6 +69,9 @@ private:
     boost::asio::awaitable<void> read(HostId frontend, std::string path, http::Headers query,
                                       std::set<std::uint64_t> expected);
     boost::asio::awaitable<void> look_up_order(HostId frontend, std::uint64_t order);
+    /// Sends the parameters in `wanted`. Returns `next`, or `after` when the read has failed.
+    boost::asio::awaitable<std::uint64_t> read_journal(HostId frontend, JournalRead wanted);
+    boost::asio::awaitable<void> follow_journal(HostId frontend);
     std::vector<ShownBook> parse_books(const http::Response& response);
     std::set<std::uint64_t> existing(const std::function<bool(std::uint64_t, const std::string&)>& filter);
 
@@ -94,18 +80,22 @@ private:
 
     boost::asio::awaitable<Result> request(HostId frontend, http::Request request);
     /// Retries with an idempotency key until there is an outcome, at most Scenario::attempts_max times.
-    boost::asio::awaitable<Result> request_with_key(http::Request request);
+    boost::asio::awaitable<Result> request_with_key(http::Request request, std::string key);
+    std::string new_change_key();
     boost::asio::awaitable<void> pause(sim::DurationRange duration);
 
     Lines random_lines();
     HostId random_frontend();
     std::uint64_t random_item();
+    std::uint64_t random_order();
+    std::optional<std::int64_t> random_total(const Lines& lines);
     void record(verify::Instant call, bool answered, decltype(verify::Operation::what) what);
     verify::Instant now() const { return context_.schedule.now().time_since_epoch().count(); }
 
     ClientContext& context_;
     std::uint64_t number_;
-    std::uint64_t keys_ = 0; ///< used by this client
+    std::uint64_t keys_ = 0;   ///< used by this client
+    std::uint64_t cursor_ = 0; ///< in the journal
 };
 
 /// Compares items and quantities only.

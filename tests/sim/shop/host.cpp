@@ -5,7 +5,6 @@
 
 #include <bookstore/net/loop.hpp>
 #include <bookstore/roles/heartbeat.hpp>
-#include <bookstore/shop/commands.hpp>
 
 #include "bookstore/roles/node.hpp"
 
@@ -218,24 +217,22 @@ Host::Host(SimulationContext& context, cluster::Config config, HostClock its_clo
       config_(std::move(config)),
       id_(context.network.add_host()) {}
 
-/// Some hosts begin with one of the two former versions of the program, and are upgraded when they start
-/// again.
 void Host::start() {
-    const bool upgraded = life_ > 0 || config_.id % 2 == 0;
-    config_.feature_level_max =
-        upgraded ? shop::feature_level : shop::feature_level - 1 - context_.random.below(3);
+    config_.feature_level_max = installed_level_;
     ++life_;
     context_.network.set_power(id_, true);
     process_ = std::make_unique<Process>(context_, config_, clock, disk, id_);
     process_->start();
 }
 
-void Host::stop() {
+void Host::stop(std::function<void()> stopped) {
     if (!process_ || process_->stopping()) return;
-    process_->stop([this, life = life_] {
+    process_->stop([this, life = life_, stopped = std::move(stopped)] {
         // Not inside the process's own loop.
-        context_.schedule.after({}, [this, life] {
-            if (life == life_) crash(false);
+        context_.schedule.after({}, [this, life, stopped] {
+            if (life != life_) return;
+            crash(false);
+            if (stopped) stopped();
         });
     });
 }

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/base/worker.hpp>
 #include <bookstore/cluster/health.hpp>
@@ -138,8 +139,11 @@ public:
     std::string name() const { return config_.name(); }
     HostId id() const { return id_; }
 
+    /// The next process supports this feature level.
+    void install(std::uint64_t feature_level) { installed_level_ = feature_level; }
     void start();
-    void stop();
+    /// Calls `stopped`, if any, when the process has ended by itself.
+    void stop(std::function<void()> stopped = {});
     /// Ends the process at once. `power_cut`: also loses unsynced data, and does not close its streams.
     void crash(bool power_cut);
     /// Crashes and erases the disk. `announced`: the next process gets --first-start=0.
@@ -163,6 +167,7 @@ private:
     cluster::Config config_;
     HostId id_;
     std::unique_ptr<Process> process_;
+    std::uint64_t installed_level_ = base::feature_level;
     std::uint64_t life_ = 0;
     std::uint64_t steps_ = 0; ///< of earlier processes
 };

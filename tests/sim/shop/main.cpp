@@ -74,13 +74,7 @@ int run(const Arguments& arguments) {
         shopsim::Options setup{.seed = seed, .fault_time = std::chrono::seconds(arguments.virtual_seconds)};
         if (arguments.trace) setup.trace = [](const std::string& line) { std::cout << line << '\n'; };
         try {
-            const auto report = shopsim::Simulation(setup).run();
-            total.virtual_time += report.virtual_time;
-            total.events += report.events;
-            total.purchases += report.purchases;
-            total.reads += report.reads;
-            total.operations += report.operations;
-            total.unknown += report.unknown;
+            total += shopsim::Simulation(setup).run();
         } catch (const std::exception& broken) {
             std::cout << "seed " << seed << ": " << broken.what() << "\nreplay: shop_simulator --seed "
                       << seed << " --virtual-seconds " << arguments.virtual_seconds << " --trace"
@@ -90,8 +84,10 @@ int run(const Arguments& arguments) {
     }
     const auto hours = std::chrono::duration<double, std::ratio<3600>>(total.virtual_time).count();
     std::cout << arguments.seeds << " seeds, " << hours << " virtual hours, " << total.events << " events, "
-              << total.purchases << " purchases answered, " << total.reads << " reads, " << total.unknown
-              << " unknown outcomes, no promise broken\n";
+              << total.purchases << " purchases answered, " << total.reads << " reads, "
+              << total.journal_reads << " reads of the journal, " << total.unknown << " unknown outcomes, "
+              << total.upgraded << " shops upgraded midway (" << total.upgraded_among_faults
+              << " before the faults ended), " << total.recovered << " recovered, no promise broken\n";
     return 0;
 }
 

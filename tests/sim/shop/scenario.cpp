@@ -77,6 +77,25 @@ void set_repeated_registrations(Scenario& s) {
     s.every(Fault::late_lease) = s.config.timings.lease;
 }
 
+Upgrade draw_upgrade(base::Random& random) {
+    using enum cluster::Role;
+    Upgrade upgrade;
+    upgrade.from_level = pick<std::uint64_t>(random, {3, 4, 5, 5});
+    upgrade.roles =
+        pick<std::set<cluster::Role>>(random, {{catalog}, {order}, {catalog, order}, {catalog, order}});
+    if (one_in(random, 2)) upgrade.roles.insert(frontend);
+    upgrade.stalls = one_in(random, 4);
+    return upgrade;
+}
+
+void set_recovery(Scenario& s, base::Random& random) {
+    s.recovered = pick(random, {cluster::Role::catalog, cluster::Role::order});
+    s.every(Fault::disk_loss) = {}; // the survivor has the only copy
+    // The order group tells by its wall clock which keys a recovered catalog still needs.
+    if (s.recovered == cluster::Role::catalog) s.every(Fault::clock_jump) = {};
+    s.config.sale_retention = base::seconds(86'400);
+}
+
 } // namespace
 
 Scenario Scenario::draw(base::Random& random) {
@@ -126,6 +145,11 @@ Scenario Scenario::draw(base::Random& random) {
     else if (one_in(random, 6))
         set_repeated_registrations(s);
     s.attempts_max = pick(random, {1u, 3u, 6u});
+    s.readers = pick(random, {0u, 1u, 1u, 2u});
+    if (one_in(random, 3))
+        s.upgrade = draw_upgrade(random);
+    else if (one_in(random, 3))
+        set_recovery(s, random);
     return s;
 }
 

@@ -4,6 +4,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <set>
 
 #include <bookstore/cluster/config.hpp>
 
@@ -30,8 +32,16 @@ enum class Fault : std::size_t {
 };
 inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::disk_loss) + 1;
 
+/// Hosts begin below the journal's feature level, and are upgraded one by one.
+struct Upgrade {
+    std::uint64_t from_level = 0;
+    std::set<cluster::Role> roles; ///< the hosts of other roles are upgraded already
+    bool stalls = false;           ///< the last host waits until the faults have ended
+};
+
 struct Scenario {
     unsigned catalogs = 3, orders = 3, frontends = 2, clients = 5;
+    unsigned readers = 0;   ///< further clients, which read the journal and orders
     cluster::Config config; ///< without the replicas' addresses and the process's role and id
     int drift_ppm = 0;      ///< maximum drift of a clock, within what the drift margin allows
 
@@ -49,6 +59,9 @@ struct Scenario {
     sim::DurationRange think_time{}; ///< of a client between two operations
     base::Duration client_timeout{}; ///< for one response
     unsigned attempts_max = 4;       ///< per purchase or change
+
+    std::optional<Upgrade> upgrade;
+    std::optional<cluster::Role> recovered; ///< the group that is recovered from one replica
 
     /// Half of the scenarios omit a given kind of fault, so that all combinations occur.
     static Scenario draw(base::Random& random);

@@ -13,14 +13,12 @@ TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
     Stats total;
     const auto seeds = sim::for_each_seed([&](std::uint64_t seed) {
         INFO("replay: tests/sim/simulate shop --seed " << seed << " --trace");
-        Stats stats;
-        REQUIRE_NOTHROW(stats = Simulation({.seed = seed}).run());
-        total.purchases += stats.purchases;
-        total.reads += stats.reads;
+        REQUIRE_NOTHROW(total += Simulation({.seed = seed}).run());
     });
     WARN(seeds << " seeds, no promise broken");
     CHECK(total.purchases > 10 * seeds); // the faults leave time for work
     CHECK(total.reads > 30 * seeds);
+    CHECK(total.journal_reads > 5 * seeds);
 }
 
 TEST_CASE("a seed always gives the same simulation", "[sim]") {

@@ -18,6 +18,15 @@ constexpr base::Duration recovery_timeout = seconds(30);
 
 } // namespace
 
+Stats& Stats::operator+=(const Stats& other) {
+    virtual_time += other.virtual_time;
+    for (const auto count :
+         {&Stats::events, &Stats::purchases, &Stats::reads, &Stats::operations, &Stats::unknown,
+          &Stats::journal_reads, &Stats::upgraded, &Stats::upgraded_among_faults, &Stats::recovered})
+        this->*count += other.*count;
+    return *this;
+}
+
 Simulation::Simulation(const Options& options)
     : options_(options),
       random_(options.seed),
@@ -33,6 +42,7 @@ Simulation::Simulation(const Options& options)
           [this](const std::string& reason) { fail(reason); }},
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
     add_hosts();
+    choose_former_hosts();
     add_clients();
 }
 
@@ -78,7 +88,7 @@ void Simulation::add_clients() {
     client_context_ = std::make_unique<ClientContext>(
         ClientContext{schedule_, random_, scenario_, network_, self, frontends, seen_, trace_request,
                       [this](const std::string& reason) { fail(reason); }});
-    for (unsigned number = 1; number <= scenario_.clients; ++number)
+    for (unsigned number = 1; number <= scenario_.clients + scenario_.readers; ++number)
         clients_.push_back(std::make_unique<Client>(*client_context_, number));
 }
 
@@ -86,15 +96,24 @@ Stats Simulation::run() {
     const auto begin = schedule_.now();
     open_shop();
     run_with_faults();
+    const bool journal_started = replica_checker_.has_journal();
     end_faults();
     read_everything();
-    const auto violations = check_history(seen_, replica_checker_.check());
+    const auto violations = check_history(seen_, replica_checker_.check(seen_));
     if (violations) fail(*violations);
     if (failure_) throw_failure();
     for (const auto& host : hosts_)
         events_ += host->steps();
-    return {schedule_.now() - begin, events_,      seen_.purchases, seen_.reads,
-            seen_.history.size(),    seen_.unknown};
+    return {.virtual_time = schedule_.now() - begin,
+            .events = events_,
+            .purchases = seen_.purchases,
+            .reads = seen_.reads,
+            .operations = seen_.history.size(),
+            .unknown = seen_.unknown,
+            .journal_reads = seen_.journal_reads.size(),
+            .upgraded = scenario_.upgrade.has_value(),
+            .upgraded_among_faults = scenario_.upgrade && journal_started,
+            .recovered = seen_.catalog_recovered || seen_.orders_recovered};
 }
 
 void Simulation::open_shop() {
@@ -102,6 +121,7 @@ void Simulation::open_shop() {
         verify::Add add{shop::number(book.id), {book.stock, book.cost}, verify::Add::Outcome::done};
         seen_.history.push_back({0, 0, 1, add});
         seen_.topics[shop::number(book.id)] = book.topic;
+        seen_.costs[shop::number(book.id)] = book.cost;
     }
     const auto message_delay = scenario_.message_delay;
     const auto disk_delay = scenario_.disk_delay;
@@ -109,6 +129,9 @@ void Simulation::open_shop() {
     for (const auto& host : hosts_)
         host->start();
     run_until([this] { return all_ready(); }, recovery_timeout, "the shop to open");
+    if (scenario_.recovered) // only the journal brings back the orders that a survivor lacks
+        run_until([this] { return replica_checker_.has_journal(); }, recovery_timeout,
+                  "the journal to start");
     scenario_.message_delay = message_delay;
     scenario_.disk_delay = disk_delay;
 }
@@ -117,6 +140,8 @@ void Simulation::run_with_faults() {
     for (const auto& client : clients_)
         spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
     schedule_faults();
+    schedule_upgrades();
+    schedule_recovery();
     const auto end = schedule_.now() + options_.fault_time;
     while (schedule_.now() < end)
         run_event(end);
@@ -135,17 +160,25 @@ void Simulation::end_faults() {
         host->process()->loop.resume(true);
     }
     run_until([this] { return all_ready(); }, recovery_timeout, "all processes to be ready");
+    finish_upgrade();
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout,
               "the last responses to the clients");
     wait_until_converged();
 }
 
+void Simulation::finish_upgrade() {
+    while (!former_hosts_.empty()) {
+        upgrade_next_host();
+        run_until([this] { return all_ready(); }, recovery_timeout, "an upgraded process to be ready");
+    }
+}
+
 void Simulation::wait_until_converged() {
     const auto all_reported = schedule_.now() + seconds(1); // replicas report their versions periodically
     run_until(
         [this, all_reported] { return schedule_.now() >= all_reported && replica_checker_.converged(); },
-        recovery_timeout, "all replicas to store the same version without unconfirmed sales");
+        recovery_timeout, "all replicas to store the same version of a journal that is all confirmed");
 }
 
 void Simulation::read_everything() {

@@ -29,6 +29,13 @@ struct Stats {
     base::Duration virtual_time{};
     std::uint64_t events = 0; ///< handlers, timers and messages
     std::uint64_t purchases = 0, reads = 0, operations = 0, unknown = 0;
+    std::uint64_t journal_reads = 0;
+    // Numbers of shops.
+    std::uint64_t upgraded = 0;
+    std::uint64_t upgraded_among_faults = 0; ///< the journal started before the faults ended
+    std::uint64_t recovered = 0;
+
+    Stats& operator+=(const Stats& other);
 };
 
 class Simulation {
@@ -51,6 +58,7 @@ private:
     void open_shop();
     void run_with_faults();
     void end_faults();
+    void finish_upgrade();
     void wait_until_converged();
     void read_everything();
 
@@ -76,6 +84,13 @@ private:
     void later(base::Duration delay, std::function<void()> action);
     /// Like later(), unless the process of `host` has ended by then.
     void later_in_same_process(Host& host, base::Duration delay, std::function<void()> action);
+
+    // The operator: operator.cpp.
+    void choose_former_hosts();
+    void schedule_upgrades();
+    void upgrade_next_host();
+    void schedule_recovery();
+    void recover(Role role, Host& survivor);
 
     void spawn_client(std::function<boost::asio::awaitable<void>()> task);
     /// Advances time until `condition` holds. Fails after `timeout`; `awaited` describes the condition.
@@ -109,6 +124,7 @@ private:
     std::size_t clients_running_ = 0;
     HostClock clients_clock_{{}, 0};
     std::vector<std::unique_ptr<Host>> hosts_;
+    std::vector<Host*> former_hosts_; ///< not upgraded yet; the last one is next
     std::unique_ptr<Loop> clients_loop_;
     std::unique_ptr<ClientContext> client_context_;
     std::vector<std::unique_ptr<Client>> clients_;

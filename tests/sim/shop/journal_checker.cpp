@@ -1,0 +1,266 @@
+#include "sim/shop/journal_checker.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <ranges>
+#include <tuple>
+
+#include <bookstore/record/json.hpp>
+#include <bookstore/shop/order_state.hpp>
+
+#include "sim/simulator.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+using shop::Entry;
+using shop::OrderState;
+using std::to_string;
+namespace entry_type = shop::entry_type;
+
+/// By item.
+using Copies = std::map<shop::ItemId, std::int64_t>;
+
+[[noreturn]] void reject_entry(const Entry& entry, const std::string& problem) {
+    throw sim::Failure("an entry " + problem + ": " + record::to_json(entry, record::Hidden::written));
+}
+
+[[noreturn]] void reject_read(const JournalRead& read, const std::string& problem) {
+    throw sim::Failure("a read of the journal " + problem + ": after=" + to_string(read.after) +
+                       " limit=" + to_string(read.limit) + " item=" + to_string(read.item) +
+                       " order=" + to_string(read.order) + " next=" + to_string(read.next) + ", called at " +
+                       to_string(read.call));
+}
+
+Copies deltas_of(const Entry& entry) {
+    Copies deltas;
+    for (const auto& [item, delta] : entry.stock)
+        deltas[item] += delta;
+    return deltas;
+}
+
+class JournalChecker {
+public:
+    JournalChecker(const shop::CatalogState& catalog, test::StateDisk& orders, const Observations& seen)
+        : catalog_(catalog), disk_(orders), seen_(seen) {}
+
+    void run() {
+        load_entries();
+        check_numbers();
+        check_cursor();
+        check_stock();
+        check_movements();
+        check_orders();
+        check_changes();
+        const auto known = known_entries();
+        for (const JournalRead& read : seen_.journal_reads) {
+            check_contents(read);
+            check_recency(read, known);
+        }
+    }
+
+private:
+    /// A client knew at `since` that the journal has the entry `number`.
+    struct Known {
+        verify::Instant since = 0;
+        std::uint64_t number = 0;
+    };
+
+    std::vector<base::Row> rows(OrderState::Table table) {
+        return test::MemoryState(disk_).read({table, 0, std::numeric_limits<std::size_t>::max()});
+    }
+
+    void load_entries() {
+        for (const base::Row& row : rows(OrderState::journal_table)) {
+            const shop::StoredEntry stored = OrderState::entry_of(row);
+            last_ = stored.cursor();
+            const Entry& entry = entries_[number(last_.number)] = stored.entry;
+            if (entry.type == entry_type::order_placed && !by_order_.try_emplace(entry.order, &entry).second)
+                reject_entry(entry, "places an order again");
+            if (!entry.key.empty() && !by_key_.try_emplace(entry.key, &entry).second)
+                reject_entry(entry, "makes a change again");
+        }
+        if (entries_.empty()) throw sim::Failure("the order group has no journal");
+    }
+
+    void check_numbers() const {
+        std::uint64_t before = 0;
+        for (const auto& [current, entry] : entries_) {
+            if (entry.type != entry_type::shop_restored) {
+                if (current != before + 1) reject_entry(entry, "follows entry " + to_string(before));
+            } else if (!seen_.catalog_recovered) {
+                reject_entry(entry, "tells of a recovery that did not happen");
+            } else if (entry.kept != shop::EntryNumber{before}) {
+                reject_entry(entry, "does not keep entry " + to_string(before));
+            }
+            before = current;
+        }
+        if (seen_.catalog_recovered && before == entries_.size())
+            throw sim::Failure("the journal's numbers do not jump after the recovery of the catalog");
+    }
+
+    void check_cursor() {
+        OrderState state;
+        test::MemoryState(disk_).load(state);
+        if (state.cursor() != last_ || catalog_.journal().head != last_)
+            throw sim::Failure("the journal ends at " + to_string(number(last_.number)) +
+                               ", the order group's cursor is " + to_string(number(state.cursor().number)) +
+                               ", the catalog's head " + to_string(number(catalog_.journal().head.number)) +
+                               "; or their hashes differ");
+    }
+
+    void check_stock() {
+        Copies sums;
+        for (const Entry& entry : entries_ | std::views::values) {
+            for (const auto& [item, delta] : entry.stock) {
+                const bool opens =
+                    entry.type == entry_type::stock_opened || entry.type == entry_type::book_added;
+                if (!opens && !sums.contains(item)) reject_entry(entry, "changes a stock that is not open");
+                // One of the groups has the whole journal, so no copy appears or vanishes.
+                if (entry.type == entry_type::stock_opened && sums.contains(item) && delta != 0)
+                    reject_entry(entry, "corrects the stock");
+                if ((sums[item] += delta) < 0) reject_entry(entry, "takes copies that are not there");
+            }
+            if (entry.book && entry.book->stock != sums[entry.book->id])
+                reject_entry(entry, "shows another stock than the sum of the deltas");
+        }
+        Copies stock;
+        for (const shop::Book* book : catalog_.page(std::nullopt, shop::ItemId{0}, catalog_.size()))
+            stock[book->id] = book->stock;
+        if (sums != stock) throw sim::Failure("the journal's deltas do not add up to the catalog's stock");
+        Copies stored;
+        for (const base::Row& row : rows(OrderState::stock_table))
+            stored[static_cast<shop::ItemId>(std::get<std::int64_t>(row.at(0)))] =
+                std::get<std::int64_t>(row.at(1));
+        if (sums != stored) throw sim::Failure("the journal's deltas do not add up to the table stock");
+    }
+
+    void check_movements() {
+        std::vector<std::tuple<shop::EntryNumber, shop::ItemId, std::int64_t>> expected, stored;
+        for (const Entry& entry : entries_ | std::views::values) {
+            Copies deltas = deltas_of(entry);
+            for (const shop::ItemId item : entry.items())
+                expected.emplace_back(entry.number, item, deltas[item]);
+        }
+        for (const base::Row& row : rows(OrderState::movements_table))
+            stored.emplace_back(OrderState::entry_of_movement(row),
+                                static_cast<shop::ItemId>(std::get<std::int64_t>(row.at(1))),
+                                std::get<std::int64_t>(row.at(2)));
+        if (stored != expected) throw sim::Failure("the table movements differs from the journal");
+    }
+
+    /// Orders from before the journal have no entry, or one without deltas.
+    void check_orders() {
+        auto unmatched = by_order_;
+        bool started = false;
+        for (const base::Row& row : rows(OrderState::orders_table)) {
+            const shop::Order order = OrderState::order_of(row);
+            const auto found = unmatched.extract(order.number);
+            if (found.empty()) {
+                if (started) throw sim::Failure("order " + to_string(number(order.number)) + " has no entry");
+                continue;
+            }
+            const Entry& entry = *found.mapped();
+            if (entry.total != order.total) reject_entry(entry, "has another total than its order");
+            started = started || !entry.stock.empty();
+            Copies taken;
+            for (const shop::SoldLine& line : order.lines)
+                taken[line.item] = -line.quantity;
+            if (started && deltas_of(entry) != taken) reject_entry(entry, "has other copies than its order");
+        }
+        if (!unmatched.empty()) reject_entry(*unmatched.begin()->second, "has no order");
+    }
+
+    /// The last change number before the journal. All books are opened at once, because they are few.
+    std::uint64_t version_at_start() const {
+        std::uint64_t version = 0;
+        for (const Entry& entry : entries_ | std::views::values) {
+            if (entry.type != entry_type::stock_opened) break;
+            version = std::max(version, entry.book.value().change_number);
+        }
+        return version;
+    }
+
+    void check_changes() const {
+        const std::uint64_t start = version_at_start();
+        for (const AnsweredChange& change : seen_.changes) {
+            if (seen_.may_be_lost(change.call)) continue;
+            const auto found = by_key_.find(change.key);
+            if (found == by_key_.end()) {
+                if (change.version > start) throw sim::Failure("the change " + change.key + " has no entry");
+                continue;
+            }
+            const Entry& entry = *found->second;
+            const shop::ItemId item{change.item};
+            if (change.version <= start)
+                reject_entry(entry, "belongs to a change that was refused, or made before the journal");
+            if (entry.items() != std::vector{item} || deltas_of(entry)[item] != change.delta)
+                reject_entry(entry, "differs from its change");
+        }
+    }
+
+    /// From answered purchases, changes and reads of the journal. Both members rise.
+    std::vector<Known> known_entries() const {
+        std::vector<Known> known;
+        for (const verify::Operation& operation : seen_.history) {
+            const auto* buy = std::get_if<verify::Buy>(&operation.what);
+            if (buy == nullptr || !operation.returned || seen_.may_be_lost(operation.call)) continue;
+            if (const auto found = by_order_.find(shop::OrderNumber{buy->order}); found != by_order_.end())
+                known.push_back({*operation.returned, number(found->second->number)});
+        }
+        for (const AnsweredChange& change : seen_.changes)
+            if (const auto found = by_key_.find(change.key);
+                found != by_key_.end() && !seen_.may_be_lost(change.call))
+                known.push_back({change.returned, number(found->second->number)});
+        for (const JournalRead& read : seen_.journal_reads)
+            known.push_back({read.returned, read.next});
+        std::ranges::sort(known, {}, &Known::since);
+        for (std::size_t i = 1; i < known.size(); ++i)
+            known[i].number = std::max(known[i].number, known[i - 1].number);
+        return known;
+    }
+
+    /// The answer has exactly the selected entries up to `next`, as they are stored.
+    void check_contents(const JournalRead& read) const {
+        if (read.next < read.after || (read.next != 0 && !entries_.contains(read.next)))
+            reject_read(read, "has an invalid next");
+        if (read.entries.size() > read.limit) reject_read(read, "exceeds its limit");
+        std::map<std::uint64_t, std::string> expected;
+        for (const auto& [current, entry] :
+             std::ranges::subrange(entries_.upper_bound(read.after), entries_.upper_bound(read.next)))
+            if ((read.order == 0 || number(entry.order) == read.order) &&
+                (read.item == 0 || std::ranges::count(entry.items(), shop::ItemId{read.item}) > 0))
+                expected[current] = record::to_json(entry);
+        const auto [shown, stored] = std::ranges::mismatch(read.entries, expected);
+        if (shown == read.entries.end() && stored == expected.end()) return;
+        reject_read(read, "shows " + (shown == read.entries.end() ? "nothing" : shown->second) +
+                              " where the order group has " +
+                              (stored == expected.end() ? "nothing" : stored->second));
+    }
+
+    static void check_recency(const JournalRead& read, const std::vector<Known>& known) {
+        if (read.waits || read.entries.size() == read.limit) return;
+        // The limit counts the order's entry even if that concerns other items.
+        if (read.order != 0 && read.item != 0 && read.limit == 1) return;
+        const auto later = std::ranges::lower_bound(known, read.call, {}, &Known::since);
+        if (later != known.begin() && read.next < std::prev(later)->number)
+            reject_read(read, "ends before entry " + to_string(std::prev(later)->number) +
+                                  ", which was answered earlier");
+    }
+
+    const shop::CatalogState& catalog_;
+    test::StateDisk& disk_;
+    const Observations& seen_;
+    std::map<std::uint64_t, Entry> entries_; ///< by number
+    std::map<shop::OrderNumber, const Entry*> by_order_;
+    std::map<std::string, const Entry*> by_key_; ///< of changes
+    shop::Cursor last_;
+};
+
+} // namespace
+
+void check_journal(const shop::CatalogState& catalog, test::StateDisk& orders, const Observations& seen) {
+    JournalChecker(catalog, orders, seen).run();
+}
+
+} // namespace bookstore::shopsim

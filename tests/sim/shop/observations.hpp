@@ -1,0 +1,65 @@
+#pragma once
+
+/// \file
+/// Everything that the simulated clients requested and saw. The checkers examine it in the end.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <bookstore/shop/order.hpp>
+#include <bookstore/verify/history.hpp>
+
+namespace bookstore::shopsim {
+
+/// An answered GET /v1/journal.
+struct JournalRead {
+    verify::Instant call = 0, returned = 0;
+    std::uint64_t after = 0, limit = 0;
+    std::uint64_t item = 0, order = 0; ///< 0: any
+    bool waits = false;
+    std::map<std::uint64_t, std::string> entries; ///< JSON, by number
+    std::uint64_t next = 0;
+};
+
+/// An answered change of a book, or a new book.
+struct AnsweredChange {
+    verify::Instant call = 0, returned = 0;
+    std::string key;
+    std::uint64_t item = 0;
+    std::int64_t delta = 0;
+    std::uint64_t version = 0; ///< of the book afterwards; 0: the change was refused
+};
+
+struct Observations {
+    /// Purchases attempted with one idempotency key.
+    struct Key {
+        base::TimePoint first_used{};
+        std::optional<std::int64_t> expected_total; ///< of all attempts
+        std::set<std::vector<shop::Line>> requested;
+        std::optional<std::vector<shop::Line>> bought;
+        bool total_refused = false;
+    };
+
+    /// Whether the shop may have lost what it answered to a request of that time.
+    bool may_be_lost(verify::Instant call) const { return catalog_recovered && call <= *catalog_recovered; }
+
+    verify::History history;
+    std::map<std::string, Key> keys;
+    std::map<std::uint64_t, std::string> topics;    ///< by id, of the books that exist for certain
+    std::map<std::uint64_t, std::int64_t> costs;    ///< by id, as last shown
+    std::set<std::uint64_t> order_numbers;          ///< of successful purchases
+    std::map<std::uint64_t, verify::Read> versions; ///< by change number: the book as it was shown
+    std::vector<AnsweredChange> changes;
+    std::vector<JournalRead> journal_reads;
+    /// When a group was recovered from one replica.
+    std::optional<verify::Instant> catalog_recovered, orders_recovered;
+    std::uint64_t purchases = 0; ///< successful ones
+    std::uint64_t reads = 0;
+    std::uint64_t unknown = 0; ///< operations with an unknown outcome
+};
+
+} // namespace bookstore::shopsim
