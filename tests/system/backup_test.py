@@ -7,6 +7,7 @@ import unittest
 from pathlib import Path
 
 from support.clients import Clients
+from support.entries import explained_journal, journal_of
 from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 
 
@@ -43,6 +44,7 @@ class Backup(unittest.TestCase):
             said = json.loads(self.ctl('--output=json', 'backup', self.file))
             buyers.wait_for(50)
         version = max(b['version'] for b in self.shop.get('/v1/books').json()['books'])
+        entries = journal_of(self.shop)
         self.assertGreaterEqual(said['orders'], len(before))
         self.assertIn('sound', self.ctl('verify', self.file))
         for p in self.shop.processes.values():
@@ -64,7 +66,11 @@ class Backup(unittest.TestCase):
         self.shop.bought((1, 1))
         self.assertGreater(self.shop.get('/v1/books/1').json()['version'], version)
         self.assertNotIn('price', after) # remembered, but no purchase
-        self.ctl('audit', f'--wait={TIMEOUT_S}') # sales that were under way are confirmed then
+        self.ctl('audit', f'--wait={TIMEOUT_S}')
+        # The orders were copied after the catalog, and are cut at its position.
+        *kept, restored, _ = explained_journal(self, self.shop)
+        self.assertEqual(('shop.restored', entries[:len(kept)]), (restored['type'], kept))
+        self.assertGreater(restored['number'], entries[-1]['number'])
         self.shop.kill('order', 0) # the others are full members
         self.shop.bought((1, 1))
 
@@ -115,7 +121,7 @@ class Backup(unittest.TestCase):
         wait_until(lambda: set(verified()[1].values()) == {'sound'}, what='all at one version')
         target = self.shop['order', 1]
 
-        def noticed(): # the reconciler comes after the order and writes its row once more, perhaps after it was changed here
+        def noticed():
             with sqlite3.connect(target.data / 'order' / 'state.db', timeout=TIMEOUT_S) as db:
                 db.execute('pragma synchronous = off')  # holds up the replica's own writes no longer than it must
                 self.assertEqual(1, db.execute("update orders set key = 'another' where number = 1").rowcount)

@@ -3,6 +3,8 @@ import shutil
 import subprocess
 import unittest
 
+from support.entries import all_orders, explained_journal, journal_of, stock_of, types
+from support.promises import bookstorectl
 from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 
 
@@ -62,48 +64,58 @@ class Recover(unittest.TestCase):
         self.shop.kill('order', 0)
         self.shop.bought((2, 1))
 
-    def test_orders_that_a_recovery_lost_are_written_anew_from_their_sales(self):
-        """As docs/operations.md says: a backup of what there is, restored."""
-        def run_ctl(*arguments):
-            done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', *map(str, arguments)], capture_output=True,
-                                  text=True, timeout=3 * TIMEOUT_S)
-            return done.returncode, done.stdout + done.stderr
-
-        def ctl(*arguments):
-            status, said = run_ctl(*arguments)
-            self.assertEqual(0, status, said)
-
-        self.shop.bought((1, 1), key='early')
-        wait_until(lambda: len(self.shop['order', 0].get('/v1/orders').json()['orders']) == 1, what='the first order everywhere')
-        self.shop.kill('order', 0)
+    def fall_behind_and_recover(self, role):
+        """Replica 0 misses the sale of the last copies of book 1, a change and a new book; then only it is left.
+        Returns the orders and the journal as they were."""
+        shop = self.shop
+        shop.bought((1, 1), key='early')
+        shop.wait_agreement()
+        wait_until(lambda: shop['order', 0].get('/v1/orders').json().get('orders'), what='the first order everywhere')
+        shop.kill(role, 0)
         for key in ('late-0', 'late-1'):
-            self.shop.bought((1, 2), key=key)
-        wait_until(lambda: self.shop['catalog', 0].get('/resync').headers['Bookstore-Unconfirmed'] == '0', what='the sales being confirmed')
-        self.lose('order', 1, 2)
-        self.recover('order', 0, '--others-are-gone', '--yes')
-        self.shop['order', 0].start()
-        wait_until(lambda: self.shop['order', 0].ready(), what='the one that is left')
-        self.rejoin('order', 1, 2)
+            shop.bought((1, 2), key=key)
+        self.assertEqual(200, self.restock().status)
+        book = {'id': 99, 'title': 'Late', 'topic': 'ds', 'cost': 5, 'stock': 3}
+        wait_until(lambda: shop.post('/v1/books', book, headers={'Idempotency-Key': 'book'}).status == 201)
+        before = all_orders(shop), journal_of(shop)
+        wait_until(lambda: shop['catalog', 1].get('/resync').headers.get('Bookstore-Unconfirmed') == '0',
+                   what='the entries being confirmed')
+        self.lose(role, 1, 2)
+        self.recover(role, 0, '--others-are-gone', '--yes')
+        shop[role, 0].start()
+        return before
 
-        def audited():   # what may be a sale under way is busy until nothing changes any more
-            status, said = run_ctl('audit', '--wait=2')
-            self.assertIn(status, (1, 3), said)
-            return said if status == 1 else None
-        self.assertIn('item 1: 5 copies gone, 1 on order', wait_until(audited, what='a conclusive audit'))
+    def restock(self):
+        def send():
+            return self.shop.patch('/v1/books/2', {'delta': 10, 'cost': 77}, headers={'Idempotency-Key': 'delivery'})
+        return wait_until(lambda: (answer := send()).status != 503 and answer, what='an answer to the change')
 
-        saved = self.shop.folder / 'shop.backup'
-        ctl('backup', saved)
-        for p in self.shop.processes.values():
-            p.kill()
-            shutil.rmtree(p.data)
-        for role in ('catalog', 'order'):
-            ctl('restore', saved, self.shop[role, 0].data, f'--role={role}')
-        self.shop.start()
-        wait_until(lambda: len(self.shop['order', 0].get('/v1/orders').json()['orders']) == 3, what='the lost orders')
-        ctl('audit', f'--wait={TIMEOUT_S}')
-        again = self.shop.order((1, 2), key='late-1')
-        self.assertEqual((201, 'late-1', 2), (again.status, again.json()['key'], again.json()['lines'][0]['quantity']))
-        self.assertEqual(0, self.shop.wait_agreement()[0]['stock'])
+    def check_nothing_is_lost(self, role, orders):
+        shop = self.shop
+        sold_out = wait_until(lambda: (answer := shop.order((1, 1), key='one-more')).status != 503 and answer)
+        self.assertEqual(409, sold_out.status, sold_out.text)
+        self.assertEqual(orders[-1], shop.bought((1, 2), key='late-1'))
+        self.assertEqual(orders, all_orders(shop))
+        stock = stock_of(shop)
+        self.assertEqual((0, 3), (stock[1], stock[99]))
+        self.assertEqual((77, stock[2]), tuple(self.restock().json()[name] for name in ('cost', 'stock')))
+        self.assertEqual(stock, stock_of(shop))
+        self.rejoin(role, 1, 2)
+        audit = bookstorectl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
+        self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
+
+    def test_an_order_group_that_is_behind_fetches_the_entries_again(self):
+        orders, entries = self.fall_behind_and_recover('order')
+        self.check_nothing_is_lost('order', orders)
+        self.assertEqual(entries, explained_journal(self, self.shop))
+
+    def test_a_catalog_that_is_behind_takes_over_the_entries_before_it_sells(self):
+        orders, entries = self.fall_behind_and_recover('catalog')
+        self.check_nothing_is_lost('catalog', orders)
+        after = explained_journal(self, self.shop)
+        self.assertEqual(entries, after[:len(entries)])
+        self.assertEqual('shop.restored', types(after)[len(entries)])
+        self.assertGreater(self.shop.bought((99, 1))['order'], orders[-1]['order'])
 
     def test_it_is_refused_where_it_is_not_needed(self):
         self.shop['catalog', 0].stop()

@@ -9,6 +9,7 @@ import subprocess
 import time
 import unittest
 
+from support.entries import all_orders, explained_journal, journal_of, stock_of, types
 from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, wait_until
 
 BOOKS = [{'id': 1, 'title': 'Plenty', 'topic': 'ds', 'cost': 5, 'stock': 1000},
@@ -187,6 +188,69 @@ class OneOfEach(ShopTest):
             self.ctl('restore', '-', self.shop[role, 0].data, f'--role={role}', input=piped.stdout)
         self.shop.start()
         self.assertEqual(999, self.shop.get('/v1/books/1').json()['stock'])
+
+
+class Journal(ShopTest):
+    """The backup `early` has one order. Then two more take the last copies of book 7."""
+
+    def setUp(self):
+        self.open(1, 1, 1)
+        self.shop.bought((7, 1), key='early')
+        self.ctl('backup', 'early')     # no read has made the order group catch up
+        self.early = journal_of(self.shop)
+        for key in ('late-0', 'late-1'):
+            self.shop.bought((7, 2), key=key)
+        self.orders, self.entries = all_orders(self.shop), journal_of(self.shop)
+
+    def set_back(self, **backups):
+        """Restores each named group from its backup. The other processes go on."""
+        for role in backups:
+            self.shop.kill(role, 0)
+            shutil.rmtree(self.shop[role, 0].data)
+        for role, name in backups.items():
+            self.ctl('restore', name, self.shop[role, 0].data, f'--role={role}')
+            self.shop[role, 0].start()
+
+    def check_nothing_is_lost(self):
+        """Returns the new entries."""
+        sold_out = wait_until(lambda: (answer := self.shop.order((7, 1), key='one-more')).status != 503 and answer)
+        self.assertEqual(409, sold_out.status, sold_out.text)
+        self.assertEqual(self.orders[-1], self.shop.bought((7, 2), key='late-1'))
+        self.assertEqual(self.orders, all_orders(self.shop))
+        self.ctl('audit', f'--wait={TIMEOUT_S}')
+        entries = explained_journal(self, self.shop)
+        self.assertEqual(self.entries, entries[:len(self.entries)])
+        return entries[len(self.entries):]
+
+    def test_restored_orders_fetch_the_entries_again(self):
+        self.set_back(order='early')
+        self.assertEqual([], self.check_nothing_is_lost())
+
+    def test_a_restored_catalog_takes_over_the_entries(self):
+        self.set_back(catalog='early')
+        self.assertEqual(['shop.restored'], types(self.check_nothing_is_lost()))
+
+    def test_a_gap_opens_the_stock_again(self):
+        """A catalog does not keep the entries that it takes over, so it lacks them as it lacks expired ones."""
+        self.set_back(catalog='early')
+        last = self.shop.bought((1, 3), key='last')
+        self.set_back(order='early')
+        added = explained_journal(self, self.shop)[len(self.early):]
+        self.assertEqual(['shop.restored', 'stock.opened', 'stock.opened'], types(added))
+        self.assertEqual([[], [{'item': 1, 'delta': -3}], [{'item': 7, 'delta': -4}]], [e['stock'] for e in added])
+        self.assertEqual([self.orders[0], last], all_orders(self.shop))
+
+    def test_both_groups_go_back_to_the_backup_and_numbers_jump(self):
+        self.set_back(catalog='early', order='early')
+        again = self.shop.bought((7, 2), key='late-1')
+        self.assertEqual([self.orders[0], again], all_orders(self.shop))
+        self.assertGreater(again['order'], self.orders[-1]['order'])
+        self.assertEqual({1: 1000, 7: 2}, stock_of(self.shop))
+        news = journal_of(self.shop, after=self.entries[-1]['number'])      # of a reader that had seen everything
+        self.assertEqual(['shop.restored', 'order.placed'], types(news))
+        self.assertEqual(self.early[-1]['number'], news[0]['kept'])
+        self.assertEqual(self.early + news, explained_journal(self, self.shop))
+        self.ctl('audit', f'--wait={TIMEOUT_S}')
 
 
 class TwoOfEach(ShopTest):

@@ -1,12 +1,15 @@
 """Planned restarts of every process, one after the other: a client that knows two frontends sees no failure."""
 import http.client
+import os
 import signal
 import socket
 import time
 import unittest
+from pathlib import Path
 
+from support.entries import all_orders, explained_journal, types
 from support.http import split
-from support.shop import TIMEOUT_S, Shop, wait_until, whole
+from support.shop import BIN, TIMEOUT_S, Shop, wait_until, whole
 from support.clients import Clients
 from support.promises import bookstorectl
 from support.vitals import metrics
@@ -54,14 +57,43 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(503, shop.get('/v1/topics').status)
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
-            wait_until(lambda: levels() == [5, 5], what='the new feature level')
+            wait_until(lambda: levels() == [6, 6], what='the new feature level')
             self.assertEqual(['ds'], shop.get('/v1/topics').json()['topics'])
 
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
             self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
-            self.assertIn('its group uses feature level 5, and this process supports 1', catalog.log_tail())
+            self.assertIn('its group uses feature level 6, and this process supports 1', catalog.log_tail())
+
+    def test_a_shop_without_a_journal_gets_one_under_load(self):
+        """FORMER_BIN: a folder with the bookstored of ce5ceac. Without it, this program acts as one of that level."""
+        former = os.environ.get('FORMER_BIN')
+        with Shop(catalogs=3, orders=3, frontends=2, books=BOOKS) as shop:
+            for process in shop.processes.values():
+                process.programs = Path(former or BIN)
+            shop.start('--consensus.feature-level-max=4')
+            whole(shop)
+            with Clients(shop, buyers=4, readers=1, items=(1, 2), pace=0.002) as clients:
+                for host in range(3):
+                    clients.wait_for(20)
+                    self.assertFalse(any('Bookstore-Journal' in p.get('/resync').headers for p in shop.of('catalog')))
+                    processes = [p for p in shop.processes.values() if p.id == host]
+                    for process in processes:
+                        self.assertEqual(0, process.stop(), process.log_tail())
+                    for process in processes:
+                        process.programs = BIN
+                        process.start()
+                    whole(shop)
+                wait_until(lambda: shop.get('/v1/journal').status == 200, what='the journal')
+                clients.wait_for(20)
+            self.assertEqual(([], []), (clients.failed, clients.wrong))
+            self.assertEqual(clients.orders, {order['key']: order['order'] for order in all_orders(shop)})
+            self.assertEqual(list(range(1, len(clients.orders) + 1)), sorted(clients.orders.values()))
+            entries = explained_journal(self, shop)
+            self.assertEqual(['stock.opened'] * 3 + ['order.placed'] * (len(entries) - 3), types(entries))
+            audit = bookstorectl('audit', f'--config={shop.config}', f'--wait={TIMEOUT_S}')
+            self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
 
 
 class PlannedStop(unittest.TestCase):

@@ -36,7 +36,8 @@ class Rot(unittest.TestCase):
             data = target.data / 'catalog'
 
             with self.subTest('a title in the state'):
-                overwrite(data / 'state.db', b'RPCs for Dummies', b'RPCs for Mummies')
+                # Only in the row of the book does the topic follow at once. The journal has the title, too.
+                overwrite(data / 'state.db', b'RPCs for Dummiesds', b'RPCs for Mummiesds')
                 wait_until(lambda: 'do not add up to the digest' in target.log.read_text(), what='the scrub finding it')
                 wait_until(lambda: 'installed a snapshot' in target.log.read_text(), what='a state from another')
                 wait_until(target.ready, what='it being ready again')
