@@ -1,0 +1,90 @@
+#!/usr/bin/python3
+"""Copies the journal of a shop into PostgreSQL, each entry exactly once. Needs python3-psycopg2.
+
+    SHOP_SECRET=... journal-to-postgres.py 'dbname=analysis' http://shop-1:3213 http://shop-2:3213
+    psql analysis -c 'select * from shop.stock' -c 'select * from shop.takings'
+
+SHOP_SECRET is an administrator's secret, if the shop has administrators. Rows and cursor change in one transaction, so
+the program may be killed at any moment, and several copies may run. It exits when the database fails; start it again.
+"""
+import http.client
+import itertools
+import json
+import os
+import sys
+import time
+import urllib.error
+import urllib.request
+from typing import Any
+
+import psycopg2
+
+WAIT_S = 30
+SCHEMA = """
+create schema shop;
+create table shop.cursor as select 0::bigint as number;
+create table shop.entries (number bigint primary key, at timestamptz not null, type text not null, body jsonb not null);
+create table shop.movements (entry bigint references shop.entries on delete cascade, item bigint, delta bigint not null,
+                             primary key (entry, item));
+create view shop.stock as select item, sum(delta) as copies from shop.movements group by item;
+create view shop.takings as select at::date as day, count(*) as orders, sum((body->'total')::bigint) as total
+                            from shop.entries where type = 'order.placed' group by day;
+"""
+INSERT = """
+with added as (insert into shop.entries select (e->'number')::bigint, (e->>'at')::timestamptz, e->>'type', e
+               from jsonb_array_elements(%s) e returning number, body)
+insert into shop.movements select number, item, delta
+from added, jsonb_to_recordset(body->'stock') as (item bigint, delta bigint)
+"""
+
+
+def fetch(frontend: str, after: int) -> list[dict[str, Any]]:
+    """Waits for the entries after `after`. Empty: there are none yet, or this frontend has failed."""
+    request = urllib.request.Request(f'{frontend}/v1/journal?after={after}&limit=1000&wait={WAIT_S}')
+    if secret := os.environ.get('SHOP_SECRET'):
+        request.add_unredirected_header('Authorization', f'Bearer {secret}')
+    try:
+        with urllib.request.urlopen(request, timeout=WAIT_S + 10) as response:
+            return list(json.load(response)['entries'])
+    except (OSError, http.client.HTTPException) as error:
+        if isinstance(error, urllib.error.HTTPError) and error.code < 500 and error.code != 429:
+            sys.exit(f'{frontend}: {error}: {error.read().decode()}')
+        print(f'{frontend}: {error}; trying the next frontend', file=sys.stderr)
+        time.sleep(0.5)
+        return []
+
+
+def store(sql: Any, after: int, entries: list[dict[str, Any]]) -> int:
+    """Returns the new cursor. The caller commits."""
+    sql.execute('select number from shop.cursor for update')
+    if (cursor := int(sql.fetchone()[0])) != after:
+        return cursor  # another copy was faster
+    if (kept := entries[0].get('kept', after)) < after:
+        # shop.restored: the shop has lost these entries. The next request continues at the last row that is left.
+        sql.execute('delete from shop.entries where number > %s', [kept])
+    else:
+        sql.execute(INSERT, [json.dumps(entries)])
+    sql.execute('update shop.cursor set number = (select coalesce(max(number), 0) from shop.entries) returning number')
+    return int(sql.fetchone()[0])
+
+
+def main() -> None:
+    if len(sys.argv) < 3:
+        sys.exit(__doc__)
+    database = psycopg2.connect(sys.argv[1])
+    with database, database.cursor() as sql:
+        sql.execute('select pg_advisory_xact_lock(3213)')  # two first starts must not both create the schema
+        sql.execute("select from pg_namespace where nspname = 'shop'")
+        if sql.rowcount == 0:
+            sql.execute(SCHEMA)
+        sql.execute('select number from shop.cursor')
+        after = int(sql.fetchall()[0][0])
+    for frontend in itertools.cycle(sys.argv[2:]):
+        while entries := fetch(frontend, after):
+            with database, database.cursor() as sql:
+                after = store(sql, after, entries)
+            print(f'at entry {after}', flush=True)
+
+
+if __name__ == '__main__':
+    main()
