@@ -68,6 +68,11 @@ groups:
         expr: max(bookstored_key_memory_ratio) > 0.8
         annotations:
           summary: "The memory for idempotency keys is nearly full. When it is full, purchases get 503. Raise shop.remembered-mb, or lower shop.sale-retention-hours."
+      - alert: BookstoredJournalBacklog
+        expr: max(bookstored_journal_backlog_ratio) > 0.5
+        for: 1m
+        annotations:
+          summary: "The order servers do not keep up with the catalog's journal. When its backlog is full, purchases and changes get 503. Run bookstorectl doctor, and repair the order group."
       - alert: BookstoredDataDamaged
         # Most damage is repaired between two scrapes, so the alert lasts for an hour after it was found.
         expr: >

@@ -59,3 +59,18 @@ tests:
           - {labels: '{alertname="BookstoredConfigurationDiffers", key="http.idle-ms"}', value: 1}
           - {labels: '{alertname="BookstoredBackupOld", group="catalog"}', value: 1}
           - {labels: '{alertname="BookstoredKeyMemoryFull"}', value: 1}
+  - interval: 30s
+    input_series:
+      - {series: 'bookstored_journal_backlog_ratio{instance="a:3211"}', values: '0.6 0.1 0.4x4 0.6x10'}
+      - {series: 'bookstored_journal_backlog_ratio{instance="b:3211"}', values: '0x16'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname="BookstoredJournalBacklog", alertstate="firing"})
+        eval_time: 30s      # a short peak
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertname="BookstoredJournalBacklog", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertname="BookstoredJournalBacklog", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="BookstoredJournalBacklog"}', value: 1}
