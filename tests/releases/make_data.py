@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Lets the programs of a release write the data that tests/system/releases_test.py opens. See README.md.
 
-Usage: SHOP_BIN=FOLDER-OF-THE-PROGRAMS tests/releases/make_data.py COMMIT
+Usage: SHOP_BIN=FOLDER-OF-THE-PROGRAMS tests/releases/make_data.py RELEASE
 """
 import importlib
 import json
@@ -16,13 +16,15 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'system'))
-http, releases, shops = (importlib.import_module(f'support.{name}') for name in ('http', 'releases', 'shop'))
+entries, http, releases, shops = (importlib.import_module(f'support.{name}')
+                                  for name in ('entries', 'http', 'releases', 'shop'))
 
 BOOKS = [{'id': 1, 'title': 'RPCs for Dummies', 'topic': 'ds', 'cost': 200, 'stock': 100},
          {'id': 2, 'title': 'Die Blechtrommel: "Größe" @ 3 x 2', 'topic': 'Romane', 'cost': 1250, 'stock': 3},
          {'id': 3, 'title': '吾輩は猫である', 'topic': '小説', 'cost': 0, 'stock': 5},
          {'id': 70000, 'title': 'Never sold', 'topic': 'ds', 'cost': 10_000_000_000, 'stock': 0}]
 HOURS_OF_RETENTION = 24
+LEVEL_MAX = 'BOOKSTORED_CONSENSUS_FEATURE_LEVEL_MAX'
 
 
 class Story:
@@ -30,6 +32,7 @@ class Story:
 
     def __init__(self, shop: Any, folder: Path) -> None:
         self.shop, self.folder = shop, folder
+        self.has_journal = folder.name not in ('c3dabca', 'ce5ceac')
         self.purchases: list[dict[str, Any]] = []
         self.changes: list[dict[str, Any]] = []
         # A command that forgets keys appears only after hours, so the processes get a clock that can jump.
@@ -66,7 +69,7 @@ class Story:
         self.changes.append({'key': key, 'method': method, 'target': target, 'body': body, 'status': status,
                              'answer': answer.json()})
 
-    def recover_catalog(self) -> None:
+    def recover_catalog(self, copy: Path | None = None) -> None:
         """Unlike a restore, this keeps the log."""
         others = [self.shop['catalog', 1], self.shop.frontend()]
         self.shop.wait_agreement()
@@ -74,9 +77,32 @@ class Story:
             process.kill()
         for process in others:
             shutil.rmtree(process.data)
+        if copy:
+            shutil.rmtree(self.shop['catalog', 0].data)
+            copy.rename(self.shop['catalog', 0].data)
         self.ctl('recover', self.shop['catalog', 0].data, '--others-are-gone', '--yes')
         self.start(self.shop['catalog', 0], *others)
         self.wait_whole()
+
+    def start_journal(self) -> None:
+        """Restarts all processes without the limit on their feature level."""
+        for process in self.shop.processes.values():
+            process.stop()
+        del self.environment[LEVEL_MAX]
+        self.start(*self.shop.processes.values())
+        self.wait_whole()
+        shops.wait_until(lambda: self.shop.get('/v1/journal').status == 200)
+
+    def take_over(self) -> None:
+        """The catalog is recovered from a copy that lacks the last sale."""
+        replica, copy = self.shop['catalog', 0], self.shop.folder / 'copy'
+        replica.stop()
+        shutil.copytree(replica.data, copy)
+        self.start(replica)
+        self.wait_whole()
+        self.buy('taken-over', (1, 1))
+        entries.journal_of(self.shop)
+        self.recover_catalog(copy)
 
     def let_keys_expire(self) -> None:
         self.ctl('audit', '--wait=120')
@@ -87,6 +113,11 @@ class Story:
             with suppress(AssertionError):
                 shops.wait_until(lambda: forget in self.kinds('catalog'), seconds=5)
                 break
+        # With a shifted clock, libfaketime breaks the timers of Asio that are due at once.
+        for process in self.shop.processes.values():
+            process.kill()
+        self.clock.write_text('+0h')
+        self.start(*self.shop.processes.values())
         self.wait_whole()
 
     def kinds(self, role: str) -> set[int]:
@@ -104,13 +135,13 @@ class Story:
         return leader, [process for process in self.shop.of('order') if process is not leader]
 
     def leave_conflicting_tail(self) -> Any:
-        """Returns the former leader. Its log ends with an order that the group has given another number."""
+        """Returns the former leader. Its log ends with an order that the group has recorded in another entry."""
         leader, followers = self.split_orders()
         for process in followers:
             process.kill()
         self.sell_unanswered(leader, 'uncommitted')
+        shops.wait_until(lambda: b'uncommitted' in releases.commands(leader.data / 'order')[-1])
         leader.kill()
-        assert b'uncommitted' in releases.commands(leader.data / 'order')[-1]
         self.start(*followers)
         self.buy('overtakes', (1, 2))
         self.buy('uncommitted', (1, 1))
@@ -128,8 +159,10 @@ class Story:
         replica = next(process for process in self.shop.of('order') if process.running())
         shops.wait_until(lambda: '0' == (headers := self.shop['catalog', 0].get('/resync').headers).get(
             'Bookstore-Unsettled', headers.get('Bookstore-Unconfirmed')))
+        journal = {'journal': entries.journal_of(self.shop)} if self.has_journal else {}
         return {'order': self.state('order'), 'catalog': self.state('catalog'), 'books': releases.books_of(self.shop),
-                'orders': releases.orders_of(replica), 'purchases': list(self.purchases), 'changes': list(self.changes)}
+                'orders': releases.orders_of(replica), 'purchases': list(self.purchases), 'changes': list(self.changes),
+                **journal}
 
     def save(self, name: str, shown: dict[str, Any]) -> None:
         (self.folder / f'{name}.json').write_text(json.dumps(shown, indent=1, ensure_ascii=False) + '\n')
@@ -141,12 +174,21 @@ class Story:
 
 
 def use_every_command(story: Story) -> None:
+    if story.has_journal:
+        story.environment[LEVEL_MAX] = '5'
     story.start(*story.shop.processes.values())
     story.wait_whole()
     story.buy('forgotten', (1, 1))
     story.recover_catalog()
+    if story.has_journal:
+        story.start_journal()
+        story.take_over()
     story.let_keys_expire()
-    story.purchases[0]['forgotten'] = True
+    for purchase in story.purchases:
+        purchase['forgotten'] = True
+    if story.has_journal:
+        dearer = {'lines': [{'item': 1, 'quantity': 1}], 'expected_total': 1}
+        shops.wait_until(lambda: story.shop.post('/v1/orders', dearer).status == 409)
     story.buy('two-lines', (3, 2), (2, 1))
     story.buy('"in-quotes"', (1, 3))
     story.buy('k' * 255, (2, 2))
@@ -200,7 +242,7 @@ def make_stopped_shop(story: Story) -> None:
 
 def main() -> None:
     if len(sys.argv) != 2 or sys.argv[1] not in releases.COMMANDS:
-        sys.exit(f'{__doc__}\nCOMMIT is one of COMMANDS in tests/system/support/releases.py.')
+        sys.exit(f'{__doc__}\nRELEASE is one of COMMANDS in tests/system/support/releases.py.')
     folder = releases.RELEASES / sys.argv[1]
     folder.mkdir()
     settings = shops.STEADY + releases.SETTINGS[folder.name]

@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 
 from support import http, releases
+from support.entries import explained_journal, types
 from support.releases import RELEASES, books_of, orders_of
 from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, wait_until
 
@@ -57,7 +58,8 @@ class ReleaseTest(unittest.TestCase):
         return shop
 
     def check_shop(self, shop, shown, later_keys=()):
-        """`shop` has what the old one has shown, answers its requests as it did, and sells."""
+        """`shop` has what the old one has shown, answers its requests as it did, and sells.
+        Returns the types of the journal's new entries."""
         self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
         orders = orders_of(shop['order', 0])
         self.assertEqual(shown['orders'], orders[:len(shown['orders'])])
@@ -73,15 +75,20 @@ class ReleaseTest(unittest.TestCase):
             self.assertEqual(order, shop.bought((1, 1), key=key))
         self.assertEqual(without_version(shown['books']), without_version(books_of(shop)))
         self.assertGreater(shop.bought((1, 1))['order'], orders[-1]['order'])
+        entries, former = explained_journal(self, shop), shown.get('journal', [])
+        self.assertEqual(former, entries[:len(former)])
+        return types(entries[len(former):])
 
 
 class Ce5ceac(ReleaseTest):
     """Its data opens as it is."""
+    release = 'ce5ceac'
+    opening = ['stock.opened'] * 6      # the entries that a restored backup needs
 
     def unpacked(self, name):
         shop = self.enterContext(Shop(catalogs=2, orders=3, frontends=1,
-                                      settings=UNHURRIED + releases.SETTINGS['ce5ceac']))
-        return shop, releases.unpack('ce5ceac', name, shop.folder)
+                                      settings=UNHURRIED + releases.SETTINGS[self.release]))
+        return shop, releases.unpack(self.release, name, shop.folder)
 
     def check_digests(self, shop, shown):
         """One group at a time: together they would record the order of the last sale."""
@@ -104,7 +111,7 @@ class Ce5ceac(ReleaseTest):
                 self.assertEqual(change['answer'], answer.json())
         self.assertEqual([book['version'] for book in shown['books']], [book['version'] for book in books_of(shop)])
         remembered = [purchase for purchase in shown['purchases'] if not purchase.get('forgotten')]
-        super().check_shop(shop, {**shown, 'purchases': remembered}, later_keys)
+        return super().check_shop(shop, {**shown, 'purchases': remembered}, later_keys)
 
     def test_a_killed_shop_continues(self):
         shop, shown = self.unpacked('killed')
@@ -116,7 +123,7 @@ class Ce5ceac(ReleaseTest):
         shop, shown = self.unpacked('killed')
         for role in GROUPS:
             kinds = {command[0] for command in releases.commands(shop[role, 0].data / role)}
-            self.assertEqual(releases.COMMANDS['ce5ceac'][role], kinds)
+            self.assertEqual(releases.COMMANDS[self.release][role], kinds)
         for file in list(shop.folder.rglob('state.db*')):
             file.unlink()
         self.check_digests(shop, shown)
@@ -129,9 +136,15 @@ class Ce5ceac(ReleaseTest):
         self.check_shop(shop, shown)
 
     def test_a_backup_is_restored(self):
-        file, shown = RELEASES / 'ce5ceac' / 'backup.shop', releases.shown('ce5ceac', 'backup')
+        file, shown = RELEASES / self.release / 'backup.shop', releases.shown(self.release, 'backup')
         self.assertIn('sound', self.ctl('verify', file))
-        self.check_shop(self.restored(file), shown)
+        self.assertEqual(['shop.restored', *self.opening, 'order.placed'], self.check_shop(self.restored(file), shown))
+
+
+class Level6(Ce5ceac):
+    """Its data has a journal."""
+    release = 'level6'
+    opening = []
 
 
 class C3dabca(ReleaseTest):

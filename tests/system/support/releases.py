@@ -10,9 +10,10 @@ from .shop import TOP
 RELEASES = TOP / 'tests' / 'releases'
 # The first byte of each kind of command.
 COMMANDS = {'c3dabca': {'catalog': {1, 2, 3, 4, 5, 7}, 'order': {1, 2}},
-            'ce5ceac': {'catalog': set(range(1, 12)), 'order': {1}}}
+            'ce5ceac': {'catalog': set(range(1, 12)), 'order': {1}},
+            'level6': {'catalog': set(range(1, 19)) - {15}, 'order': {1, 2}}}      # OpenStock needs over 500 books
 # The log has a command that limits the memory only if that limit is not the default.
-SETTINGS = {'c3dabca': '', 'ce5ceac': '[shop]\nremembered-mb = 64\n'}
+SETTINGS = {'c3dabca': '', 'ce5ceac': '[shop]\nremembered-mb = 64\n', 'level6': '[shop]\nremembered-mb = 64\n'}
 
 
 def unpack(release, name, folder):
