@@ -16,7 +16,6 @@
 
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/secret_file.hpp>
-#include <bookstore/shop/book.hpp>
 
 #include "ctl/command.hpp"
 
@@ -345,9 +344,9 @@ std::int64_t parse_integer(std::string_view what, const std::string& text, std::
     return number;
 }
 
-std::int64_t parse_item(const std::string& text) {
+shop::ItemId parse_item(const std::string& text) {
     try {
-        return parse_integer("item", text, 1, shop::item_number_max);
+        return static_cast<shop::ItemId>(parse_integer("item", text, 1, shop::item_number_max));
     } catch (const UsageError& e) {
         if (text.find_first_not_of("0123456789+-") == std::string::npos) throw;
         throw UsageError(std::string(e.what()) +

@@ -16,6 +16,7 @@
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/net/endpoint.hpp>
 #include <bookstore/net/tls.hpp>
+#include <bookstore/shop/book.hpp>
 
 namespace bookstore::ctl {
 
@@ -67,7 +68,7 @@ Options parse_options(int argc, const char* const* argv, const std::vector<std::
 base::Duration parse_seconds(std::string_view option, const std::string& text);
 std::int64_t parse_integer(std::string_view what, const std::string& text, std::int64_t min,
                            std::int64_t max);
-std::int64_t parse_item(const std::string& text);
+shop::ItemId parse_item(const std::string& text);
 /// "catalog" or "order".
 cluster::Role parse_group_role(const std::string& what, const std::string& text);
 

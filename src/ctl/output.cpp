@@ -167,10 +167,9 @@ std::string milliseconds(base::Duration duration, int decimals) {
     return text;
 }
 
-std::string hex_text(std::uint64_t number) {
-    char text[17];
-    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-    return text;
+std::string utc_text(base::WallTime time) {
+    const std::string iso8601 = base::to_iso8601(time);
+    return iso8601.substr(0, 10) + " " + iso8601.substr(11, 8) + " UTC";
 }
 
 } // namespace bookstore::ctl

@@ -64,7 +64,7 @@ std::string printable_lines(std::string_view text);
 std::string amount(std::int64_t smallest_units, int decimals);
 /// "3.141", in milliseconds.
 std::string milliseconds(base::Duration duration, int decimals = 3);
-/// 16 hexadecimal digits.
-std::string hex_text(std::uint64_t number);
+/// "2026-01-31 12:00:00 UTC"
+std::string utc_text(base::WallTime time);
 
 } // namespace bookstore::ctl

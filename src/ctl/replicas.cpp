@@ -2,8 +2,7 @@
 
 #include <charconv>
 
-#include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
+#include <bookstore/roles/heartbeat.hpp>
 
 #include "ctl/shop_api.hpp"
 
@@ -73,10 +72,9 @@ awaitable<base::result<http::Response>> send_to(Context& context, const ReplicaA
 awaitable<std::optional<int>> ReplicaSnapshot::rank() {
     const auto answer = co_await send_to(*context_, replica_, secret_, http::Verb::get, "/heartbeat");
     if (!answer || answer->status != 200) co_return std::nullopt;
-    co_return with_json(*answer, [](const json::value& heartbeat) {
-        const int leader = heartbeat.at("leader").as_bool() ? 1 : 0;
-        return heartbeat.at("ready").as_bool() ? std::optional(leader) : std::nullopt;
-    });
+    const auto heartbeat = roles::parse_heartbeat(answer->body);
+    if (!heartbeat || !heartbeat->ready) co_return std::nullopt;
+    co_return heartbeat->leader ? 1 : 0;
 }
 
 awaitable<void> ReplicaSnapshot::begin() {

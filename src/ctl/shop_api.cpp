@@ -1,11 +1,7 @@
 #include "ctl/shop_api.hpp"
 
-#include <algorithm>
 #include <string_view>
 #include <utility>
-
-#include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/money.hpp>
@@ -13,61 +9,20 @@
 namespace bookstore::ctl {
 namespace {
 
-namespace json = boost::json;
-
-std::int64_t integer(const json::object& from, std::string_view member) {
-    return from.at(member).to_number<std::int64_t>();
-}
-
-Book read_book(const json::value& value) {
-    const json::object& from = value.as_object();
-    return {integer(from, "id"), string_member(from, "title"), string_member(from, "topic"),
-            integer(from, "cost"), integer(from, "stock")};
-}
-
-Page read_page(const json::value& value) {
-    Page page;
-    page.raw = value.at("books").as_array();
-    for (const json::value& book : page.raw)
-        page.books.push_back(read_book(book));
-    const json::value* next = value.as_object().if_contains("next");
-    if (next != nullptr && !next->is_null())
-        page.next = next->is_string() ? std::string(next->as_string()) : json::serialize(*next);
-    return page;
-}
-
-Order read_order(const json::value& value) {
-    const json::object& from = value.as_object();
-    Order order{integer(from, "order"),
-                string_member(from, "key"),
-                string_member(from, "at"),
-                {},
-                integer(from, "total")};
-    for (const json::value& line : from.at("lines").as_array()) {
-        const json::object& fields = line.as_object();
-        order.lines.push_back({integer(fields, "item"), string_member(fields, "title"),
-                               integer(fields, "quantity"), integer(fields, "cost")});
+struct ProblemTexts {
+    std::optional<std::string> detail, title;
+    static constexpr auto fields() {
+        return list(field("detail", &ProblemTexts::detail), field("title", &ProblemTexts::title));
     }
-    return order;
-}
+};
 
-/// "item 3 has 1 left", from the problem that refuses a purchase.
-std::string read_shortages(const json::value& problem) {
-    const json::value* items = problem.as_object().if_contains("short");
-    if (items == nullptr || !items->is_array()) return {};
+/// "item 3 has 1 left"
+std::string show_shortages(const Shortages& shortages) {
     std::string all;
-    for (const json::value& item : items->get_array()) {
-        const json::object& fields = item.as_object();
-        all += (all.empty() ? "" : ", ") + ("item " + std::to_string(integer(fields, "item"))) + " has " +
-               std::to_string(integer(fields, "stock")) + " left";
-    }
+    for (const auto& [item, stock] : shortages.items)
+        all +=
+            (all.empty() ? "item " : ", item ") + to_text(item) + " has " + std::to_string(stock) + " left";
     return all;
-}
-
-int read_decimals(const json::value& shop) {
-    const std::int64_t decimals = integer(shop.as_object(), "decimals");
-    if (decimals < 0 || decimals > base::decimals_max) throw std::out_of_range("decimals are out of range");
-    return static_cast<int>(decimals);
 }
 
 /// Yellow when few copies are left, red when none.
@@ -79,18 +34,11 @@ std::string show_stock(std::int64_t stock, const Style& style) {
 }
 
 std::string show_book(const Book& book, int decimals, const Style& style) {
-    return style.bold(book.title) + "\n" +                    //
-           "  item   " + std::to_string(book.id) + "\n" +     //
-           "  topic  " + book.topic + "\n" +                  //
+    return style.bold(printable(book.title)) + "\n" +         //
+           "  item   " + to_text(book.id) + "\n" +            //
+           "  topic  " + printable(book.topic) + "\n" +       //
            "  price  " + amount(book.cost, decimals) + "\n" + //
            "  stock  " + show_stock(book.stock, style) + "\n";
-}
-
-/// "2026-01-31T12:00:00.000Z" -> "2026-01-31 12:00:00 UTC"; other text unchanged.
-std::string show_time(const std::string& iso8601) {
-    constexpr std::size_t to_the_second = 19; // "2026-01-31T12:00:00"
-    if (iso8601.size() < to_the_second || iso8601[10] != 'T' || iso8601.back() != 'Z') return iso8601;
-    return iso8601.substr(0, 10) + " " + iso8601.substr(11, 8) + " UTC";
 }
 
 std::string show_order(const Order& order, int decimals, const Style& style) {
@@ -99,19 +47,26 @@ std::string show_order(const Order& order, int decimals, const Style& style) {
                      {"PRICE", Align::right},
                      {"COPIES", Align::right},
                      {"AMOUNT", Align::right}});
-    for (const OrderLine& line : order.lines)
-        table.add({std::to_string(line.item), line.title, amount(line.cost, decimals),
+    for (const shop::SoldLine& line : order.lines)
+        table.add({to_text(line.item), printable(line.title), amount(line.cost, decimals),
                    std::to_string(line.quantity), amount(line.cost * line.quantity, decimals)});
     table.rule();
     table.add({"", "total", "", "", style.bold(amount(order.total, decimals))});
-    return style.bold("Order " + std::to_string(order.number)) + style.dim("  " + show_time(order.at)) +
-           "  key " + order.key + "\n" + table.text(style);
+    return style.bold("Order " + to_text(order.number)) + style.dim("  " + utc_text(order.at)) + "  key " +
+           printable(order.key) + "\n" + table.text(style);
 }
 
 } // namespace
 
-std::string string_member(const json::object& from, std::string_view member) {
-    return printable(std::string_view(from.at(member).as_string()));
+void fail_shape(const std::string& problem) {
+    throw CommandFailed("the answer has an unexpected shape (" + problem +
+                        "); is that really a frontend of the shop?");
+}
+
+std::uint64_t header_number(const http::Response& response, std::string_view name) {
+    const auto text = response.header(name);
+    if (!text) throw CommandFailed("its answer has no " + std::string(name));
+    return static_cast<std::uint64_t>(parse_integer(name, std::string(*text), 0, INT64_MAX));
 }
 
 boost::asio::awaitable<http::Response> fetch(ShopClient& shop, std::string target) {
@@ -128,23 +83,18 @@ void require_success(const http::Response& response) {
     if (response.status == 401 || response.status == 403)
         message += "; --admin-secret-file names the file with the credential";
     if (response.status == 409) {
-        const std::string shortages = with_json(response, read_shortages);
+        const std::string shortages = show_shortages(parse<Shortages>(response));
         if (!shortages.empty()) message = "out of stock: " + shortages;
     }
     throw CommandFailed(message);
 }
 
 std::string problem_text(const http::Response& response) {
-    const std::string status = "status " + std::to_string(response.status);
-    boost::system::error_code failure;
-    const json::value value = json::parse(response.body, failure);
-    if (failure || !value.is_object()) return status;
-    for (const char* member : {"detail", "title"}) {
-        const json::value* text = value.get_object().if_contains(member);
-        if (text != nullptr && text->is_string() && !text->get_string().empty())
-            return printable(std::string_view(text->get_string()));
-    }
-    return status;
+    const auto problem = record::parse_json<ProblemTexts>(response.body, record::Source::own).value;
+    if (problem)
+        for (const auto& text : {problem->detail, problem->title})
+            if (text && !text->empty()) return printable(*text);
+    return "status " + std::to_string(response.status);
 }
 
 boost::asio::awaitable<int> fetch_decimals(ShopClient& shop) {
@@ -153,7 +103,9 @@ boost::asio::awaitable<int> fetch_decimals(ShopClient& shop) {
     const http::Response response = co_await shop.send(request, Repeat::always);
     if (response.status != 404) {
         require_success(response);
-        co_return with_json(response, read_decimals);
+        const std::int64_t decimals = parse<roles::json::Shop>(response).decimals;
+        if (decimals < 0 || decimals > base::decimals_max) fail_shape("decimals are out of range");
+        co_return static_cast<int>(decimals);
     }
     // A frontend that is not upgraded yet names its currency only in the shop's page.
     request.target = "/";
@@ -168,12 +120,12 @@ boost::asio::awaitable<int> shown_decimals(Context& context) {
     co_return co_await fetch_decimals(context.shop);
 }
 
-Book parse_book(const http::Response& response) {
-    return with_json(response, read_book);
-}
-
-Page parse_page(const http::Response& response) {
-    return with_json(response, read_page);
+boost::json::object new_book_json(const Book& book) {
+    boost::json::object object = boost::json::parse(record::to_json(book)).as_object();
+    record::for_each_field<Book>([&]<typename F>(F) {
+        if (F::rules.read_only) object.erase(F::name);
+    });
+    return object;
 }
 
 std::string show_books(const std::vector<Book>& books, int decimals, const Style& style) {
@@ -184,47 +136,42 @@ std::string show_books(const std::vector<Book>& books, int decimals, const Style
                      {"PRICE", Align::right},
                      {"STOCK", Align::right}});
     for (const Book& book : books)
-        table.add({std::to_string(book.id), book.title, book.topic, amount(book.cost, decimals),
-                   show_stock(book.stock, style)});
+        table.add({to_text(book.id), printable(book.title), printable(book.topic),
+                   amount(book.cost, decimals), show_stock(book.stock, style)});
     return table.text(style);
 }
 
 void print_book(Context& context, const http::Response& response, int decimals) {
     require_success(response);
     context.out << (context.json() ? response.body + "\n"
-                                   : show_book(parse_book(response), decimals, context.style));
+                                   : show_book(parse<Book>(response), decimals, context.style));
 }
 
-boost::asio::awaitable<http::Response> change_book(Context& context, std::int64_t item, std::string member,
+boost::asio::awaitable<http::Response> change_book(Context& context, ItemId item, std::string member,
                                                    std::int64_t value) {
     http::ClientRequest request;
     request.verb = http::Verb::patch;
-    request.target = "/v1/books/" + std::to_string(item);
+    request.target = "/v1/books/" + to_text(item);
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
     request.body = "{\"" + member + "\":" + std::to_string(value) + "}";
     try {
         co_return co_await context.shop.send(std::move(request), Repeat::always);
     } catch (const OutcomeUnknown& e) {
         throw OutcomeUnknown(std::string(e.what()) + "; it may have been done: see `bookstorectl lookup " +
-                             std::to_string(item) + "` before trying again");
+                             to_text(item) + "` before trying again");
     }
-}
-
-Order parse_order(const http::Response& response) {
-    return with_json(response, read_order);
 }
 
 void print_order(Context& context, const http::Response& response, int decimals) {
     require_success(response);
     context.out << (context.json() ? response.body + "\n"
-                                   : show_order(parse_order(response), decimals, context.style));
+                                   : show_order(parse<Order>(response), decimals, context.style));
 }
 
 std::string purchase_key(Context& context) {
     const auto given = context.options.setting("key");
     if (!given) return context.random.uuid();
-    const bool visible = std::ranges::all_of(*given, [](char c) { return c > ' ' && c < '\x7f'; });
-    if (given->empty() || given->size() > base::limits::idempotency_key_bytes_max || !visible)
+    if (!shop::is_idempotency_key(*given))
         throw UsageError("--key=" + *given + ": allowed are 1 to " +
                          std::to_string(base::limits::idempotency_key_bytes_max) +
                          " visible ASCII characters");
@@ -232,14 +179,11 @@ std::string purchase_key(Context& context) {
 }
 
 http::ClientRequest purchase_request(const std::vector<Line>& lines, const std::string& key) {
-    json::array out;
-    for (const Line& line : lines)
-        out.push_back(json::object{{"item", line.item}, {"quantity", line.quantity}});
     http::ClientRequest request;
     request.verb = http::Verb::post;
     request.target = "/v1/orders";
     request.headers.emplace_back("Idempotency-Key", key);
-    request.body = json::serialize(json::object{{"lines", std::move(out)}});
+    request.body = R"({"lines":)" + record::to_json(lines) + "}";
     return request;
 }
 

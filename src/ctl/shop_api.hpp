@@ -4,19 +4,30 @@
 /// parse an answer throw CommandFailed when it does not have the documented shape.
 #include <cstdint>
 #include <exception>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <boost/asio/awaitable.hpp>
-#include <boost/json/array.hpp>
 #include <boost/json/parse.hpp>
 
 #include <bookstore/ctl/shop_client.hpp>
-#include <bookstore/http/message.hpp>
+#include <bookstore/record/json_reader.hpp>
+#include <bookstore/roles/json.hpp>
 
 #include "ctl/command.hpp"
 
 namespace bookstore::ctl {
+
+using record::field, record::list;
+using shop::Book, shop::ItemId, shop::Line, shop::Order;
+
+/// The number of an item, an order or an entry.
+template <typename Id>
+    requires std::is_enum_v<Id>
+std::string to_text(Id id) {
+    return std::to_string(number(id));
+}
 
 /// GET from whichever frontend answers. Throws CommandFailed, also when the status is not 2xx.
 boost::asio::awaitable<http::Response> fetch(ShopClient& shop, std::string target);
@@ -26,7 +37,17 @@ void require_success(const http::Response& response);
 /// The detail of a problem+json answer, in one line; its status when there is no detail.
 std::string problem_text(const http::Response& response);
 
-/// Calls `use` with the parsed answer. Turns exceptions about missing or mistyped members into CommandFailed.
+[[noreturn]] void fail_shape(const std::string& problem);
+
+/// The answer as a record. Its texts are not safe for a terminal: see printable().
+template <typename T>
+T parse(const http::Response& response) {
+    auto parsed = record::parse_json<T>(response.body, record::Source::own);
+    if (!parsed.value) fail_shape(parsed.problem);
+    return std::move(*parsed.value);
+}
+
+/// Calls `use` with an answer that has no record. Turns exceptions about its members into CommandFailed.
 template <typename Use>
 auto with_json(const http::Response& response, Use use) {
     try {
@@ -34,13 +55,12 @@ auto with_json(const http::Response& response, Use use) {
     } catch (const CommandFailed&) {
         throw;
     } catch (const std::exception& e) { // Boost.JSON throws several types
-        throw CommandFailed(std::string("the answer has an unexpected shape (") + e.what() +
-                            "); is that really a frontend of the shop?");
+        fail_shape(e.what());
     }
 }
 
-/// A string in an answer, made safe for a terminal. Throws when it is missing: call it within with_json().
-std::string string_member(const boost::json::object& from, std::string_view member);
+/// A header such as Bookstore-Version.
+std::uint64_t header_number(const http::Response& response, std::string_view name);
 
 // Money
 
@@ -52,20 +72,22 @@ boost::asio::awaitable<int> shown_decimals(Context& context);
 
 // Books
 
-struct Book {
-    std::int64_t id = 0;
-    std::string title, topic;
-    std::int64_t cost = 0, stock = 0;
-};
-
 struct Page {
     std::vector<Book> books;
-    std::string next; ///< value of ?after= for the next page; empty: this is the last
-    boost::json::array raw;
+    std::optional<ItemId> next; ///< value of ?after= for the next page
+    static constexpr auto fields() { return list(field("books", &Page::books), field("next", &Page::next)); }
 };
 
-Book parse_book(const http::Response& response);
-Page parse_page(const http::Response& response);
+/// An element of a catalog replica's /resync.
+struct SoldBook : Book {
+    std::int64_t sold = 0;
+    static constexpr auto fields() {
+        return std::tuple_cat(Book::fields(), list(field("sold", &SoldBook::sold)));
+    }
+};
+
+/// Without the members that the shop sets.
+boost::json::object new_book_json(const Book& book);
 std::string show_books(const std::vector<Book>& books, int decimals, const Style& style);
 /// Prints the answer to a command about one book: as text, or its JSON unchanged. Throws CommandFailed unless
 /// the status is 2xx.
@@ -73,33 +95,19 @@ void print_book(Context& context, const http::Response& response, int decimals);
 
 /// PATCH /v1/books/{item} with one member, and a key of its own, so that a repetition counts once. Throws
 /// CommandFailed; OutcomeUnknown says how to find out.
-boost::asio::awaitable<http::Response> change_book(Context& context, std::int64_t item, std::string member,
+boost::asio::awaitable<http::Response> change_book(Context& context, ItemId item, std::string member,
                                                    std::int64_t value);
 
 // Orders
 
-struct OrderLine {
-    std::int64_t item = 0;
-    std::string title;
-    std::int64_t quantity = 0, cost = 0;
+/// The problem that refuses a purchase.
+struct Shortages {
+    std::vector<shop::Shortage> items;
+    static constexpr auto fields() { return list(field("short", &Shortages::items, {.optional = true})); }
 };
 
-struct Order {
-    std::int64_t number = 0;
-    std::string key, at;
-    std::vector<OrderLine> lines;
-    std::int64_t total = 0;
-};
-
-Order parse_order(const http::Response& response);
 /// As print_book().
 void print_order(Context& context, const http::Response& response, int decimals);
-
-/// A line of a purchase.
-struct Line {
-    std::int64_t item = 0;
-    std::int64_t quantity = 1;
-};
 
 /// The value of --key, or a random key. Throws UsageError.
 std::string purchase_key(Context& context);

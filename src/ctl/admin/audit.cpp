@@ -4,6 +4,8 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <bookstore/roles/heartbeat.hpp>
+
 #include "ctl/admin/audit_check.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
@@ -18,12 +20,6 @@ namespace json = boost::json;
 
 /// A replica's version changed between two of its pages.
 class VersionChanged : public std::exception {};
-
-std::uint64_t header_number(const http::Response& response, std::string_view name) {
-    const auto text = response.header(name);
-    if (!text) throw CommandFailed("its answer has no " + std::string(name));
-    return static_cast<std::uint64_t>(parse_integer(name, std::string(*text), 0, INT64_MAX));
-}
 
 class Reader {
 public:
@@ -66,10 +62,11 @@ private:
 
     awaitable<void> read_heartbeat(const ReplicaAddress& replica, ReplicaFacts& into) {
         const http::Response answer = co_await get(replica, "/heartbeat");
-        const json::value heartbeat = json::parse(answer.body);
-        into.leader = heartbeat.at("leader").as_bool();
-        into.version = heartbeat.at("version").to_number<std::uint64_t>();
-        into.digest = std::string(heartbeat.at("digest").as_string());
+        const auto heartbeat = roles::parse_heartbeat(answer.body);
+        if (!heartbeat) throw CommandFailed("its heartbeat is invalid");
+        into.leader = heartbeat->leader;
+        into.version = heartbeat->version;
+        into.digest = roles::json::hex(heartbeat->digest);
     }
 
     awaitable<void> read_books(const ReplicaAddress& replica, ReplicaFacts& into) {
@@ -82,35 +79,30 @@ private:
             if (header_number(answer, "Bookstore-Version") != into.version) throw VersionChanged();
             into.recomputed = std::string(answer.header("Bookstore-Digest").value_or(""));
             into.unconfirmed = static_cast<std::int64_t>(header_number(answer, "Bookstore-Unconfirmed"));
-            const json::value page = json::parse(answer.body);
-            books = page.as_array().size();
-            for (const json::value& book : page.as_array()) {
-                after = book.at("id").to_number<std::uint64_t>();
-                contents.entries.emplace(after, json::serialize(book));
+            const auto page = parse<std::vector<SoldBook>>(answer);
+            books = page.size();
+            for (const SoldBook& book : page) {
+                after = number(book.id);
+                contents.entries.emplace(after, record::to_json(book));
                 ++contents.count;
-                contents.copies[after] = book.at("sold").to_number<std::int64_t>();
+                contents.copies[after] = book.sold;
             }
         }
     }
 
     awaitable<void> read_orders(const ReplicaAddress& replica, ReplicaFacts& into) {
         Contents& contents = into.contents.emplace();
-        for (std::string after = "0"; !after.empty();) {
-            const http::Response answer = co_await get(replica, "/v1/orders?after=" + after);
+        for (std::optional after = shop::OrderNumber{}; after;) {
+            const http::Response answer = co_await get(replica, "/v1/orders?after=" + to_text(*after));
             if (header_number(answer, "Bookstore-Version") != into.version) throw VersionChanged();
-            const json::value page = json::parse(answer.body);
-            for (const json::value& order : page.at("orders").as_array())
-                add_order(order, contents);
-            const json::value& next = page.at("next");
-            after = next.is_null() ? "" : json::serialize(next);
+            const auto page = parse<roles::json::OrderPage>(answer);
+            for (const Order& order : page.orders) {
+                contents.add_order(number(order.number), record::to_json(order));
+                for (const shop::SoldLine& line : order.lines)
+                    contents.copies[number(line.item)] += line.quantity;
+            }
+            after = page.next;
         }
-    }
-
-    static void add_order(const json::value& order, Contents& contents) {
-        contents.add_order(order.at("order").to_number<std::uint64_t>(), json::serialize(order));
-        for (const json::value& line : order.at("lines").as_array())
-            contents.copies[line.at("item").to_number<std::uint64_t>()] +=
-                line.at("quantity").to_number<std::int64_t>();
     }
 
     /// True when a replica with the same version and digest has been read.

@@ -1,5 +1,4 @@
 #include <cerrno>
-#include <chrono>
 #include <exception>
 #include <fstream>
 #include <system_error>
@@ -14,6 +13,7 @@
 
 #include <bookstore/base/output.hpp>
 #include <bookstore/offline/backup_file.hpp>
+#include <bookstore/roles/json.hpp>
 
 #include "ctl/replicas.hpp"
 
@@ -23,11 +23,6 @@ namespace {
 using boost::asio::awaitable;
 using offline::BackupPart;
 namespace json = boost::json;
-
-base::WallTime wall_now() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return base::WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(now).count()};
-}
 
 awaitable<BackupPart> read_snapshot(Context& context, ReplicaSnapshot& from, offline::BackupWriter& out) {
     const BackupPart part = co_await from.wait_until_complete();
@@ -97,8 +92,8 @@ awaitable<ReplicaSnapshot> choose_source(Context& context, const std::vector<Rep
 }
 
 std::string to_text(const BackupPart& part) {
-    return "version " + std::to_string(part.version) + ", digest " + hex_text(part.digest) + ", generation " +
-           std::to_string(part.generation);
+    return "version " + std::to_string(part.version) + ", digest " + roles::json::hex(part.digest) +
+           ", generation " + std::to_string(part.generation);
 }
 
 std::string to_text(const offline::BackupContents& contents) {
@@ -110,7 +105,9 @@ std::string to_text(const offline::BackupContents& contents) {
 }
 
 json::object to_json(const BackupPart& part) {
-    return {{"version", part.version}, {"digest", hex_text(part.digest)}, {"generation", part.generation}};
+    return {{"version", part.version},
+            {"digest", roles::json::hex(part.digest)},
+            {"generation", part.generation}};
 }
 
 json::object to_json(const offline::BackupContents& contents) {
@@ -163,7 +160,7 @@ awaitable<offline::BackupContents> write_backup(Context& context, const std::vec
                                                 const std::filesystem::path& file) {
     offline::BackupWriter out(file);
     offline::BackupSummary summary;
-    summary.at = wall_now();
+    summary.at = context.scheduler.wall_now();
     ReplicaSnapshot catalog = co_await choose_source(context, replicas, true, secret);
     summary.catalog = co_await copy(context, catalog, out);
     ReplicaSnapshot orders = co_await choose_source(context, replicas, false, secret);

@@ -10,6 +10,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/net/certificates.hpp>
+#include <bookstore/roles/json.hpp>
 
 #include "ctl/command.hpp"
 
@@ -66,7 +67,7 @@ std::size_t replicas_on(std::size_t hosts) {
 std::string make_token() {
     std::string token;
     for (int i = 0; i < 4; ++i)
-        token += hex_text(base::random_seed());
+        token += roles::json::hex(base::random_seed());
     return token;
 }
 

@@ -79,6 +79,10 @@ private:
     ShopClient client_;
 };
 
+std::string string_member(const json::object& from, std::string_view member) {
+    return printable(std::string_view(from.at(member).as_string()));
+}
+
 void add_rows(TextTable& table, const json::value& answer, const Style& style) {
     const std::string group = string_member(answer.as_object(), "group");
     for (const json::value& value : answer.at("members").as_array()) {
@@ -119,7 +123,7 @@ awaitable<void> change_members(Context& context, MemberCommand command, std::vec
     Group group(context, replicas, command.groups.front(), std::move(secret));
     const bool adds = command.kind == MemberCommand::Kind::add;
     std::string target = adds ? "/v1/members" : "/v1/members/" + command.node;
-    std::string body = adds ? "{\"slot\":" + std::to_string(command.slot) + "}" : "";
+    std::string body = adds ? record::to_json(roles::json::NewMember{command.slot}) : "";
     const http::Response response = co_await group.send(adds ? http::Verb::post : http::Verb::delete_,
                                                         std::move(target), std::move(body));
     if (response.status == 409) throw CommandFailed("refused: " + problem_text(response));

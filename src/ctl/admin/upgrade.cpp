@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/legacy/upgrade.hpp>
+#include <bookstore/roles/json.hpp>
 
 #include "ctl/command.hpp"
 
@@ -29,12 +30,13 @@ legacy::Upgraded upgrade_sources(const Options& options, const std::string& file
 
 std::string origin_text(const legacy::GroupOrigin& origin) {
     return "from " + printable(origin.source.string()) + ", version " + std::to_string(origin.version) +
-           ", digest " + hex_text(origin.digest);
+           ", digest " + roles::json::hex(origin.digest);
 }
 
 boost::json::object origin_json(const legacy::GroupOrigin& origin) {
-    return {
-        {"source", origin.source.string()}, {"version", origin.version}, {"digest", hex_text(origin.digest)}};
+    return {{"source", origin.source.string()},
+            {"version", origin.version},
+            {"digest", roles::json::hex(origin.digest)}};
 }
 
 void print_upgraded(Context& context, const std::string& file, const legacy::Upgraded& upgraded) {

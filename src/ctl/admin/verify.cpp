@@ -8,6 +8,7 @@
 
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/verify.hpp>
+#include <bookstore/roles/json.hpp>
 
 #include "ctl/replicas.hpp"
 
@@ -53,7 +54,7 @@ Finding compare(const Snapshot& snapshot, const Digests& digests) {
     const ReplicaAddress& replica = snapshot.source.replica();
     if (!snapshot.part) return {replica.name(), Finding::Result::damaged, snapshot.failure};
     const std::string text = "version " + std::to_string(snapshot.part->version) + ", digest of its rows " +
-                             hex_text(snapshot.part->digest);
+                             roles::json::hex(snapshot.part->digest);
     const auto& at_version = digests.at({replica.catalog, snapshot.part->version});
     if (at_version.size() > 1)
         return {replica.name(), Finding::Result::damaged,

@@ -12,8 +12,8 @@
 #include <bookstore/base/limits.hpp>
 #include <bookstore/net/loop.hpp>
 
-#include "ctl/shop_api.hpp"
 #include "ctl/bench/workload.hpp"
+#include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -30,7 +30,7 @@ struct BenchPlan {
     std::optional<std::uint64_t> requests; ///< ends after so many, if not before
     base::Duration duration{};
     base::Duration warm_up{};
-    std::vector<std::int64_t> items; ///< empty: those that the shop has
+    std::vector<ItemId> items; ///< empty: those that the shop has
     std::uint64_t seed = 0;
 };
 
@@ -46,7 +46,7 @@ std::optional<double> parse_rate(const Options& options) {
 }
 
 /// "7", or "1-1000".
-std::vector<std::int64_t> parse_items(const Options& options) {
+std::vector<ItemId> parse_items(const Options& options) {
     constexpr std::int64_t items_max = 1'000'000;
     constexpr std::int64_t any = std::numeric_limits<std::int64_t>::max() - items_max;
     const auto given = options.setting("items");
@@ -56,9 +56,9 @@ std::vector<std::int64_t> parse_items(const Options& options) {
     const auto last = dash == std::string::npos
                           ? first
                           : parse_integer("--items", given->substr(dash + 1), first, first + items_max - 1);
-    std::vector<std::int64_t> items;
+    std::vector<ItemId> items;
     for (auto item = first; item <= last; ++item)
-        items.push_back(item);
+        items.push_back(static_cast<ItemId>(item));
     return items;
 }
 
@@ -129,7 +129,7 @@ struct Load {
     Context& context;
     const BenchPlan& plan;
     std::string run;                 ///< unique prefix of the purchases' keys
-    std::vector<std::int64_t> items; ///< never empty
+    std::vector<ItemId> items;       ///< never empty
     std::vector<std::string> topics; ///< never empty
     RateSchedule schedule;
     base::TimePoint measured_from; ///< requests that are due before are the warm-up
@@ -197,14 +197,14 @@ private:
     }
 
     http::ClientRequest make_request(Operation operation) {
-        const std::int64_t item = load_.items[rng_.below(load_.items.size())];
+        const ItemId item = load_.items[rng_.below(load_.items.size())];
         if (operation == Operation::buy)
             return purchase_request({Line{item}}, load_.run + "-" + std::to_string(number_) + "-" +
                                                       std::to_string(++purchases_));
         http::ClientRequest request;
         request.target =
             operation == Operation::lookup
-                ? "/v1/books/" + std::to_string(item)
+                ? "/v1/books/" + to_text(item)
                 : "/v1/books?topic=" + http::percent_encode(load_.topics[rng_.below(load_.topics.size())]);
         return request;
     }
@@ -325,7 +325,7 @@ awaitable<void> choose_books(Context& context, Load& load) {
     const http::Response response =
         co_await fetch(context.shop, "/v1/books?limit=" + std::to_string(base::limits::page_books_max));
     std::set<std::string> topics;
-    for (const Book& book : parse_page(response).books) {
+    for (const Book& book : parse<Page>(response).books) {
         if (load.plan.items.empty()) load.items.push_back(book.id);
         topics.insert(book.topic);
     }

@@ -19,7 +19,6 @@
 
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/shop/book.hpp>
 
 #include "ctl/shop_api.hpp"
 #include "net/asio.hpp"
@@ -172,15 +171,11 @@ Cluster::~Cluster() {
 }
 
 void Cluster::write_files() {
-    constexpr std::int64_t stock = 1'000'000; // more than customers buy in a lesson
     std::ofstream books(folder_ / "books.json");
-    for (const shop::Book& book : shop::default_catalog())
-        books << boost::json::serialize(boost::json::object{{"id", number(book.id)},
-                                                            {"title", book.title},
-                                                            {"topic", book.topic},
-                                                            {"cost", book.cost},
-                                                            {"stock", stock}})
-              << "\n";
+    for (Book& book : shop::default_catalog()) {
+        book.stock = 1'000'000; // more than customers buy in a lesson
+        books << boost::json::serialize(new_book_json(book)) << "\n";
+    }
     std::ofstream config(config_file());
     for (std::size_t process = 0; process < views_.size(); ++process) {
         if (views_[process].id == 0) config << "[" << to_string(views_[process].role) << "]\n";

@@ -15,12 +15,6 @@ namespace {
 constexpr base::Duration attempt_time = base::seconds(1); // then a customer asks another frontend
 constexpr base::Duration check_time = base::seconds(2);
 
-std::uint64_t version_of(const http::Response& response) {
-    const auto version = response.header("Bookstore-Version");
-    if (!version) throw CommandFailed("an answer without Bookstore-Version");
-    return static_cast<std::uint64_t>(parse_integer("version", std::string(*version), 0, INT64_MAX));
-}
-
 } // namespace
 
 Customers::Customers(Context& context, std::vector<net::Endpoint> frontends,
@@ -32,7 +26,7 @@ Customers::Customers(Context& context, std::vector<net::Endpoint> frontends,
 
 awaitable<void> Customers::enter() {
     const http::Response response = co_await fetch(reader_, "/v1/books?limit=1000");
-    for (const Book& book : parse_page(response).books)
+    for (const Book& book : parse<Page>(response).books)
         items_.push_back(book.id);
     explained_ = context_.scheduler.now();
 }
@@ -62,8 +56,8 @@ awaitable<void> Customers::visit(base::Random rng) {
     constexpr std::uint64_t mean_pause_ms = 500;
     while (!stopped_) {
         co_await pause(base::milliseconds(rng.below(2 * mean_pause_ms)));
-        const std::int64_t item = items_[rng.below(items_.size())];
-        static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + std::to_string(item)));
+        const ItemId item = items_[rng.below(items_.size())];
+        static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + to_text(item)));
         while (context_.scheduler.now() < hold_until_)
             co_await pause(base::milliseconds(2));
         std::string key = rng.uuid();
@@ -71,7 +65,7 @@ awaitable<void> Customers::visit(base::Random rng) {
     }
 }
 
-awaitable<void> Customers::buy(std::int64_t item, std::string key) {
+awaitable<void> Customers::buy(ItemId item, std::string key) {
     constexpr base::Duration timeout = base::seconds(15); // after the shop has closed
     ++started_;
     keys_.insert(key);
@@ -100,7 +94,7 @@ void Customers::confirmed(const http::Response& response, const std::string& key
         return;
     }
     require_success(response);
-    const auto number = static_cast<std::uint64_t>(parse_order(response).number);
+    const auto number = shop::number(parse<Order>(response).number);
     ++bought_;
     const auto [order, is_new] = orders_.emplace(number, key);
     if (!is_new && order->second != key) lost_orders_.insert(number); // two customers have one number
@@ -157,15 +151,15 @@ std::uint64_t Customers::lasting(std::uint64_t unexplained) {
 /// Only a frontend knows which version is the latest, and only catalog servers have the number.
 awaitable<std::uint64_t> Customers::read_sold() {
     const http::Response latest = co_await fetch(reader_, "/v1/books?limit=1000");
+    const std::uint64_t version = header_number(latest, "Bookstore-Version");
     for (const net::Endpoint& server : servers_(cluster::Role::catalog)) {
         const auto response = co_await get(server, "/resync?limit=2000");
-        if (!response || response->status != 200 || version_of(*response) < version_of(latest)) continue;
-        co_return with_json(*response, [](const boost::json::value& books) {
-            std::uint64_t sold = 0;
-            for (const auto& book : books.as_array())
-                sold += book.at("sold").to_number<std::uint64_t>();
-            return sold;
-        });
+        if (!response || response->status != 200 || header_number(*response, "Bookstore-Version") < version)
+            continue;
+        std::int64_t sold = 0;
+        for (const SoldBook& book : parse<std::vector<SoldBook>>(*response))
+            sold += book.sold;
+        co_return static_cast<std::uint64_t>(sold);
     }
     throw CommandFailed("no catalog server has the latest version");
 }
@@ -178,20 +172,16 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
     const auto response =
         co_await get(servers[order_server_++ % servers.size()], "/v1/orders?after=" + std::to_string(after));
     if (!response || response->status != 200) co_return;
-    with_json(*response, [&](const boost::json::value& page) {
-        for (const auto& order : page.at("orders").as_array()) {
-            const auto number = order.at("order").to_number<std::uint64_t>();
-            const std::string key(order.at("key").as_string());
-            const auto ours = orders_.find(number);
-            if (ours != orders_.end() && key != ours->second) lost_orders_.insert(number);
-            if (are_new) after = number;
-            if (!are_new || keys_.contains(key)) continue;
-            for (const auto& line : order.at("lines").as_array())
-                others_ += line.at("quantity").to_number<std::uint64_t>();
-        }
-        const auto& next = page.at("next");
-        if (!are_new) after = next.is_null() ? 0 : next.to_number<std::uint64_t>();
-    });
+    const auto page = parse<roles::json::OrderPage>(*response);
+    for (const Order& order : page.orders) {
+        const auto ours = orders_.find(number(order.number));
+        if (ours != orders_.end() && order.key != ours->second) lost_orders_.insert(ours->first);
+        if (are_new) after = number(order.number);
+        if (!are_new || keys_.contains(order.key)) continue;
+        for (const shop::SoldLine& line : order.lines)
+            others_ += static_cast<std::uint64_t>(line.quantity);
+    }
+    if (!are_new) after = page.next ? number(*page.next) : 0;
 }
 
 awaitable<base::result<http::Response>> Customers::get(net::Endpoint server, std::string target) {

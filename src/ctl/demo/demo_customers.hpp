@@ -53,7 +53,7 @@ public:
 
 private:
     boost::asio::awaitable<void> visit(base::Random rng);
-    boost::asio::awaitable<void> buy(std::int64_t item, std::string key);
+    boost::asio::awaitable<void> buy(shop::ItemId item, std::string key);
     net::Endpoint choose_frontend() const;
     boost::asio::awaitable<void> check_regularly();
     std::uint64_t lasting(std::uint64_t unexplained);
@@ -67,7 +67,7 @@ private:
     std::vector<net::Endpoint> frontends_;
     std::function<std::vector<net::Endpoint>(cluster::Role)> servers_;
     ShopClient reader_; ///< for checks
-    std::vector<std::int64_t> items_;
+    std::vector<shop::ItemId> items_;
     bool stopped_ = false;
     base::TimePoint hold_until_{}; ///< no new purchase begins before
 

@@ -29,14 +29,6 @@ using shop::RowProblem;
 
 constexpr std::int64_t any = std::numeric_limits<std::int64_t>::max();
 
-boost::json::object to_json(const shop::Book& book) {
-    return {{"id", shop::number(book.id)},
-            {"title", book.title},
-            {"topic", book.topic},
-            {"cost", book.cost},
-            {"stock", book.stock}};
-}
-
 /// The outcome of each row.
 struct Counters {
     static constexpr std::size_t problems_max = 1'000;
@@ -116,11 +108,10 @@ private:
     awaitable<void> add(ShopClient& client, BookRow row) {
         constexpr int created = 201, unauthorized = 401, forbidden = 403, conflict = 409, server_error = 500;
         const shop::Book& book = row.book;
-        const auto id = static_cast<std::int64_t>(shop::number(book.id));
         http::ClientRequest request;
         request.verb = http::Verb::post;
         request.target = "/v1/books";
-        request.body = boost::json::serialize(to_json(book));
+        request.body = boost::json::serialize(new_book_json(book));
         const http::Response response = co_await client.send(std::move(request), Repeat::always);
         const int status = response.status;
         if (status == created) {
@@ -136,7 +127,7 @@ private:
                 ++counters_.present;
                 co_return;
             }
-            reason = "the shop has another book with the id " + std::to_string(id);
+            reason = "the shop has another book with the id " + to_text(book.id);
         }
         std::vector<RowProblem> reasons;
         reasons.push_back({row.line, status == conflict ? "id" : "", std::move(reason)});
@@ -144,10 +135,9 @@ private:
     }
 
     static awaitable<bool> is_present(ShopClient& client, const shop::Book& book) {
-        const http::Response response =
-            co_await fetch(client, "/v1/books/" + std::to_string(shop::number(book.id)));
-        const Book found = parse_book(response);
-        co_return found.title == printable(book.title) && found.topic == printable(book.topic);
+        const http::Response response = co_await fetch(client, "/v1/books/" + to_text(book.id));
+        const Book found = parse<Book>(response);
+        co_return found.title == book.title&& found.topic == book.topic;
     }
 
     CatalogFile& rows_;
@@ -299,10 +289,8 @@ int check_only(Context& context, CatalogFile& rows, const Decimals& decimals) {
         if (!row->problems.empty()) {
             counters.refuse(std::move(row->problems));
         } else if (++valid <= shown_max) {
-            const shop::Book& book = row->book;
-            shown.push_back({static_cast<std::int64_t>(shop::number(book.id)), printable(book.title),
-                             printable(book.topic), book.cost, book.stock});
-            first_books.push_back(to_json(book));
+            shown.push_back(row->book);
+            first_books.push_back(new_book_json(row->book));
         }
     }
     if (valid + counters.refused == 0) throw CommandFailed("there is no book in it");

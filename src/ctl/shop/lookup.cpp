@@ -4,9 +4,9 @@ namespace bookstore::ctl {
 namespace {
 
 boost::asio::awaitable<int> lookup(Context& context) {
-    const std::int64_t item = parse_item(context.options.arguments.front());
+    const ItemId item = parse_item(context.options.arguments.front());
     const int decimals = co_await shown_decimals(context);
-    const http::Response response = co_await fetch(context.shop, "/v1/books/" + std::to_string(item));
+    const http::Response response = co_await fetch(context.shop, "/v1/books/" + to_text(item));
     print_book(context, response, decimals);
     co_return 0;
 }

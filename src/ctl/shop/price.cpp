@@ -1,5 +1,4 @@
 #include <bookstore/base/money.hpp>
-#include <bookstore/shop/book.hpp>
 
 #include "ctl/shop_api.hpp"
 
@@ -21,7 +20,7 @@ std::int64_t parse_price(const std::string& text, int decimals) {
 }
 
 boost::asio::awaitable<int> price(Context& context) {
-    const std::int64_t item = parse_item(context.options.arguments[0]);
+    const ItemId item = parse_item(context.options.arguments[0]);
     const int decimals = co_await fetch_decimals(context.shop);
     const std::int64_t cost = parse_price(context.options.arguments[1], decimals);
     const http::Response response = co_await change_book(context, item, "cost", cost);

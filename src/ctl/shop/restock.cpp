@@ -1,12 +1,10 @@
-#include <bookstore/shop/book.hpp>
-
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
 boost::asio::awaitable<int> restock(Context& context) {
-    const std::int64_t item = parse_item(context.options.arguments[0]);
+    const ItemId item = parse_item(context.options.arguments[0]);
     const std::int64_t delta =
         parse_integer("delta", context.options.arguments[1], -shop::amount_max, shop::amount_max);
     const int decimals = co_await shown_decimals(context);

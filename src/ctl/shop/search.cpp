@@ -1,8 +1,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include <boost/json/serialize.hpp>
-
 #include <bookstore/base/limits.hpp>
 
 #include "ctl/shop_api.hpp"
@@ -10,12 +8,12 @@
 namespace bookstore::ctl {
 namespace {
 
-std::string page_target(const Options& options, std::int64_t wanted, const std::string& after) {
+std::string page_target(const Options& options, std::int64_t wanted, std::optional<ItemId> after) {
     const auto limit = std::min(wanted, static_cast<std::int64_t>(base::limits::page_books_max));
     std::string target = "/v1/books?limit=" + std::to_string(limit);
     if (!options.arguments.empty()) target += "&topic=" + http::percent_encode(options.arguments.front());
     if (const auto words = options.setting("query")) target += "&q=" + http::percent_encode(*words);
-    if (!after.empty()) target += "&after=" + http::percent_encode(after);
+    if (after) target += "&after=" + to_text(*after);
     return target;
 }
 
@@ -33,20 +31,17 @@ boost::asio::awaitable<int> search(Context& context) {
         const std::int64_t wanted = limit - static_cast<std::int64_t>(found.books.size());
         const http::Response response =
             co_await fetch(context.shop, page_target(context.options, wanted, found.next));
-        Page page = parse_page(response);
-        if (page.books.empty()) page.next.clear(); // so that this always ends
+        Page page = parse<Page>(response);
+        found.next = page.books.empty() ? std::nullopt : page.next; // so that this always ends
         std::ranges::move(page.books, std::back_inserter(found.books));
-        std::ranges::move(page.raw, std::back_inserter(found.raw));
-        found.next = std::move(page.next);
-    } while (!found.next.empty() && static_cast<std::int64_t>(found.books.size()) < limit);
+    } while (found.next && static_cast<std::int64_t>(found.books.size()) < limit);
 
     if (context.json()) {
-        context.out << R"({"books":)" << boost::json::serialize(found.raw) << "}\n";
+        context.out << R"({"books":)" << record::to_json(found.books) << "}\n";
     } else {
         const int decimals = co_await fetch_decimals(context.shop);
         context.out << show_books(found.books, decimals, context.style);
-        if (!found.next.empty())
-            context.out << context.style.dim("there are more; --limit=N shows them") << "\n";
+        if (found.next) context.out << context.style.dim("there are more; --limit=N shows them") << "\n";
     }
     if (found.books.empty()) hint_at_query(context);
     co_return 0;

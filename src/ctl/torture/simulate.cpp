@@ -63,9 +63,10 @@ private:
             event = co_await std::move(pending);
         } catch (const CommandFailed& e) {
             event.kind = Event::Kind::failure;
-            event.subject = book.id == 0 ? "all" : book.title;
+            event.subject = book.id == ItemId{} ? "all" : book.title;
             event.result = e.what();
         }
+        event.subject = printable(event.subject);
         event.action = action;
         event.took = context_.scheduler.now() - began;
         co_return event;
@@ -74,7 +75,7 @@ private:
     awaitable<Event> list(Book) {
         decimals_ = co_await fetch_decimals(context_.shop);
         const http::Response response = co_await fetch(context_.shop, "/v1/books?limit=1000");
-        books_ = parse_page(response).books;
+        books_ = parse<Page>(response).books;
         if (books_.empty()) co_return Event{Event::Kind::notice, "all", "the shop has no books"};
         co_return Event{Event::Kind::success, "all", std::to_string(books_.size()) + " books"};
     }
@@ -82,14 +83,14 @@ private:
     awaitable<Event> search(Book book) {
         const http::Response response =
             co_await fetch(context_.shop, "/v1/books?limit=1000&topic=" + http::percent_encode(book.topic));
-        const std::size_t found = parse_page(response).books.size();
+        const std::size_t found = parse<Page>(response).books.size();
         co_return Event{Event::Kind::success, book.topic,
                         std::to_string(found) + (found == 1 ? " book" : " books")};
     }
 
     awaitable<Event> lookup(Book book) {
-        const http::Response response = co_await fetch(context_.shop, "/v1/books/" + std::to_string(book.id));
-        const Book found = parse_book(response);
+        const http::Response response = co_await fetch(context_.shop, "/v1/books/" + to_text(book.id));
+        const Book found = parse<Book>(response);
         co_return Event{Event::Kind::success, found.title,
                         amount(found.cost, decimals_) + ", " + in_stock(found)};
     }
@@ -101,20 +102,19 @@ private:
             co_await send_purchase(context_.shop, std::move(lines), std::move(key));
         if (response.status == 409) co_return Event{Event::Kind::notice, book.title, "out of stock"};
         require_success(response);
-        const Order order = parse_order(response);
+        const Order order = parse<Order>(response);
         co_return Event{Event::Kind::success, book.title,
-                        "bought for " + amount(order.total, decimals_) + ", order " +
-                            std::to_string(order.number)};
+                        "bought for " + amount(order.total, decimals_) + ", order " + to_text(order.number)};
     }
 
     awaitable<Event> add_copies(Book book) {
         constexpr std::int64_t copies = 2;
-        if (book.id == 0) co_return Event{Event::Kind::notice, "all", "nothing to restock"};
+        if (book.id == ItemId{}) co_return Event{Event::Kind::notice, "all", "nothing to restock"};
         const http::Response response = co_await change_book(context_, book.id, "delta", copies);
         if (response.status == 401 || response.status == 403) may_restock_ = false;
         require_success(response);
         co_return Event{Event::Kind::success, book.title,
-                        std::to_string(copies) + " more copies, " + in_stock(parse_book(response))};
+                        std::to_string(copies) + " more copies, " + in_stock(parse<Book>(response))};
     }
 
     Context& context_;

@@ -14,9 +14,9 @@
 
 #include <bookstore/net/loop.hpp>
 
-#include "ctl/torture/check_history.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
+#include "ctl/torture/check_history.hpp"
 #include "ctl/torture/torture_clients.hpp"
 #include "ctl/torture/torture_faults.hpp"
 
@@ -104,19 +104,19 @@ awaitable<std::vector<verify::Item>> add_books(Context& context, Recorder& recor
     constexpr std::int64_t stock = 30;
     std::vector<verify::Item> items;
     for (std::size_t i = 1; i <= count; ++i) {
-        const auto cost = static_cast<std::int64_t>(100 * i);
+        const Book book{.title = run + " " + std::to_string(i),
+                        .topic = "torture",
+                        .cost = static_cast<std::int64_t>(100 * i),
+                        .stock = stock};
         http::ClientRequest request;
         request.verb = http::Verb::post;
         request.target = "/v1/books";
-        request.body = json::serialize(json::object{{"title", run + " " + std::to_string(i)},
-                                                    {"topic", "torture"},
-                                                    {"cost", cost},
-                                                    {"stock", stock}});
+        request.body = json::serialize(new_book_json(book));
         const Instant call = recorder.now();
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::if_refused);
         require_success(response);
-        verify::Add added{.shown = {stock, cost}, .outcome = verify::Add::Outcome::done};
-        added.item = static_cast<verify::Item>(parse_book(response).id);
+        verify::Add added{.shown = {stock, book.cost}, .outcome = verify::Add::Outcome::done};
+        added.item = number(parse<Book>(response).id);
         items.push_back(added.item);
         recorder.add(0, call, added);
     }

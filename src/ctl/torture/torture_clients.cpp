@@ -78,22 +78,18 @@ verify::Buy to_buy(const http::Response& response, std::string key,
     }
     if (response.status == 409) {
         buy.outcome = Outcome::out_of_stock;
-        buy.shortages = with_json(response, [](const boost::json::value& problem) {
-            std::vector<verify::Shortage> all;
-            for (const auto& one : problem.at("short").as_array())
-                all.push_back({one.at("item").to_number<Item>(), one.at("stock").to_number<std::int64_t>()});
-            return all;
-        });
+        for (const auto& [item, stock] : parse<Shortages>(response).items)
+            buy.shortages.push_back({number(item), stock});
+        if (buy.shortages.empty()) fail_unexpected(response);
         return buy;
     }
     if (response.status != 201) fail_unexpected(response);
-    const Order order = parse_order(response);
+    const Order order = parse<Order>(response);
     buy.outcome = Outcome::bought;
-    buy.order = static_cast<std::uint64_t>(order.number);
+    buy.order = number(order.number);
     bool same = order.key == buy.key && order.lines.size() == lines.size();
     for (std::size_t i = 0; same && i < lines.size(); ++i) {
-        same = static_cast<Item>(order.lines[i].item) == lines[i].item &&
-               order.lines[i].quantity == lines[i].quantity;
+        same = number(order.lines[i].item) == lines[i].item && order.lines[i].quantity == lines[i].quantity;
         buy.lines[i].cost = order.lines[i].cost;
     }
     if (!same) throw CommandFailed("the order differs from the request: " + printable(response.body));
@@ -104,7 +100,7 @@ verify::Update to_update(const http::Response& response, verify::Update update) 
     using Outcome = verify::Update::Outcome;
     if (response.status == 200) {
         update.outcome = Outcome::done;
-        update.after = state_of(parse_book(response));
+        update.after = state_of(parse<Book>(response));
     } else if (response.status == 409) {
         update.outcome = Outcome::refused;
     } else if (response.status == 404) {
@@ -135,17 +131,10 @@ verify::Read to_lookup(const http::Response& response, Item item) {
     verify::Read read = to_read(response, item);
     if (response.status == 404) return read;
     if (response.status != 200) fail_unexpected(response);
-    const bool is_page =
-        with_json(response, [](const boost::json::value& v) { return v.as_object().contains("books"); });
-    Book book;
-    if (is_page) {
-        const Page page = parse_page(response);
-        if (page.books.size() != 1) throw CommandFailed("a lookup that does not show one book");
-        book = page.books.front();
-    } else {
-        book = parse_book(response);
-    }
-    if (static_cast<Item>(book.id) != item) throw CommandFailed("another book than requested");
+    const auto page = record::parse_json<Page>(response.body, record::Source::own).value;
+    if (page && page->books.size() != 1) throw CommandFailed("a lookup that does not show one book");
+    const Book book = page ? page->books.front() : parse<Book>(response);
+    if (number(book.id) != item) throw CommandFailed("another book than requested");
     read.shown = state_of(book);
     return read;
 }
@@ -155,7 +144,7 @@ verify::ReadOrder to_read_order(const http::Response& response, std::uint64_t nu
     if (response.status == 404) return read;
     if (response.status != 200) fail_unexpected(response);
     read.found = true;
-    read.key = parse_order(response).key;
+    read.key = parse<Order>(response).key;
     return read;
 }
 
@@ -209,7 +198,7 @@ awaitable<bool> Client::try_to_buy(Purchase purchase) {
     using Outcome = verify::Buy::Outcome;
     std::vector<Line> lines;
     for (const verify::BuyLine& line : purchase.lines)
-        lines.push_back({static_cast<std::int64_t>(line.item), line.quantity});
+        lines.push_back({ItemId{line.item}, line.quantity});
     http::ClientRequest request = purchase_request(lines, purchase.key);
     const Attempt attempt = co_await send(std::move(request));
     const bool answered = attempt.outcome == AttemptOutcome::answered;
@@ -249,8 +238,8 @@ awaitable<void> Client::search() {
     if (attempt.outcome != AttemptOutcome::answered) co_return;
     try {
         if (attempt.response.status != 200) fail_unexpected(attempt.response);
-        for (const Book& book : parse_page(attempt.response).books) {
-            const auto item = static_cast<Item>(book.id);
+        for (const Book& book : parse<Page>(attempt.response).books) {
+            const Item item = number(book.id);
             if (!std::ranges::binary_search(load_.items, item)) continue; // of another run
             verify::Read read = to_read(attempt.response, item);
             read.shown = state_of(book);

@@ -80,7 +80,7 @@ TEST_CASE("in an open loop requests are due by the clock", "[ctl][bench]") {
 
 namespace {
 
-constexpr auto page = R"({"books":[{"id":1,"title":"a","topic":"t","cost":100,"stock":5}]})";
+constexpr auto page = R"({"books":[{"id":1,"title":"a","topic":"t","cost":100,"stock":5,"version":1}]})";
 
 /// What `bench` prints about `shop`, as JSON.
 boost::json::object measured(ctl::FakeShop& shop, std::vector<std::string> arguments, int expected_status) {

@@ -16,7 +16,8 @@ FakeShop::Handler answers(int status, const std::string& body) {
     return [status, body](const http::Request&) { return http::json_response(body, status); };
 }
 
-const std::string xen = R"({"id":3,"title":"Xen and the Art","topic":"gs","cost":123456,"stock":0})";
+const std::string xen =
+    R"({"id":3,"title":"Xen and the Art","topic":"gs","cost":123456,"stock":0,"version":1})";
 
 TEST_CASE("search shows books in columns", "[ctl][commands]") {
     FakeShop shop(answers(200, "{\"books\":[" + rpcs + "," + xen + "],\"next\":null}"));
@@ -35,7 +36,7 @@ TEST_CASE("search goes from page to page, up to its limit", "[ctl][commands]") {
     FakeShop shop([](const http::Request& request) {
         const bool first = !request.parameter("after");
         return http::json_response("{\"books\":[" + (first ? rpcs : xen) +
-                                   "],\"next\":" + (first ? "2" : "\"3\"") + "}");
+                                   "],\"next\":" + (first ? "2" : "3") + "}");
     });
     const Ran ran = at(shop.address(), {"search", "--limit=2", "--output=json"});
     CHECK(ran.out == "{\"books\":[" + rpcs + "," + xen + "]}\n");

@@ -54,7 +54,8 @@ private:
     std::vector<http::Route> routes() {
         const auto handler = [this](http::Request request) { return answer(std::move(request)); };
         const auto shop = [this](const http::Request&) {
-            return http::json_response("{\"decimals\":" + std::to_string(decimals_) + "}");
+            return http::json_response(R"({"name":"","currency":"","locale":"","decimals":)" +
+                                       std::to_string(decimals_) + "}");
         };
         return {{http::Verb::get, "/v1/shop", shop},
                 {http::Verb::get, "/v1/books?topic&q&limit&after", handler},
@@ -128,6 +129,7 @@ inline Ran at(const std::string& endpoints, std::vector<std::string> arguments) 
 /// An address without a server.
 inline const std::string nowhere = "127.0.0.1:1";
 
-inline const std::string rpcs = R"({"id":2,"title":"RPCs for Dummies","topic":"ds","cost":200,"stock":5})";
+inline const std::string rpcs =
+    R"({"id":2,"title":"RPCs for Dummies","topic":"ds","cost":200,"stock":5,"version":1})";
 
 } // namespace bookstore::ctl

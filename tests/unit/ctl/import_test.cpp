@@ -40,7 +40,7 @@ TEST_CASE("a book whose answer was lost is not added twice", "[ctl][import]") {
     std::atomic<int> tries = 0;
     ctl::FakeShop shop([&](const http::Request& request) {
         if (request.verb == http::Verb::get)
-            return http::json_response(R"({"id":2,"title":"b","topic":"t","cost":1,"stock":5})");
+            return http::json_response(R"({"id":2,"title":"b","topic":"t","cost":1,"stock":5,"version":1})");
         if (id_in(request) != 2) return http::json_response("{}", 201);
         return http::json_response("{}", ++tries == 1 ? 504 : 409); // it was added the first time
     });
@@ -54,7 +54,7 @@ TEST_CASE("a book whose answer was lost is not added twice", "[ctl][import]") {
 TEST_CASE("a file that is imported again adds what is missing", "[ctl][import]") {
     ctl::FakeShop shop([](const http::Request& request) {
         if (request.verb == http::Verb::get)
-            return http::json_response(R"({"id":2,"title":"b","topic":"t","cost":9,"stock":0})");
+            return http::json_response(R"({"id":2,"title":"b","topic":"t","cost":9,"stock":0,"version":1})");
         return http::json_response("{}", id_in(request) == 2 ? 409 : 201);
     });
     const ctl::TempFile file(".jsonl", three_books);
@@ -71,7 +71,8 @@ TEST_CASE("a file that is imported again adds what is missing", "[ctl][import]")
 TEST_CASE("bad rows are named, and all others are added", "[ctl][import]") {
     ctl::FakeShop shop([](const http::Request& request) {
         if (request.verb == http::Verb::get)
-            return http::json_response(R"({"id":3,"title":"other","topic":"t","cost":9,"stock":0})");
+            return http::json_response(
+                R"({"id":3,"title":"other","topic":"t","cost":9,"stock":0,"version":1})");
         if (id_in(request) == 4) return http::problem(400, "No such luck.");
         return http::json_response("{}", id_in(request) == 3 ? 409 : 201);
     });

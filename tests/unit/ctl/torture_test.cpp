@@ -132,17 +132,17 @@ private:
         return std::move(response).with("Bookstore-Version", "1").with("Bookstore-Source", "cache");
     }
     static http::Response book(int status) {
-        return with_origin(
-            http::json_response(R"({"id":1,"title":"t","topic":"torture","cost":100,"stock":30})", status));
+        return with_origin(http::json_response(
+            R"({"id":1,"title":"t","topic":"torture","cost":100,"stock":30,"version":1})", status));
     }
     http::Response sell(const http::Request& request) {
         const std::string number = std::to_string(orders_.size() + 1);
         const bool two = request.body.find("\"quantity\":2") != std::string::npos;
         const std::string quantity = two ? "2" : "1";
-        const std::string order = R"({"order":)" + number + R"(,"key":")" +
-                                  std::string(request.header("Idempotency-Key").value()) +
-                                  R"(","at":"","lines":[{"item":1,"title":"t","cost":100,"quantity":)" +
-                                  quantity + R"(}],"total":0})";
+        const std::string order =
+            R"({"order":)" + number + R"(,"key":")" + std::string(request.header("Idempotency-Key").value()) +
+            R"(","at":"2026-01-31T12:00:00.000Z","lines":[{"item":1,"title":"t","cost":100,"quantity":)" +
+            quantity + R"(}],"total":0})";
         orders_.emplace(number, order);
         return http::json_response(order, 201);
     }
