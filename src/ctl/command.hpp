@@ -92,6 +92,9 @@ struct Context {
     void warn(std::string_view text) const { err << "bookstorectl: warning: " << printable(text) << "\n"; }
 };
 
+/// The reader of the standard output has gone, as `head` does. The command ends quietly, with status 0.
+class PipeClosed : public std::exception {};
+
 struct CommandOption {
     std::string_view name;
     std::string_view placeholder; ///< empty: a flag
@@ -123,6 +126,6 @@ const Command& find_command(const std::string& name);
 extern const Command search_command, lookup_command, buy_command, order_command, restock_command,
     price_command, status_command, simulate_command, audit_command, check_history_command, torture_command,
     member_command, bench_command, verify_command, import_command, recover_command, backup_command,
-    restore_command, init_command, demo_command, doctor_command, upgrade_command;
+    restore_command, init_command, demo_command, doctor_command, upgrade_command, journal_command;
 
 } // namespace bookstore::ctl

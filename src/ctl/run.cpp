@@ -20,7 +20,8 @@ std::span<const CommandGroup> command_groups() {
     static const std::array groups{
         CommandGroup{"to find and buy books",
                      {&search_command, &lookup_command, &buy_command, &order_command}},
-        CommandGroup{"to keep the catalogue", {&import_command, &restock_command, &price_command}},
+        CommandGroup{"to keep the catalogue",
+                     {&import_command, &restock_command, &price_command, &journal_command}},
         CommandGroup{"to set up and watch a shop",
                      {&init_command, &status_command, &doctor_command, &audit_command, &member_command}},
         CommandGroup{
@@ -107,6 +108,8 @@ int run(int argc, const char* const* argv, const std::vector<std::string>& envir
         if (status == 0) note = "; the command itself was carried out"; // so that nobody buys again
     } catch (const Answered& answered) {
         terminal.out << answered.text;
+    } catch (const PipeClosed&) {
+        return 0;
     } catch (const UsageError& e) {
         return fail(e, 2);
     } catch (const std::exception& e) {

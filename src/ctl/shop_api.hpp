@@ -14,6 +14,7 @@
 #include <bookstore/ctl/shop_client.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/json.hpp>
+#include <bookstore/shop/journal.hpp>
 
 #include "ctl/command.hpp"
 
@@ -116,5 +117,15 @@ http::ClientRequest purchase_request(const std::vector<Line>& lines, const std::
 /// CommandFailed; OutcomeUnknown names the key.
 boost::asio::awaitable<http::Response> send_purchase(ShopClient& shop, std::vector<Line> lines,
                                                      std::string key);
+
+// The journal
+
+struct EntryPage {
+    std::vector<shop::Entry> entries;
+    shop::EntryNumber next{}; ///< value of ?after= for the next page; unchanged at the end of the journal
+    static constexpr auto fields() {
+        return list(field("entries", &EntryPage::entries), field("next", &EntryPage::next));
+    }
+};
 
 } // namespace bookstore::ctl

@@ -3,8 +3,10 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
+import threading
 import unittest
 import urllib.request
 from pathlib import Path
@@ -52,6 +54,45 @@ class Bookstorectl(unittest.TestCase):
     def test_out_of_stock_is_a_failure(self):
         self.json('restock', '7', str(-self.json('lookup', '7')['stock']))
         self.assertIn('tock', self.ctl('buy', '7', status=1))
+
+    def test_the_journal_of_an_order_and_of_a_book(self):
+        self.ctl('restock', '4', '2')
+        order = self.json('buy', '4x2')
+        total = f'{order["total"] / 100:,.2f}'
+        self.assertRegex(self.ctl('journal', f'--order={order["order"]}'),
+                         rf'^\d+  [-\d]+ [:\d]+ UTC  order.placed   order {order["order"]}, total {total}, item 4 -2\n$')
+        entries = [json.loads(line) for line in self.ctl('--output=json', 'journal', '--item=4').splitlines()]
+        self.assertEqual(self.json('lookup', '4')['stock'], sum(change['delta'] for e in entries for change in e['stock']))
+        self.assertEqual('', self.ctl('journal', '--item=4', f'--after={entries[-1]["number"]}'))
+        self.assertIn('The journal ends at', self.ctl('journal', '--after=999999', status=1))
+
+    def follow(self, *arguments):
+        """Returns the process. It is killed after TIMEOUT_S, which ends any read of its output."""
+        process = subprocess.Popen([str(BIN / 'bookstorectl'), '--endpoints', self.endpoints, '--output=json', 'journal', '--follow',
+                                    *arguments], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.enterContext(process)
+        watchdog = threading.Timer(TIMEOUT_S, process.kill)
+        watchdog.start()
+        self.addCleanup(watchdog.cancel)
+        self.addCleanup(process.kill)
+        return process
+
+    def test_following_the_journal_outlives_each_frontend_and_ends_at_ctrl_c(self):
+        follower = self.follow('--item=6')
+        self.assertEqual('stock.opened', json.loads(follower.stdout.readline())['type'])
+        for delta, frontend in enumerate(self.shop.of('frontend'), 1):
+            frontend.kill()
+            self.ctl('restock', '6', str(delta))
+            self.assertEqual([{'item': 6, 'delta': delta}], json.loads(follower.stdout.readline())['stock'])
+            self.shop.restart('frontend', frontend.id)
+        follower.send_signal(signal.SIGINT)
+        self.assertEqual(('', 0), (follower.stdout.read(), follower.wait()))
+
+    def test_following_the_journal_ends_when_its_reader_has_gone(self):
+        follower = self.follow()
+        self.assertEqual(1, json.loads(follower.stdout.readline())['number'])
+        follower.stdout.close()
+        self.assertEqual(('', 0), (follower.stderr.read(), follower.wait()))
 
     def test_status_shows_all(self):
         shown = self.ctl('status')

@@ -64,6 +64,7 @@ private:
                 {http::Verb::patch, "/v1/books/{id}", handler},
                 {http::Verb::post, "/v1/orders", handler},
                 {http::Verb::get, "/v1/orders/{id}", handler},
+                {http::Verb::get, "/v1/journal?after&limit&item&order&wait", handler},
                 {http::Verb::get, "/lookup", handler},
                 {http::Verb::get, "/v1/status", handler},
                 {http::Verb::get, "/healthz", handler},

@@ -1,0 +1,207 @@
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <boost/algorithm/string/join.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/json/serialize.hpp>
+#include <sys/poll.h>
+#include <unistd.h>
+
+#include <bookstore/net/loop.hpp>
+
+#include "ctl/shop_api.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+using shop::EntryNumber;
+
+/// Of one long poll. A frontend that hangs is left after this time and --timeout.
+constexpr int journal_wait_seconds = 10;
+
+/// "41  2026-01-31 12:00:00 UTC  order.placed   order 12, total 4.00, item 7 -2"
+std::string show_entry(const shop::Entry& entry, int decimals, const Style& style) {
+    constexpr std::size_t type_width = 13;
+    std::vector<std::string> parts;
+    if (entry.order != shop::OrderNumber{}) parts.push_back("order " + to_text(entry.order));
+    if (entry.total) parts.push_back("total " + amount(*entry.total, decimals));
+    for (const auto& [item, delta] : entry.stock)
+        parts.push_back("item " + to_text(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
+    if (const auto& book = entry.book) {
+        if (entry.stock.empty()) parts.push_back("item " + to_text(book->id));
+        parts.push_back("\"" + book->title + "\" (" + book->topic + ") at " + amount(book->cost, decimals));
+    }
+    if (!entry.changed.empty()) parts.push_back("new " + boost::join(entry.changed, " and "));
+    if (entry.kept) parts.push_back("continues after entry " + to_text(*entry.kept));
+    if (!entry.by.empty()) parts.push_back("by " + entry.by);
+    return to_text(entry.number) + "  " + style.dim(utc_text(entry.at)) + "  " +
+           style.bold(padded(printable(entry.type), type_width)) + "  " + printable(boost::join(parts, ", "));
+}
+
+bool is_output_pipe_closed() {
+    pollfd state{STDOUT_FILENO, 0, 0};
+    return ::poll(&state, 1, 0) > 0 && (state.revents & POLLNVAL) == 0;
+}
+
+/// Prints the entries that the options select, each once. `context` outlives it.
+class JournalPrinter {
+public:
+    /// Throws UsageError.
+    explicit JournalPrinter(Context& context)
+        : context_(context),
+          after_(static_cast<EntryNumber>(context.options.number("after", 0, 0, shop::entry_number_max))) {
+        for (const std::string name : {"item", "order"})
+            if (context.options.has(name))
+                filters_ += "&" + name + "=" + std::to_string(context.options.number(name, 0, 1, INT64_MAX));
+    }
+
+    /// Up to the entry that is the last one now, so that it ends in a busy shop, too.
+    awaitable<void> print_all() {
+        const EntryNumber last = co_await find_last();
+        decimals_ = co_await shown_decimals(context_);
+        for (bool more = true; more && context_.out;) {
+            const EntryNumber before = after_;
+            const http::Response response = co_await context_.shop.send(request(after_), Repeat::always);
+            print(response);
+            more = before < after_ && after_ < last;
+        }
+    }
+
+    /// Until the output fails. Throws CommandFailed when a frontend refuses the request for good.
+    awaitable<void> follow() {
+        decimals_ = co_await shown_decimals(context_);
+        while (context_.out) {
+            const http::Response response = co_await wait_for_entries();
+            print(response);
+        }
+    }
+
+private:
+    /// The problem that refuses an `after` beyond the journal.
+    struct Beyond {
+        EntryNumber last{};
+        static constexpr auto fields() { return list(field("last", &Beyond::last)); }
+    };
+
+    http::ClientRequest request(EntryNumber after) const {
+        http::ClientRequest made;
+        made.target = "/v1/journal?limit=1000&after=" + to_text(after) + filters_;
+        return made;
+    }
+
+    static void require_journal(const http::Response& response) {
+        if (response.status == 404)
+            throw CommandFailed("this frontend has no journal; upgrade all processes of the shop");
+        require_success(response);
+    }
+
+    awaitable<EntryNumber> find_last() {
+        constexpr EntryNumber highest{shop::entry_number_max};
+        const http::Response response = co_await context_.shop.send(request(highest), Repeat::always);
+        if (response.status != 410) require_journal(response);
+        co_return parse<Beyond>(response).last;
+    }
+
+    /// Asks the frontends in turn until one answers. ShopClient would give up, and would divide its time
+    /// among the frontends.
+    awaitable<http::Response> wait_for_entries() {
+        constexpr base::Duration pause_between_rounds = base::milliseconds(200);
+        const Options& options = context_.options;
+        base::Scheduler& scheduler = context_.scheduler;
+        http::ClientRequest poll = request(after_);
+        poll.target += "&wait=" + std::to_string(journal_wait_seconds);
+        if (!options.admin_secret.empty())
+            poll.headers.emplace_back("Authorization", "Bearer " + options.admin_secret);
+        for (std::size_t attempts = 1;; ++attempts) {
+            const net::Endpoint& frontend = options.endpoints[frontend_];
+            const auto deadline = scheduler.now() + base::seconds(journal_wait_seconds) + options.timeout;
+            auto answer = co_await context_.http.send(frontend, poll, deadline);
+            if (classify(answer, Repeat::always) == AttemptOutcome::answered) co_return std::move(*answer);
+            frontend_ = (frontend_ + 1) % options.endpoints.size();
+            if (attempts == options.endpoints.size())
+                context_.warn("no frontend answers; trying again until one does (" +
+                              net::to_string(frontend) + ": " +
+                              (answer ? problem_text(*answer) : answer.error().message()) + ")");
+            if (attempts % options.endpoints.size() == 0)
+                co_await net::sleep_until(scheduler, scheduler.now() + pause_between_rounds);
+        }
+    }
+
+    /// Flushes each line, so that a reader never waits for the rest of one.
+    void print(const http::Response& response) {
+        require_journal(response);
+        const auto page = parse<EntryPage>(response);
+        if (context_.json()) {
+            const auto sent = boost::json::parse(response.body); // with the members of later releases
+            for (const auto& entry : sent.at("entries").as_array())
+                context_.out << boost::json::serialize(entry) << "\n" << std::flush;
+        } else {
+            for (const shop::Entry& entry : page.entries)
+                context_.out << show_entry(entry, decimals_, context_.style) << "\n" << std::flush;
+        }
+        after_ = std::max(after_, page.next);
+    }
+
+    Context& context_;
+    EntryNumber after_; ///< all selected entries up to this one are printed
+    std::string filters_;
+    int decimals_ = 0;
+    std::size_t frontend_ = 0; ///< index of the one to poll
+};
+
+awaitable<void> print_journal(Context& context) {
+    JournalPrinter printer(context);
+    if (context.options.has("follow"))
+        co_await printer.follow();
+    else
+        co_await printer.print_all();
+}
+
+/// A request cannot be cancelled, so the printing is a task of its own. When the command ends first, the
+/// event loop destroys that task.
+awaitable<int> journal(Context& context) {
+    TaskGroup printing(co_await boost::asio::this_coro::executor);
+    const auto task = [&context] { return print_journal(context); };
+    printing.start(task);
+    for (bool done = false; !done;) {
+        const bool interrupted = co_await context.interruption.sleep(base::milliseconds(50));
+        if (is_output_pipe_closed()) throw PipeClosed();
+        if (interrupted && context.options.has("follow")) co_return 0;
+        if (interrupted) throw CommandFailed("interrupted");
+        done = printing.idle();
+    }
+    co_await printing.wait();
+    co_return 0;
+}
+
+constexpr CommandOption journal_options[] = {
+    {"follow", "", "Then shows new entries as they come, until Ctrl-C."},
+    {"item", "N", "Only entries about this book."},
+    {"order", "N", "Only entries about this order."},
+    {"after", "N", "Begins after this entry: 0."},
+};
+
+} // namespace
+
+const Command journal_command{
+    .name = "journal",
+    .synopsis = "[--follow]",
+    .summary = "Shows every change of books, stock and orders.",
+    .details =
+        "Shows a line for each entry of the journal, oldest first: its number, time and type, and what\n"
+        "changed. With --output=json each line is an entry as GET /v1/journal has it. When a frontend "
+        "fails,\n"
+        "--follow goes on at another one, or waits until one answers; no entry is lost or shown twice.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = journal_options,
+    .arguments_min = 0,
+    .arguments_max = 0,
+    .run = &journal,
+};
+
+} // namespace bookstore::ctl
