@@ -49,6 +49,7 @@ class Audit(unittest.TestCase):
             count = len(buyers.orders)
             self.assertEqual([], buyers.failed)
             self.assertIn(f'{count} copies gone; {count} orders, {count} copies on order', said['summary'])
+            self.assertIn(f'journal up to entry {count + 2}', said['summary'])
 
     def test_a_busy_shop_gives_no_result(self):
         with Shop(catalogs=1, orders=1, frontends=1, books=[{'id': 1, 'title': 'B', 'topic': 'ds', 'cost': 5, 'stock': 1_000_000}]) as shop:
@@ -121,6 +122,30 @@ class Pages(unittest.TestCase):
                 for wrong in ('after=x', 'after=-1', 'limit=0', 'limit=1001', 'limit=a'):
                     self.assertEqual(400, p.get(f'/v1/orders?{wrong}').status, wrong)
 
+    def test_the_journal_of_a_replica_page_by_page(self):
+        with Shop(catalogs=1, orders=2, frontends=1) as shop:
+            shop.start()
+            shop.bought((1, 1))
+            wait_until(lambda: shop['frontend', 0].get('/v1/journal').status == 200, what='the journal')
+            entries = shop['frontend', 0].get('/v1/journal').json()['entries']
+            for p in shop.of('order'):
+                answer = p.get('/v1/journal?after=2&limit=3')
+                self.assertEqual({'entries': entries[2:5], 'next': 5}, answer.json())
+                self.assertGreater(int(answer.headers['Bookstore-Version']), 0)
+                self.assertEqual({'entries': [], 'next': len(entries)}, p.get(f'/v1/journal?after={len(entries)}').json())
+                for wrong in ('after=x', 'limit=0', 'limit=1001'):
+                    self.assertEqual(400, p.get(f'/v1/journal?{wrong}').status, wrong)
+
+    def test_a_shop_without_a_journal(self):
+        with Shop(catalogs=1, orders=1, frontends=1, settings='[consensus]\nfeature-level-max = 5\n') as shop:
+            shop.start()
+            shop.bought((3, 2))
+            status, said = audit(shop)
+            self.assertEqual(0, status, said)
+            self.assertIn('1 orders, 2 copies on order', said['summary'])
+            self.assertNotIn('journal', said['summary'])
+            self.assertEqual(503, shop['order', 0].get('/v1/journal').status)
+
     def test_a_catalogue_of_many_pages(self):
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 5, 'stock': 10} for i in range(1, 20_002)]
         with Shop(catalogs=2, orders=1, frontends=1, books=books) as shop:
@@ -130,6 +155,7 @@ class Pages(unittest.TestCase):
             status, said = audit(shop)
             self.assertEqual(0, status, said)
             self.assertIn('20001 books, 2 copies gone; 1 orders, 2 copies on order', said['summary'])
+            self.assertIn('journal up to entry 20002', said['summary'])
 
     def test_resync_says_what_was_sold(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:

@@ -24,7 +24,9 @@ class VersionChanged : public std::exception {};
 class Reader {
 public:
     Reader(Context& context, std::vector<ReplicaAddress> replicas, std::string secret)
-        : context_(context), replicas_(std::move(replicas)), secret_(std::move(secret)) {}
+        : context_(context), replicas_(std::move(replicas)), secret_(std::move(secret)) {
+        std::ranges::stable_partition(replicas_, &ReplicaAddress::catalog); // they say if there is a journal
+    }
 
     /// Incomplete and not consistent when a version changed meanwhile.
     awaitable<ShopFacts> read() {
@@ -37,7 +39,7 @@ public:
                 if (replica.catalog)
                     co_await read_books(replica, into);
                 else if (!is_known(facts.orders, into))
-                    co_await read_orders(replica, into);
+                    co_await read_orders(replica, into, has_journal(facts.catalogs));
             } catch (const VersionChanged&) {
                 facts.changed = into.name + " applied more while it was read";
                 co_return facts;
@@ -60,6 +62,13 @@ private:
         co_return std::move(*answer);
     }
 
+    awaitable<http::Response> get_page(const ReplicaAddress& replica, const ReplicaFacts& facts,
+                                       std::string target) {
+        http::Response answer = co_await get(replica, std::move(target));
+        if (header_number(answer, "Bookstore-Version") != facts.version) throw VersionChanged();
+        co_return answer;
+    }
+
     awaitable<void> read_heartbeat(const ReplicaAddress& replica, ReplicaFacts& into) {
         const http::Response answer = co_await get(replica, "/heartbeat");
         const auto heartbeat = roles::parse_heartbeat(answer.body);
@@ -74,9 +83,15 @@ private:
         Contents& contents = into.contents.emplace();
         std::uint64_t after = 0;
         for (std::size_t books = page_books; books == page_books;) {
-            const http::Response answer = co_await get(
-                replica, "/resync?limit=" + std::to_string(page_books) + "&after=" + std::to_string(after));
-            if (header_number(answer, "Bookstore-Version") != into.version) throw VersionChanged();
+            const http::Response answer = co_await get_page(replica, into,
+                                                            "/resync?limit=" + std::to_string(page_books) +
+                                                                "&after=" + std::to_string(after));
+            if (const auto journal = answer.header("Bookstore-Journal")) { // "41" or "41, opening"
+                const std::string head(journal->substr(0, journal->find(',')));
+                into.journal_head =
+                    static_cast<shop::EntryNumber>(parse_integer("Bookstore-Journal", head, 0, INT64_MAX));
+                into.journal_opening = journal->ends_with("opening");
+            }
             into.recomputed = std::string(answer.header("Bookstore-Digest").value_or(""));
             into.unconfirmed = static_cast<std::int64_t>(header_number(answer, "Bookstore-Unconfirmed"));
             const auto page = parse<std::vector<SoldBook>>(answer);
@@ -90,19 +105,44 @@ private:
         }
     }
 
-    awaitable<void> read_orders(const ReplicaAddress& replica, ReplicaFacts& into) {
+    awaitable<void> read_orders(const ReplicaAddress& replica, ReplicaFacts& into, bool with_journal) {
         Contents& contents = into.contents.emplace();
+        JournalAudit journal;
+        bool more_entries = with_journal;
         for (std::optional after = shop::OrderNumber{}; after;) {
-            const http::Response answer = co_await get(replica, "/v1/orders?after=" + to_text(*after));
-            if (header_number(answer, "Bookstore-Version") != into.version) throw VersionChanged();
+            const http::Response answer =
+                co_await get_page(replica, into, "/v1/orders?after=" + to_text(*after));
             const auto page = parse<roles::json::OrderPage>(answer);
             for (const Order& order : page.orders) {
                 contents.add_order(number(order.number), record::to_json(order));
                 for (const shop::SoldLine& line : order.lines)
                     contents.copies[number(line.item)] += line.quantity;
+                while (journal.wants_entries(order.number) && more_entries)
+                    more_entries = co_await read_entries(replica, into, journal);
+                journal.add_order(order);
             }
             after = page.next;
         }
+        while (journal.wants_entries(std::nullopt) && more_entries)
+            more_entries = co_await read_entries(replica, into, journal);
+        if (with_journal) contents.journal = std::move(journal);
+    }
+
+    /// One page. False at the end of the journal.
+    awaitable<bool> read_entries(const ReplicaAddress& replica, const ReplicaFacts& facts,
+                                 JournalAudit& into) {
+        const shop::EntryNumber after = into.last();
+        const http::Response answer =
+            co_await get_page(replica, facts, "/v1/journal?after=" + to_text(after));
+        for (const shop::Entry& entry : parse<EntryPage>(answer).entries)
+            into.add_entry(entry);
+        co_return into.last() > after;
+    }
+
+    /// The journal of a shop without books has no entry to read.
+    static bool has_journal(const std::vector<ReplicaFacts>& catalogs) {
+        return std::ranges::any_of(
+            catalogs, [](const ReplicaFacts& one) { return one.journal_head > shop::EntryNumber{}; });
     }
 
     /// True when a replica with the same version and digest has been read.
@@ -259,12 +299,14 @@ constexpr CommandOption audit_options[] = {
 const Command audit_command{
     .name = "audit",
     .synopsis = "[--wait=SECONDS]",
-    .summary = "Checks that books and orders agree on every replica.",
+    .summary = "Checks that books, orders and journal agree.",
     .details =
         "Reads all data of every catalog and order replica, and checks that: copies gone from stock are\n"
         "copies on order, for every item; no order number is missing; no sale waits to be confirmed;\n"
-        "replicas at the same version have the same digest, which is that of their data. Disagreements are\n"
-        "listed by replica, item and order. On a busy shop it waits for a moment in which nothing changes.\n"
+        "replicas at the same version have the same digest, which is that of their data. In the journal,\n"
+        "numbers rise by one except at shop.restored, the deltas of each item add up to its stock, and the\n"
+        "order.placed entries agree with the orders. Disagreements are listed by replica, item, order and\n"
+        "entry. On a busy shop it waits for a moment in which nothing changes.\n"
         "\nExit status: 0 all agrees, 1 something disagrees, 3 not conclusive: the shop was too busy, or a\n"
         "replica could not be read.\n",
     .options = audit_options,

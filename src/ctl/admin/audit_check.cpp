@@ -13,7 +13,7 @@
 namespace bookstore::ctl {
 namespace {
 
-constexpr std::size_t texts_max = 10; ///< of each kind
+constexpr std::size_t texts_max = FirstTexts::kept_max; ///< of each kind
 
 using Replicas = std::vector<ReplicaFacts>;
 
@@ -44,6 +44,10 @@ const Contents* contents_of(const Replicas& replicas, const ReplicaFacts& replic
 const Contents* reference_contents(const Replicas& replicas) {
     const ReplicaFacts* replica = reference(replicas);
     return replica == nullptr ? nullptr : contents_of(replicas, *replica);
+}
+
+std::int64_t stock_in(const std::string& book) {
+    return boost::json::parse(book).at("stock").to_number<std::int64_t>();
 }
 
 class Comparison {
@@ -97,12 +101,41 @@ public:
     void check_stock(const Contents& books) {
         std::vector<std::string> all;
         for (const auto& [item, book] : books.entries)
-            if (const auto stock = boost::json::parse(book).at("stock").to_number<std::int64_t>(); stock < 0)
+            if (const auto stock = stock_in(book); stock < 0)
                 all.push_back("item " + std::to_string(item) + ": stock " + std::to_string(stock));
         add_some(all, true);
     }
 
     void check_orders(const Contents& orders) { add_some(orders.gaps, true); }
+
+    void check_entries(const JournalAudit& journal) {
+        add_some(journal.gaps, true);
+        add_some(journal.mismatches, true);
+        add_some(journal.unentered, false);
+    }
+
+    /// The deltas of each item add up to its stock.
+    void check_deltas(const ReplicaFacts& catalog, const Contents& books, const JournalAudit& journal) {
+        const shop::EntryNumber head = catalog.journal_head.value_or(shop::EntryNumber{});
+        if (head != journal.last())
+            return add("the journal ends at entry " + std::to_string(number(head)) + " in the catalog, at " +
+                           std::to_string(number(journal.last())) + " in the order book",
+                       false);
+        if (catalog.journal_opening)
+            return add("the journal does not have the stock of every book yet", false);
+        std::map<std::uint64_t, std::int64_t> explained = journal.stock();
+        for (const auto& [item, book] : books.entries)
+            explained.try_emplace(item, 0);
+        FirstTexts wrong;
+        for (const auto& [item, copies] : explained) {
+            const auto book = books.entries.find(item);
+            const std::int64_t stock = book == books.entries.end() ? 0 : stock_in(book->second);
+            if (stock != copies)
+                wrong.add("item " + std::to_string(item) + ": stock " + std::to_string(stock) +
+                          ", but the journal explains " + std::to_string(copies));
+        }
+        add_some(wrong, false);
+    }
 
     std::vector<Disagreement> take() { return std::move(found_); }
 
@@ -110,10 +143,17 @@ private:
     void add(std::string text, bool lasting) { found_.push_back({std::move(text), lasting}); }
 
     void add_some(const std::vector<std::string>& all, bool lasting) {
-        for (std::size_t i = 0; i < all.size() && i < texts_max; ++i)
-            add(all[i], lasting);
-        if (all.size() > texts_max)
-            add("and " + std::to_string(all.size() - texts_max) + " more of that kind", lasting);
+        FirstTexts first;
+        for (const std::string& text : all)
+            first.add(text);
+        add_some(first, lasting);
+    }
+
+    void add_some(const FirstTexts& texts, bool lasting) {
+        for (const std::string& text : texts.kept)
+            add(text, lasting);
+        if (texts.count > texts_max)
+            add("and " + std::to_string(texts.count - texts_max) + " more of that kind", lasting);
     }
 
     /// "\n  item 3: stock 4, not 5", one line for each entry that differs.
@@ -177,6 +217,10 @@ std::vector<Disagreement> find_disagreements(const ShopFacts& facts) {
     if (books != nullptr && orders != nullptr) {
         comparison.check_unconfirmed(*catalog);
         comparison.check_copies(*books, *orders);
+        if (orders->journal) {
+            comparison.check_entries(*orders->journal);
+            comparison.check_deltas(*catalog, *books, *orders->journal);
+        }
     }
     return comparison.take();
 }
@@ -201,11 +245,13 @@ std::string summary(const ShopFacts& facts) {
     const Contents* books = reference_contents(facts.catalogs);
     const Contents* orders = reference_contents(facts.orders);
     if (books == nullptr || orders == nullptr) return "no replica of a group could be read";
+    const std::string journal =
+        orders->journal ? "; journal up to entry " + std::to_string(number(orders->journal->last())) : "";
     return std::to_string(books->count) + " books, " + std::to_string(total(*books)) + " copies gone; " +
            std::to_string(orders->count) + " orders, " + std::to_string(total(*orders)) +
            " copies on order; " + std::to_string(facts.catalogs.size()) + " catalog replicas at version " +
            std::to_string(catalog->version) + ", " + std::to_string(facts.orders.size()) +
-           " order replicas at version " + std::to_string(order->version);
+           " order replicas at version " + std::to_string(order->version) + journal;
 }
 
 } // namespace bookstore::ctl

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "ctl/admin/audit_journal.hpp"
+
 namespace bookstore::ctl {
 
 /// A replica's books or orders.
@@ -18,6 +20,7 @@ struct Contents {
     std::uint64_t count = 0;                      ///< of books or orders
     std::uint64_t last = 0;                       ///< highest order number
     std::vector<std::string> gaps;                ///< "orders 7 to 9 are missing", the first ones
+    std::optional<JournalAudit> journal;          ///< of an order replica, when the shop has a journal
 
     static constexpr std::size_t orders_max = 100'000; ///< in `entries`
     static constexpr std::size_t gaps_max = 11;        ///< one more than are shown
@@ -32,8 +35,10 @@ struct ReplicaFacts {
     bool leader = false;
     std::uint64_t version = 0;
     std::string digest;
-    std::string recomputed;           ///< the digest computed from the data; empty: unknown
-    std::int64_t unconfirmed = 0;     ///< number of sales that no order confirms yet
+    std::string recomputed;                        ///< the digest computed from the data; empty: unknown
+    std::int64_t unconfirmed = 0;                  ///< number of sales that no order confirms yet
+    std::optional<shop::EntryNumber> journal_head; ///< of a catalog that has a journal
+    bool journal_opening = false;                  ///< some books have no stock.opened yet
     std::optional<Contents> contents; ///< read from at least one replica for each version and digest
 };
 

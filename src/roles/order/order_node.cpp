@@ -49,6 +49,7 @@ private:
                                        http::Response (*to_response)(const base::result<PurchaseAnswer>&));
     awaitable<http::Response> find_order(http::Request request);
     awaitable<http::Response> list_orders(http::Request request);
+    awaitable<http::Response> list_entries(http::Request request);
 
     NodeContext context_;
     Membership membership_;
@@ -119,6 +120,7 @@ std::vector<http::Route> OrderNode::routes() {
         {post, "/v1/orders", create_order, access},
         {get, "/v1/orders?after&limit", [this](Request r) { return list_orders(std::move(r)); }, access},
         {get, "/v1/orders/{number}", [this](Request r) { return find_order(std::move(r)); }, access},
+        {get, "/v1/journal?after&limit", [this](Request r) { return list_entries(std::move(r)); }, access},
         {get, "/heartbeat",
          [this](Request) {
              return heartbeat_response(context_.config, replica_.status(), readiness().ready);
@@ -172,6 +174,23 @@ awaitable<http::Response> OrderNode::list_orders(http::Request request) {
     }
     co_return http::json_response(record::to_json(found))
         .with("Bookstore-Version", std::to_string(version))
+        .with("Bookstore-Source", "replica " + std::to_string(context_.config.id));
+}
+
+/// As list_orders().
+awaitable<http::Response> OrderNode::list_entries(http::Request request) {
+    const auto parsed = parse_page(request, "the number of an entry", ReadJournal::limit_max);
+    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
+    if (replica_.feature_level() < shop::journal_level) co_return feature_level_response(shop::journal_level);
+    const auto& page = std::get<PageRequest>(parsed);
+    const ReadJournal wanted{shop::EntryNumber{page.after}, page.limit.value_or(ReadJournal::limit_max)};
+    const auto found = co_await serving_->orders.journal().read(wanted, request.deadline);
+    if (!found) co_return http::problem_from(found.error());
+    std::string body = R"({"entries":[)";
+    for (const ShownEntry& entry : found->entries)
+        body.append(body.back() == '[' ? "" : ",").append(entry.json);
+    co_return http::json_response(body + R"(],"next":)" + std::to_string(number(found->next)) + "}")
+        .with("Bookstore-Version", std::to_string(replica_.applied()))
         .with("Bookstore-Source", "replica " + std::to_string(context_.config.id));
 }
 

@@ -1,0 +1,80 @@
+#include "ctl/admin/audit_journal.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bookstore::ctl {
+namespace {
+
+/// "entry 7 places order 3"
+std::string placing_text(shop::EntryNumber entry, shop::OrderNumber order) {
+    return "entry " + std::to_string(number(entry)) + " places order " + std::to_string(number(order));
+}
+
+bool takes_copies_of(const std::vector<shop::StockDelta>& stock, const shop::Order& order) {
+    std::vector<shop::StockDelta> sold;
+    sold.reserve(order.lines.size());
+    for (const shop::SoldLine& line : order.lines)
+        sold.push_back({line.item, -line.quantity});
+    return std::ranges::is_permutation(stock, sold);
+}
+
+} // namespace
+
+void FirstTexts::add(std::string text) {
+    if (++count <= kept_max) kept.push_back(std::move(text));
+}
+
+bool JournalAudit::wants_entries(std::optional<shop::OrderNumber> order) {
+    const auto passed = order ? placed_.lower_bound(*order) : placed_.end();
+    for (auto placed = placed_.begin(); placed != passed; placed = placed_.erase(placed))
+        mismatches.add(placing_text(placed->second.entry, placed->first) + ", which is missing");
+    return !order || last_sale_ < *order;
+}
+
+void JournalAudit::add_entry(const shop::Entry& entry) {
+    const bool restores = entry.type == shop::entry_type::shop_restored;
+    if (restores ? entry.number <= last_ : number(entry.number) != number(last_) + 1)
+        gaps.add("the journal goes from entry " + std::to_string(number(last_)) + " to " +
+                 std::to_string(number(entry.number)));
+    last_ = entry.number;
+    if (restores) restored_ = entry.number;
+    for (const auto& [item, delta] : entry.stock)
+        stock_[number(item)] += delta;
+    if (entry.type == shop::entry_type::order_placed) add_placed(entry);
+}
+
+void JournalAudit::add_placed(const shop::Entry& entry) {
+    if (entry.order > last_sale_) {
+        placed_[entry.order] = {entry.number, restored_, entry.total.value_or(0), entry.stock};
+        if (!entry.stock.empty()) last_sale_ = entry.order;
+    } else if (!entry.stock.empty()) { // a recovered catalog may enter a sale from before the journal late
+        mismatches.add(placing_text(entry.number, entry.order) + " after order " +
+                       std::to_string(number(last_sale_)));
+    }
+}
+
+void JournalAudit::add_order(const shop::Order& order) {
+    const auto found = placed_.extract(order.number);
+    if (found.empty()) {
+        if (needs_entry())
+            unentered.add("order " + std::to_string(number(order.number)) + " has no entry in the journal");
+        return;
+    }
+    const Placed& placed = found.mapped();
+    if (placed.total != order.total)
+        mismatches.add(placing_text(placed.entry, order.number) + " with the total " +
+                       std::to_string(placed.total) + ", but the order has " + std::to_string(order.total));
+    if (placed.stock.empty()) return;
+    entered_since_ = placed.restored;
+    if (!takes_copies_of(placed.stock, order))
+        mismatches.add(placing_text(placed.entry, order.number) + " with other copies than the order has");
+}
+
+/// Orders from before the journal have no entries, nor have those whose entries were lost before a
+/// shop.restored. All others follow an entered sale without a shop.restored before the next one.
+bool JournalAudit::needs_entry() const {
+    return entered_since_ == (placed_.empty() ? restored_ : placed_.begin()->second.restored);
+}
+
+} // namespace bookstore::ctl

@@ -1,0 +1,64 @@
+#pragma once
+/// \file
+/// Compares the journal of an order replica with its orders, while both are read page by page. No I/O.
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <bookstore/shop/journal.hpp>
+
+namespace bookstore::ctl {
+
+/// The first texts of one kind, and the number of all.
+struct FirstTexts {
+    static constexpr std::size_t kept_max = 10;
+
+    std::vector<std::string> kept;
+    std::uint64_t count = 0;
+
+    void add(std::string text);
+};
+
+/// Entries and orders each come by number. Before add_order(), give it entries as long as wants_entries()
+/// says so and there are any. Its memory then depends only on the number of books and the size of a page.
+class JournalAudit {
+public:
+    /// `order`: the next order; nothing: all orders were added. Notes the entries whose orders should have
+    /// come before, so call it also after the last entry.
+    bool wants_entries(std::optional<shop::OrderNumber> order);
+    void add_entry(const shop::Entry& entry);
+    void add_order(const shop::Order& order);
+
+    shop::EntryNumber last() const { return last_; }
+    /// The sum of the deltas, by item.
+    const std::map<std::uint64_t, std::int64_t>& stock() const { return stock_; }
+    std::size_t waiting_entries() const { return placed_.size(); }
+
+    FirstTexts gaps;       ///< in the numbers of entries
+    FirstTexts mismatches; ///< entries whose order is missing or different
+    FirstTexts unentered;  ///< orders without an entry
+
+private:
+    /// An order.placed entry whose order has not come yet.
+    struct Placed {
+        shop::EntryNumber entry{};
+        shop::EntryNumber restored{}; ///< the last shop.restored before it
+        std::int64_t total = 0;
+        std::vector<shop::StockDelta> stock; ///< empty for a sale from before the journal
+    };
+
+    void add_placed(const shop::Entry& entry);
+    bool needs_entry() const;
+
+    shop::EntryNumber last_{}, restored_{};
+    shop::OrderNumber last_sale_{}; ///< the highest order of an entry with deltas
+    /// Placed::restored of the last order that had an entry with deltas.
+    std::optional<shop::EntryNumber> entered_since_;
+    std::map<shop::OrderNumber, Placed> placed_;
+    std::map<std::uint64_t, std::int64_t> stock_;
+};
+
+} // namespace bookstore::ctl
