@@ -24,7 +24,31 @@ std::optional<GroupMethod> group_method(std::uint16_t method) {
     return std::nullopt;
 }
 
-MessageKind kind_of(rpc::Method method) {
+/// A reader's question is a read. A poll for new entries also happens in a quiet shop.
+MessageKind kind_of_journal_call(const rpc::Frame& call) {
+    if (call.method == roles::method::fetch_journal) {
+        const auto fetch = record::decode<roles::FetchJournal>(call.payload);
+        return fetch && !fetch->after ? MessageKind::read : MessageKind::other;
+    }
+    const auto read = record::decode<roles::ReadJournal>(call.payload);
+    return read && read->wait_ms == 0 ? MessageKind::read : MessageKind::other;
+}
+
+/// The answer to a poll is shown when it has entries.
+Recognized recognize_polled(rpc::Method method, std::string_view payload) {
+    if (method == roles::method::fetch_journal) {
+        const auto fetched = record::decode<roles::FetchJournalAnswer>(payload);
+        // It brings entries, as a leader's request does.
+        if (fetched && !fetched->page.entries.empty()) return {MessageKind::replication, request};
+    } else if (method == roles::method::read_journal) {
+        const auto read = record::decode<roles::ReadJournalAnswer>(payload);
+        if (read && !read->entries.empty()) return {MessageKind::read, answer};
+    }
+    return {MessageKind::other, answer};
+}
+
+MessageKind kind_of(const rpc::Frame& frame) {
+    const rpc::Method method = frame.method;
     if (const auto of_group = group_method(static_cast<std::uint16_t>(method))) {
         if (*of_group == GroupMethod::propose) return MessageKind::purchase;
         if (*of_group == GroupMethod::read_index) return MessageKind::read;
@@ -36,6 +60,8 @@ MessageKind kind_of(rpc::Method method) {
     if (method == between_roles::query || method == between_roles::find_order) return MessageKind::read;
     if (method == between_roles::lease || method == between_roles::new_leader) return MessageKind::lease;
     if (method == between_roles::invalidate) return MessageKind::invalidation;
+    if (method == between_roles::fetch_journal || method == between_roles::read_journal)
+        return kind_of_journal_call(frame);
     return MessageKind::other;
 }
 
@@ -100,15 +126,18 @@ Recognized MessageReader::recognize(const rpc::Frame& frame) {
     constexpr std::size_t calls_max = 4'096; // an answer may never come
     if (frame.kind == rpc::FrameKind::answer) {
         const auto call = calls_.extract(frame.id);
-        return {call.empty() ? MessageKind::other : call.mapped(), frame.error == 0 ? answer : refusal};
+        const auto [method, kind] = call.empty() ? Call{} : call.mapped();
+        if (frame.error != 0) return {kind, refusal};
+        return kind == MessageKind::other ? recognize_polled(method, frame.payload)
+                                          : Recognized{kind, answer};
     }
     if (frame.kind == rpc::FrameKind::message &&
         group_method(static_cast<std::uint16_t>(frame.method)) == GroupMethod::raft)
         return recognize_raft(frame.payload);
-    const MessageKind kind = kind_of(frame.method);
+    const MessageKind kind = kind_of(frame);
     if (frame.kind == rpc::FrameKind::call) {
         if (calls_.size() >= calls_max) calls_.clear();
-        calls_.emplace(frame.id, kind);
+        calls_.emplace(frame.id, Call{frame.method, kind});
     }
     return {kind, request};
 }

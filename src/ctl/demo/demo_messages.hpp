@@ -13,10 +13,10 @@ namespace bookstore::ctl::demo {
 
 enum class MessageKind : std::uint8_t {
     heartbeat,    ///< of a Raft leader
-    replication,  ///< log entries
+    replication,  ///< log entries, and entries of the journal for the order group
     vote,         ///< elections and transfers of leadership
     purchase,     ///< customers, frontends and order servers; and other changes of the catalogue
-    read,         ///< books and orders
+    read,         ///< books, orders and the journal
     lease,        ///< of a frontend's cache
     invalidation, ///< of cached answers
     health,       ///< checks by frontends
@@ -47,6 +47,10 @@ public:
 
 private:
     enum class Protocol : std::uint8_t { http, upgrading, frames, unknown };
+    struct Call {
+        rpc::Method method{};
+        MessageKind kind = MessageKind::other;
+    };
 
     void read_request(std::string_view bytes);
     void read_response(std::string_view bytes);
@@ -57,9 +61,9 @@ private:
     Sink sink_;
     Protocol protocol_ = Protocol::http;
     bool awaits_response_ = false;
-    MessageKind requested_ = MessageKind::other;           ///< by the last HTTP request
-    std::array<rpc::FrameReader, 2> frames_;               ///< by direction: from the server, from the client
-    std::unordered_map<std::uint64_t, MessageKind> calls_; ///< without an answer yet, by id
+    MessageKind requested_ = MessageKind::other;    ///< by the last HTTP request
+    std::array<rpc::FrameReader, 2> frames_;        ///< by direction: from the server, from the client
+    std::unordered_map<std::uint64_t, Call> calls_; ///< without an answer yet, by id
     std::uint64_t acknowledged_ = 0; ///< highest log index that a follower has acknowledged here
 };
 

@@ -70,6 +70,31 @@ std::string raft(decltype(consensus::Message::body) body) {
     return frame(rpc::FrameKind::message, rpc::Method{roles::catalog_group_methods}, 0, out.view());
 }
 
+TEST_CASE("a poll of the journal is shown only when it brings entries") {
+    Seen seen;
+    seen.reader.read(true, "GET / HTTP/1.1\r\nUpgrade: " + std::string(rpc::upgrade_protocol) + "\r\n\r\n");
+    seen.reader.read(false, "HTTP/1.1 101 Switching Protocols\r\n\r\n");
+    const auto exchange = [&](rpc::Method method, const auto& request, const auto& answer) {
+        seen.reader.read(true, frame(rpc::FrameKind::call, method, 1, roles::encode(request)));
+        seen.reader.read(false, frame(rpc::FrameKind::answer, {}, 1, roles::encode(answer)));
+        return seen.take();
+    };
+    using roles::method::fetch_journal, roles::method::read_journal;
+    const roles::FetchJournal follower{shop::Cursor{}};
+    roles::FetchJournalAnswer fetched;
+    CHECK(exchange(fetch_journal, roles::FetchJournal{}, fetched) == ">read <read ");
+    CHECK(exchange(fetch_journal, follower, fetched) == ">other <other ");
+    fetched.page.entries = {"entry"};
+    CHECK(exchange(fetch_journal, follower, fetched) == ">other <replication ");
+
+    const roles::ReadJournal waiting{.wait_ms = 1'000};
+    roles::ReadJournalAnswer read;
+    CHECK(exchange(read_journal, roles::ReadJournal{}, read) == ">read <read ");
+    CHECK(exchange(read_journal, waiting, read) == ">other <other ");
+    read.entries.emplace_back();
+    CHECK(exchange(read_journal, waiting, read) == ">other <read ");
+}
+
 } // namespace
 
 TEST_CASE("messages are recognised on an HTTP connection") {
