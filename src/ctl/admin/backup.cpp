@@ -205,12 +205,12 @@ const Command backup_command{
     .synopsis = "FILE",
     .summary = "Writes all of a running shop into one SQLite file.",
     .details =
-        "Copies the catalog, then the orders, each from one replica, while the shop goes on; reads the "
-        "whole\n"
-        "file back, and only then gives it its name. FILE is never overwritten. It has every order that was\n"
-        "answered before the command began, and some of those that were answered meanwhile. See restore, "
-        "and\n"
-        "verify FILE.\n"
+        "Copies the catalog, then the orders and the journal, each from one replica, while the shop goes "
+        "on;\n"
+        "reads the whole file back, and only then gives it its name. FILE is never overwritten. It has "
+        "every\n"
+        "order and entry that was answered before the command began, and some of those that were answered\n"
+        "meanwhile. See restore, and verify FILE.\n"
         "FILE may be -: the backup is verified in $TMPDIR or /var/tmp, then written to the standard\n"
         "output; the summary goes to the standard error. Doctor and the metrics count a backup when it is\n"
         "on the disk, or when the reader of the pipe has taken it: check that reader's exit status, too.\n"

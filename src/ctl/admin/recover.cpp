@@ -73,13 +73,21 @@ void show_losses(const ReplicaInfo& replica, std::ostream& out) {
            "its "
            "log is kept.\n";
     if (replica.group == "catalog")
-        out << "Of the catalog: changes of stock and prices, and sales. The orders of lost sales are still "
-               "in the\n"
-               "order book, but their copies are back in stock. bookstorectl audit lists these items.\n";
+        out << "Of the catalog: sales, and changes of stock and prices. It takes back what the order group "
+               "has in\n"
+               "its journal. A purchase is answered before the order group has it, so those of the last\n"
+               "milliseconds may be in neither group: their orders are lost, and their copies are back in "
+               "stock.\n"
+               "A shop without a journal keeps the orders of all lost sales, but their copies are back in "
+               "stock;\n"
+               "bookstorectl audit lists these items.\n";
     else
-        out << "Of the order book: orders. Those whose sale the catalog has not confirmed yet are written "
-               "again,\n"
-               "perhaps with other numbers; bookstorectl audit lists the items of the rest.\n";
+        out << "Of the order book: orders and entries of the journal. It fetches them again, under their "
+               "numbers,\n"
+               "if the catalog still has them (sale-retention-hours). A shop without a journal gets back "
+               "only\n"
+               "the orders whose sale was not confirmed yet. bookstorectl audit lists the items of the "
+               "rest.\n";
 }
 
 /// Throws CommandFailed unless the majority of the group is certainly lost.
@@ -161,7 +169,9 @@ const Command recover_command{
         "whose process is stopped; OTHER-DIRs are copies of those of other remaining replicas, to find the\n"
         "newest. Shows what DIR has, probes the other processes in --config, and explains what may be lost.\n"
         "After a confirmation the replica becomes the only member of its group; the others join it again,\n"
-        "with empty directories.\n"
+        "with empty directories. Each group takes back from the other what that has in its journal. When "
+        "the\n"
+        "catalog is recovered, the last milliseconds of answered purchases may be in neither group.\n"
         "\nRefused when another replica answers, when a majority is left, when an OTHER-DIR has newer data,\n"
         "and, without --others-are-gone, when a replica does not answer: two separated halves could both\n"
         "sell. Former members are never admitted again.\n"
