@@ -35,6 +35,7 @@ ACCESS = {
     'order': {**EVERYWHERE, **IN_A_GROUP,
               'GET /buy': 'cluster',
               'POST /buy': 'cluster',
+              'GET /v1/journal': 'cluster',
               'GET /v1/orders': 'cluster',
               'POST /v1/orders': 'cluster',
               'GET /v1/orders/{number}': 'cluster'},

@@ -119,6 +119,11 @@ def mismatches(value, schema, where='body'):
     return wrong
 
 
+def is_at(role, part):
+    """Whether a role that serves an operation has this parameter or response of it."""
+    return role in part.get('x-served-by', [role])
+
+
 def example(operation, name):
     if name == 'Idempotency-Key':
         return 'the-first' if operation in PURCHASES else f'key-of-{operation}'
@@ -158,9 +163,11 @@ class OpenApi(unittest.TestCase):
     def credential(self, operation, role):
         """The one that opens it; a frontend's public operations need none."""
         security = operation.document['security']
+        if role != 'frontend' and {'cluster': []} in security:
+            return self.shop.credential
         if {'administrator': []} in security and {} not in security:
             return self.shop.administrator
-        return self.shop.credential if {'cluster': []} in security and (role != 'frontend' or {} not in security) else {}
+        return self.shop.credential if {'cluster': []} in security and {} not in security else {}
 
     def check(self, operation, answer):
         documented = operation.document['responses']
@@ -202,8 +209,8 @@ class OpenApi(unittest.TestCase):
                         self.try_operation(operation, role)
             for name, status, arguments in REFUSALS:
                 for role in OPERATIONS[name].roles:
-                    documented = str(status) in OPERATIONS[name].document['responses']
-                    if documented and (role, status) != ('order', 415):     # order replicas take any type
+                    response = OPERATIONS[name].document['responses'].get(str(status))
+                    if response and is_at(role, response) and (role, status) != ('order', 415):     # order replicas take any type
                         with self.subTest(f'{name} at {role}: {status}'):
                             answer = self.ask(name, role, **arguments)
                             self.assertEqual(status, answer.status, answer.text)
@@ -216,14 +223,15 @@ class OpenApi(unittest.TestCase):
         self.assertTrue((status := self.ask(operation.name, role).status) < 300 or status in refused)
         is_page = operation.name in ('getShop', 'getConsole', 'getWebFile')
         self.assertEqual(200 if is_page else 400, self.ask(operation.name, role, more='%zz').status)
+        parameters = [p for p in operation.parameters if is_at(role, p)]
         if operation.path.startswith('/v1/'):
             unknown = self.ask(operation.name, role, more='page=2')
-            named = {p['name'] for p in operation.parameters if p['in'] == 'query'}
+            named = {p['name'] for p in parameters if p['in'] == 'query'}
             self.assertEqual((400, {'page', *named}), (unknown.status, set(unknown.json()['detail'].split('"')[1::2])))
         if self.credential(operation, role):
             self.assertEqual(403, self.ask(operation.name, role, headers={'Authorization': 'Bearer guess'}).status)
             self.assertEqual(401, self.ask(operation.name, role, headers={'Authorization': 'none'}).status)
-        for parameter in operation.parameters:
+        for parameter in parameters:
             if parameter['in'] != 'path':
                 others = {'item': None} if parameter['name'] == 'topic' else {}     # one or the other
                 status = self.ask(operation.name, role, **others, **{parameter['name']: example(operation.name, parameter['name'])}).status
