@@ -91,7 +91,8 @@ TEST_CASE("secrets are sent only to addresses that the user has named", "[ctl][o
 TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({}) == "no command is given; see bookstorectl --help");
     CHECK(complaint({"sell"}) ==
-          "'sell': not a command; allowed are search, lookup, buy, order, import, restock, price, init, "
+          "'sell': not a command; allowed are search, lookup, buy, order, import, restock, price, journal, "
+          "init, "
           "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
           "torture, check-history, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");
