@@ -34,7 +34,9 @@ Node::Call<BatchResult> propose_here(Self self, PackedStrings commands, base::Ti
     if (const auto refusal = self->health.write_refusal()) co_return *refusal;
     for (const std::string_view command : commands) {
         const auto level = self->machine.feature_level_of(command);
-        if (!level || *level > self->feature_level()) co_return base::Errc::invalid_argument;
+        if (!level || *level > self->options.feature_level) co_return base::Errc::invalid_argument;
+        // The caller may know of a new level before a new leader knows that it is committed.
+        if (*level > self->feature_level()) co_return base::Errc::not_ready;
     }
     auto promise = self->batcher.add(std::move(commands), deadline);
     if (promise.has_error()) co_return promise.error();
