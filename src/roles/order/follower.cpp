@@ -4,6 +4,7 @@
 #include <map>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 
 #include "roles/order/journal_reader.hpp"
@@ -225,6 +226,8 @@ awaitable<bool> Follower::record_orders(std::vector<std::string> entries) {
 awaitable<bool> Follower::follow(shop::JournalPage page) {
     if (!active()) co_return false;
     std::string command = shop::encode(shop::FollowJournal{std::move(page), context_.scheduler.wall_now()});
+    // Otherwise a page reaches the log twice only after a time-out, which is rare.
+    if (MUTANT("applies-entry-twice")) co_await replica_.propose(command, deadline());
     const auto applied = co_await replica_.propose(std::move(command), deadline());
     co_return applied && applied->outcome == shop::encode(shop::OrderOutcome{shop::Done{}});
 }
