@@ -87,7 +87,7 @@ verify::OrderBook ReplicaChecker::check(const Observations& seen) {
     const auto catalog = load<shop::CatalogState>(files_of("catalog"));
     auto orders = read_orders();
     check_journal(*catalog, files_of("order").state, seen);
-    compare_groups(*catalog, orders);
+    if (!seen.may_have_gap()) compare_groups(*catalog, orders);
     return orders;
 }
 
@@ -165,20 +165,23 @@ std::optional<std::string> check_totals(const Observations& seen, const OrdersBy
             total += line.quantity * line.cost;
         if (total != known->second.expected_total.value_or(total))
             return "the order with the key " + key + " has another total than the expected one";
-        if (known->second.total_refused && !seen.catalog_recovered)
+        if (known->second.total_refused && !seen.may_forget())
             return "the key " + key + " has an order, although its total was refused";
     }
     return std::nullopt;
 }
 
-/// A recovered catalog may lose what it has answered, but no order that the order group had.
-std::optional<std::string> check_orders_kept(const Observations& seen, const OrdersByKey& orders) {
+/// For a shop that may forget. It keeps the orders that were read, unless there is a gap, and all orders from
+/// after the recovery.
+std::optional<std::string> check_orders_kept(const Observations& seen, const verify::OrderBook& orders) {
     const auto exists = [&](const std::string& key, std::uint64_t number) {
-        return orders.contains(key) && orders.at(key)->number == number;
+        const auto found = std::ranges::lower_bound(orders, number, {}, &verify::BookedOrder::number);
+        return found != orders.end() && found->number == number && found->key == key;
     };
     for (const verify::Operation& operation : seen.history) {
         const auto* read = std::get_if<verify::ReadOrder>(&operation.what);
-        if (read != nullptr && read->found && !exists(read->key, read->order))
+        const bool in_gap = seen.may_have_gap() && seen.may_be_lost(operation.call);
+        if (read != nullptr && read->found && !in_gap && !exists(read->key, read->order))
             return "order " + std::to_string(read->order) + " was read, and is lost";
         const auto* buy = std::get_if<verify::Buy>(&operation.what);
         if (buy != nullptr && buy->outcome == verify::Buy::Outcome::bought &&
@@ -193,9 +196,10 @@ std::optional<std::string> check_orders_kept(const Observations& seen, const Ord
 std::optional<std::string> check_history(const Observations& seen, const verify::OrderBook& orders) {
     OrdersByKey by_key;
     for (const auto& order : orders)
-        if (!by_key.try_emplace(order.key, &order).second) return "the key " + order.key + " has two orders";
+        if (!by_key.try_emplace(order.key, &order).second && !seen.may_have_gap())
+            return "the key " + order.key + " has two orders";
     if (auto problem = check_totals(seen, by_key)) return problem;
-    if (seen.catalog_recovered) return check_orders_kept(seen, by_key);
+    if (seen.may_forget()) return check_orders_kept(seen, orders);
     auto history = seen.history;
     for (auto& operation : history) {
         auto* buy = std::get_if<verify::Buy>(&operation.what);

@@ -176,7 +176,7 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     const bool answered = buy.outcome != verify::Buy::Outcome::unknown;
     const bool accepted =
         buy.outcome == verify::Buy::Outcome::bought || buy.outcome == verify::Buy::Outcome::out_of_stock;
-    if (must_be_refused && accepted && !context_.seen.catalog_recovered)
+    if (must_be_refused && accepted && !context_.seen.may_forget())
         context_.fail("the key " + key + " was accepted for another purchase");
     record(call, answered, std::move(buy));
     co_return answered;
@@ -239,7 +239,7 @@ void Client::record_order(const http::Response& response, verify::Buy& buy, cons
     ++seen.purchases;
     seen.order_numbers.insert(buy.order);
     auto& key = seen.keys[buy.key];
-    if (key.bought && *key.bought != lines && !seen.catalog_recovered)
+    if (key.bought && *key.bought != lines && !seen.may_forget())
         context_.fail("the key " + buy.key + " bought two different things");
     key.bought = lines;
     if (bought.empty()) return;
@@ -344,7 +344,7 @@ awaitable<void> Client::list_topics(HostId frontend) {
     const auto body = json::parse(response->body).as_object();
     for (const auto& topic : body.at("topics").as_array())
         missing.erase(std::string(topic.as_string()));
-    if (!missing.empty() && !context_.seen.catalog_recovered)
+    if (!missing.empty() && !context_.seen.may_forget())
         context_.fail("the list of topics lacks " + *missing.begin());
     ++context_.seen.reads;
 }

@@ -157,7 +157,7 @@ void Simulation::isolate_after_late_lease() {
 }
 
 void Simulation::change_partition() {
-    switch (random_.below(4)) {
+    switch (random_.below(5)) {
     case 0:
         trace("mend all links");
         return network_.mend_all();
@@ -165,6 +165,8 @@ void Simulation::change_partition() {
         return isolate(random_host());
     case 2:
         return isolate(leader_or_random_host());
+    case 3:
+        return split_off(leader_or_random_host(), *hosts_.back());
     default:
         break;
     }
@@ -188,6 +190,18 @@ void Simulation::isolate(const Host& host) {
         if (other->id() == host.id() || (!all && one_in(2))) continue;
         if (incoming) network_.cut(other->id(), host.id());
         if (outgoing) network_.cut(host.id(), other->id());
+    }
+}
+
+/// The two hosts reach only each other. A frontend keeps the lease of a leader that the others replace.
+void Simulation::split_off(const Host& one, const Host& other) {
+    trace("split off " + one.name() + " and " + other.name());
+    for (const auto& host : hosts_) {
+        if (host->id() == one.id() || host->id() == other.id()) continue;
+        for (const HostId id : {one.id(), other.id()}) {
+            network_.cut(id, host->id());
+            network_.cut(host->id(), id);
+        }
     }
 }
 

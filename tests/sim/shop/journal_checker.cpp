@@ -54,6 +54,7 @@ public:
         check_changes();
         const auto known = known_entries();
         for (const JournalRead& read : seen_.journal_reads) {
+            if (seen_.may_have_gap() && seen_.may_be_lost(read.call)) continue;
             check_contents(read);
             check_recency(read, known);
         }
@@ -77,7 +78,7 @@ private:
             const Entry& entry = entries_[number(last_.number)] = stored.entry;
             if (entry.type == entry_type::order_placed && !by_order_.try_emplace(entry.order, &entry).second)
                 reject_entry(entry, "places an order again");
-            if (!entry.key.empty() && !by_key_.try_emplace(entry.key, &entry).second)
+            if (!entry.key.empty() && !by_key_.try_emplace(entry.key, &entry).second && !seen_.may_have_gap())
                 reject_entry(entry, "makes a change again");
         }
         if (entries_.empty()) throw sim::Failure("the order group has no journal");
@@ -88,7 +89,7 @@ private:
         for (const auto& [current, entry] : entries_) {
             if (entry.type != entry_type::shop_restored) {
                 if (current != before + 1) reject_entry(entry, "follows entry " + to_string(before));
-            } else if (!seen_.catalog_recovered) {
+            } else if (!seen_.may_forget()) {
                 reject_entry(entry, "tells of a recovery that did not happen");
             } else if (entry.kept != shop::EntryNumber{before}) {
                 reject_entry(entry, "does not keep entry " + to_string(before));
@@ -116,8 +117,9 @@ private:
                 const bool opens =
                     entry.type == entry_type::stock_opened || entry.type == entry_type::book_added;
                 if (!opens && !sums.contains(item)) reject_entry(entry, "changes a stock that is not open");
-                // One of the groups has the whole journal, so no copy appears or vanishes.
-                if (entry.type == entry_type::stock_opened && sums.contains(item) && delta != 0)
+                // No copy appears or vanishes while one of the groups has the whole journal.
+                if (entry.type == entry_type::stock_opened && sums.contains(item) && delta != 0 &&
+                    !seen_.may_have_gap())
                     reject_entry(entry, "corrects the stock");
                 if ((sums[item] += delta) < 0) reject_entry(entry, "takes copies that are not there");
             }
@@ -157,7 +159,8 @@ private:
             const shop::Order order = OrderState::order_of(row);
             const auto found = unmatched.extract(order.number);
             if (found.empty()) {
-                if (started) throw sim::Failure("order " + to_string(number(order.number)) + " has no entry");
+                if (started && !seen_.may_have_gap())
+                    throw sim::Failure("order " + to_string(number(order.number)) + " has no entry");
                 continue;
             }
             const Entry& entry = *found.mapped();
@@ -182,6 +185,7 @@ private:
     }
 
     void check_changes() const {
+        if (seen_.may_have_gap()) return;
         const std::uint64_t start = version_at_start();
         for (const AnsweredChange& change : seen_.changes) {
             if (seen_.may_be_lost(change.call)) continue;

@@ -3,6 +3,7 @@
 /// \file
 /// Everything that the simulated clients requested and saw. The checkers examine it in the end.
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -44,8 +45,14 @@ struct Observations {
         bool total_refused = false;
     };
 
+    /// Entries may be lost that readers have seen: neither group has had all of them.
+    bool may_have_gap() const { return short_retention || (catalog_recovered && orders_recovered); }
+    /// The shop may lose changes that it has answered, or their keys.
+    bool may_forget() const { return short_retention || catalog_recovered; }
     /// Whether the shop may have lost what it answered to a request of that time.
-    bool may_be_lost(verify::Instant call) const { return catalog_recovered && call <= *catalog_recovered; }
+    bool may_be_lost(verify::Instant call) const {
+        return may_forget() && call <= std::max(catalog_recovered, orders_recovered).value_or(0);
+    }
 
     verify::History history;
     std::map<std::string, Key> keys;
@@ -57,7 +64,8 @@ struct Observations {
     std::vector<JournalRead> journal_reads;
     /// When a group was recovered from one replica.
     std::optional<verify::Instant> catalog_recovered, orders_recovered;
-    std::uint64_t purchases = 0; ///< successful ones
+    bool short_retention = false; ///< see Scenario
+    std::uint64_t purchases = 0;  ///< successful ones
     std::uint64_t reads = 0;
     std::uint64_t unknown = 0; ///< operations with an unknown outcome
 };

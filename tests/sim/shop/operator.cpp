@@ -71,10 +71,14 @@ void Simulation::upgrade_next_host() {
 
 /// The survivor is cut off from its group first. So it falls behind, or appends entries that are never
 /// committed.
-void Simulation::schedule_recovery() {
-    if (!scenario_.recovered) return;
-    const auto half = static_cast<std::uint64_t>(options_.fault_time.count()) / 2;
-    later(base::Duration(random_.below(half + 1)), [this, half, role = *scenario_.recovered] {
+void Simulation::schedule_recovery(Role role) {
+    const base::Duration time = options_.fault_time;
+    const auto up_to = [this](base::Duration most) {
+        return base::Duration(random_.below(static_cast<std::uint64_t>(most.count()) + 1));
+    };
+    // The catalog needs a few seconds to forget what the survivor lacks.
+    const base::Duration cut_off = scenario_.short_retention ? time * 7 / 8 : up_to(time / 3);
+    later(up_to((time - cut_off) * 3 / 4), [this, role, cut_off] {
         const std::string group(cluster::to_string(role));
         const auto& replicas = scenario_.config.of(role);
         const bool leader = leaders_.contains(role) && one_in(2);
@@ -86,8 +90,7 @@ void Simulation::schedule_recovery() {
             network_.cut(other->id(), survivor.id());
             network_.cut(survivor.id(), other->id());
         }
-        later(base::Duration(random_.below(half / 2 + 1)),
-              [this, &survivor, role] { recover(role, survivor); });
+        later(cut_off, [this, &survivor, role] { recover(role, survivor); });
     });
 }
 
@@ -97,12 +100,13 @@ void Simulation::recover(Role role, Host& survivor) {
     for (const auto& host : hosts_) {
         if (!host->disk.files().contains(group)) continue;
         crash(*host, false);
+        network_.mend(host->id(), survivor.id());
+        network_.mend(survivor.id(), host->id());
         if (host.get() != &survivor) host->disk.files().at(group) = {};
     }
     GroupFiles& files = survivor.disk.files().at(group);
     const std::string command = first_command_of(group, files, survivor.clock.wall(schedule_.now()));
     replica_checker_.on_recovery(role, recover_files(files, command, random_));
-    network_.mend_all();
     (role == Role::catalog ? seen_.catalog_recovered : seen_.orders_recovered) =
         schedule_.now().time_since_epoch().count();
 }

@@ -61,7 +61,9 @@ struct Scenario {
     unsigned attempts_max = 4;       ///< per purchase or change
 
     std::optional<Upgrade> upgrade;
-    std::optional<cluster::Role> recovered; ///< the group that is recovered from one replica
+    std::set<cluster::Role> recovered; ///< groups that are recovered from one replica
+    /// The catalog forgets keys and entries after a second, so a recovered order group may find a gap.
+    bool short_retention = false;
 
     /// Half of the scenarios omit a given kind of fault, so that all combinations occur.
     static Scenario draw(base::Random& random);

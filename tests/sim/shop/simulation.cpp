@@ -43,6 +43,7 @@ Simulation::Simulation(const Options& options)
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
     add_hosts();
     choose_former_hosts();
+    seen_.short_retention = scenario_.short_retention;
     add_clients();
 }
 
@@ -129,7 +130,7 @@ void Simulation::open_shop() {
     for (const auto& host : hosts_)
         host->start();
     run_until([this] { return all_ready(); }, recovery_timeout, "the shop to open");
-    if (scenario_.recovered) // only the journal brings back the orders that a survivor lacks
+    if (!scenario_.recovered.empty()) // only the journal brings back the orders that a survivor lacks
         run_until([this] { return replica_checker_.has_journal(); }, recovery_timeout,
                   "the journal to start");
     scenario_.message_delay = message_delay;
@@ -141,7 +142,8 @@ void Simulation::run_with_faults() {
         spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
     schedule_faults();
     schedule_upgrades();
-    schedule_recovery();
+    for (const Role role : scenario_.recovered)
+        schedule_recovery(role);
     const auto end = schedule_.now() + options_.fault_time;
     while (schedule_.now() < end)
         run_event(end);

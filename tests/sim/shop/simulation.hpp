@@ -73,6 +73,7 @@ private:
     void isolate_after_late_lease();
     void change_partition();
     void isolate(const Host& host);
+    void split_off(const Host& one, const Host& other);
     void stall_disk(Host& host);
     void slow_disk(Host& host);
     void fail_disk(Host& host);
@@ -89,7 +90,7 @@ private:
     void choose_former_hosts();
     void schedule_upgrades();
     void upgrade_next_host();
-    void schedule_recovery();
+    void schedule_recovery(Role role);
     void recover(Role role, Host& survivor);
 
     void spawn_client(std::function<boost::asio::awaitable<void>()> task);
