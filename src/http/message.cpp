@@ -8,6 +8,9 @@
 
 #include <boost/beast/http/status.hpp>
 
+#include <boost/url/encode.hpp>
+#include <boost/url/rfc/unreserved_chars.hpp>
+
 #include "http/wire.hpp"
 
 namespace bookstore::http {
@@ -89,22 +92,7 @@ bool is_not_modified(const Request& request, std::string_view tag) {
 }
 
 std::string percent_encode(std::string_view text) {
-    static constexpr std::string_view digits = "0123456789ABCDEF";
-    const auto unreserved = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-               c == '.' || c == '_' || c == '~';
-    };
-    std::string out;
-    out.reserve(text.size());
-    for (const char c : text) {
-        if (unreserved(c)) {
-            out.push_back(c);
-        } else {
-            const auto byte = static_cast<unsigned char>(c);
-            out.append({'%', digits[byte >> 4], digits[byte & 15]});
-        }
-    }
-    return out;
+    return boost::urls::encode(text, boost::urls::unreserved_chars);
 }
 
 // Response heads

@@ -7,6 +7,7 @@
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
+#include <boost/url/pct_string_view.hpp>
 
 #include "http/wire.hpp"
 
@@ -17,13 +18,6 @@ using std::literals::operator""sv;
 // Targets
 
 namespace {
-
-int hex_value(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
 
 /// "http://host:port/path" → "/path"; any other form stays.
 std::string_view without_authority(std::string_view target) {
@@ -80,25 +74,15 @@ bool percent_decode(std::string_view text, bool plus_is_space, std::string& out)
         out.append(text);
         return true;
     }
-    out.reserve(out.size() + text.size());
-    for (std::size_t at = 0; at < text.size(); ++at) {
-        char c = text[at];
-        if (c == '+' && plus_is_space) {
-            c = ' ';
-        } else if (c == '%') {
-            if (text.size() - at < 3) return false;
-            const int high = hex_value(text[at + 1]);
-            const int low = hex_value(text[at + 2]);
-            if (high < 0 || low < 0) return false;
-            c = static_cast<char>(high * 16 + low);
-            at += 2;
-        }
-        if (c == '\0') return false;
-        out.push_back(c);
-    }
+    const auto encoded = boost::urls::make_pct_string_view(text);
+    if (!encoded || has('\0') || text.find("%00") != std::string_view::npos) return false;
+    boost::urls::encoding_opts options;
+    options.space_as_plus = plus_is_space;
+    encoded->decode(options, boost::urls::string_token::append_to(out));
     return true;
 }
 
+// Boost.URL's parsers follow RFC 3986, and refuse what browsers send in queries: | [ ] { } ^ and more.
 bool parse_target(std::string_view target, Request& request) {
     request.path.clear();
     if (target == "*" && request.verb == Verb::options) {

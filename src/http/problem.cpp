@@ -1,5 +1,7 @@
 #include <bookstore/http/problem.hpp>
 
+#include <boost/json/serialize.hpp>
+
 #include "http/wire.hpp"
 #include <bookstore/base/text.hpp>
 
@@ -10,23 +12,17 @@ using base::Errc;
 
 /// `text` as a JSON string. Details quote what clients sent: bytes that are not UTF-8 become U+FFFD.
 void append_json_string(std::string& out, std::string_view text) {
-    static constexpr std::string_view digits = "0123456789abcdef";
-    out.push_back('"');
+    std::string valid;
     while (!text.empty()) {
         const std::string_view rest = text;
-        const auto character = base::take_code_point(text);
-        if (!character) {
-            out.append("\xEF\xBF\xBD");
-            text.remove_prefix(1);
-        } else if (*character == '"' || *character == '\\') {
-            out.append({'\\', rest.front()});
-        } else if (*character < 0x20) {
-            out.append("\\u00").append({digits[*character >> 4], digits[*character & 15]});
+        if (base::take_code_point(text)) {
+            valid.append(rest.substr(0, rest.size() - text.size()));
         } else {
-            out.append(rest.substr(0, rest.size() - text.size()));
+            valid.append("\xEF\xBF\xBD");
+            text.remove_prefix(1);
         }
     }
-    out.push_back('"');
+    out += boost::json::serialize(boost::json::string_view(valid));
 }
 
 int status_of(boost::system::error_code failure) {

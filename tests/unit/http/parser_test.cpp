@@ -257,6 +257,12 @@ TEST_CASE("an '=' in a value and empty pairs are kept apart", "[http][target]") 
     CHECK(request.query == std::vector<std::pair<std::string, std::string>>{{"a", "b=c"}, {"", "x"}});
 }
 
+TEST_CASE("characters that browsers leave unescaped are accepted", "[http][target]") {
+    const auto request = parsed_target("/a|b[%31]?q[]=%7C|{^}`\\Bücher+%c3%a4%2B%2500");
+    CHECK(request.path == "/a|b[1]");
+    CHECK(request.parameter("q[]") == "||{^}`\\Bücher ä+%00");
+}
+
 TEST_CASE("a target in absolute form loses its authority", "[http][target]") {
     CHECK(parsed_target("http://shop.example:80/lookup?item=2").path == "/lookup");
     CHECK(parsed_target("HTTP://shop.example").path == "/");
@@ -276,7 +282,8 @@ TEST_CASE("a malformed target is refused", "[http][target]") {
 }
 
 TEST_CASE("a query that cannot be decoded has no parameters, and is recognised", "[http][target]") {
-    const auto* target = GENERATE("/?q=%", "/?a=1&q=%0", "/?%00=1", "/?q=50%-off");
+    const auto* target =
+        GENERATE("/?q=%", "/?a=1&q=%0", "/?%00=1", "/?q=50%-off", "/?q=%41%", "/?q=%41%4", "/?q=%4g");
     CAPTURE(target);
     auto request = parsed_target(target);
     request.target = target;
@@ -300,4 +307,5 @@ TEST_CASE("percent-encoded text decodes to itself", "[http][target]") {
     std::string decoded;
     REQUIRE(percent_decode(encoded, true, decoded));
     CHECK(decoded == every);
+    CHECK(percent_encode("a-._~ ä/") == "a-._~%20%C3%A4%2F");
 }

@@ -28,7 +28,7 @@ TEST_CASE("a detail may quote any bytes that a client sent", "[http][problem]") 
         const auto at = body.find("\"detail\": ") + 10;
         return body.substr(at, body.size() - at - 2);
     };
-    CHECK(quoted("say \"hi\" \\ \n\x01") == R"("say \"hi\" \\ \u000a\u0001")");
+    CHECK(quoted("say \"hi\" \\ \n\x01") == R"("say \"hi\" \\ \n\u0001")");
     CHECK(quoted("Bücher €") == "\"Bücher €\"");
     CHECK(quoted("\xF0\x9F\x93\x9A") == "\"\xF0\x9F\x93\x9A\"");
     const std::string unknown = "\xEF\xBF\xBD";
