@@ -222,6 +222,9 @@ const std::array keys{
     Key{"frontend", "get-buy", "yes|no", "yes", "", {}, "yes or no",
         "Whether GET /buy buys, as the original's clients expect. no: only POST /buy does, and GET gets 405.",
         &set_flag<&Config::get_buy>},
+    Key{"frontend", "journal-readers", "N", "4096", "", {1, 1'000'000}, "",
+        "How many requests may wait for the journal (GET /v1/journal?wait=), besides http.connections. Further ones get 503.",
+        [](Config& c, uint64_t v) { c.http.long_polls_max = v; }},
 
     Key{"cluster", "secret-file", "FILE", "", "", {}, "the name of a file that holds one token",
         "The token that the processes of the cluster send each other. Required as soon as other hosts can reach one of "

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::array<std::string_view, rejections_count> reasons{
     "connections", "evicted",      "queue_time",   "header_time", "body_time", "request_time",
-    "write_time",  "unsent_bytes", "header_bytes", "body_bytes",  "malformed"};
+    "write_time",  "unsent_bytes", "header_bytes", "body_bytes",  "malformed", "long_polls"};
 
 const std::vector<double> second_bounds{0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01,
                                         0.025,  0.05,    0.1,    0.25,  0.5,    1,     2.5};
@@ -33,7 +33,8 @@ ServerMetrics::ServerMetrics(base::Metrics& metrics)
     : closed_idle_(
           metrics.counter("bookstored_http_closed_idle_total",
                           "Connections closed because the client sent no request for http.idle-ms.")),
-      connections_(metrics.gauge("bookstored_http_connections", "HTTP connections that are open.")),
+      connections_(metrics.gauge("bookstored_http_connections",
+                                 "HTTP connections that are open, without those of long polls.")),
       seconds_(metrics.histogram("bookstored_http_request_seconds",
                                  "Time from a request's last byte to its answer's being written.",
                                  second_bounds)),
@@ -56,10 +57,10 @@ void ServerMetrics::connections(std::size_t open) {
     connections_.Increment(own - std::exchange(own_connections_, own));
 }
 
-void ServerMetrics::answered(int status, base::Duration took) {
+void ServerMetrics::answered(int status, std::optional<base::Duration> took) {
     if (auto* counter = answers_[static_cast<std::size_t>(status / 100) % answers_.size()])
         counter->Increment();
-    seconds_.Observe(std::chrono::duration<double>(took).count());
+    if (took) seconds_.Observe(std::chrono::duration<double>(*took).count());
 }
 
 void ServerMetrics::answered_from_cache(int status) {
@@ -130,7 +131,7 @@ void ConnectionManager::set_limits(const Limits& bounds) {
 void ConnectionManager::add(Session& session) {
     sessions_.insert(&session);
     if (session.in_reserve()) reserve_.push_back(&session);
-    metrics.connections(sessions_.size());
+    count_connections();
     if (!check_timer_) check_timer_ = scheduler.after(check_period_, [this] { check_deadlines(); });
 }
 
@@ -138,17 +139,20 @@ void ConnectionManager::remove(Session& session) {
     if (detached_) return;
     sessions_.erase(&session);
     if (session.in_reserve()) std::erase(reserve_, &session);
-    metrics.connections(sessions_.size());
+    parked_.erase(&session);
+    between_polls_.erase(&session);
+    count_connections();
     metrics.flush();
     if (sessions_.empty() && on_empty) on_empty();
 }
 
 bool ConnectionManager::make_room() {
-    const std::size_t regular = sessions_.size() - reserve_.size();
+    const std::size_t regular = sessions_.size() - reserve_.size() - long_polls();
     if (regular < limits.connections_max) return true;
     Session* longest = nullptr;
     for (auto* session : sessions_) {
-        if (session->in_reserve() || !session->waits_for_client()) continue;
+        if (session->in_reserve() || !session->waits_for_client() || between_polls_.contains(session))
+            continue;
         if (longest == nullptr || session->waits_since() < longest->waits_since()) longest = session;
     }
     if (longest == nullptr || scheduler.now() - longest->waits_since() < limits.evict_after) return false;
@@ -164,6 +168,22 @@ bool ConnectionManager::make_room_in_reserve() {
     (*oldest)->evict_from_reserve();
     remove(**oldest); // its descriptor is free already
     return true;
+}
+
+bool ConnectionManager::park(Session& session) {
+    if (parked_.size() >= limits.long_polls_max) {
+        metrics.rejected(Rejection::long_polls);
+        return false;
+    }
+    between_polls_.erase(&session);
+    parked_.insert(&session);
+    if (long_polls() > limits.long_polls_max) between_polls_.erase(between_polls_.begin());
+    count_connections();
+    return true;
+}
+
+void ConnectionManager::unpark(Session& session) {
+    between_polls_.insert(parked_.extract(&session));
 }
 
 bool ConnectionManager::make_room_for_response() {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_set>
 #include <vector>
@@ -34,9 +35,10 @@ enum class Rejection {
     unsent_bytes,
     header_bytes,
     body_bytes,
-    malformed
+    malformed,
+    long_polls
 };
-inline constexpr std::size_t rejections_count = 11;
+inline constexpr std::size_t rejections_count = 12;
 
 class ServerMetrics {
 public:
@@ -44,7 +46,8 @@ public:
     explicit ServerMetrics(base::Metrics& metrics);
 
     void connections(std::size_t open);
-    void answered(int status, base::Duration took);
+    /// `took`: nothing for a long poll.
+    void answered(int status, std::optional<base::Duration> took);
     /// Counts a cached response. The registry gets these numbers with the next flush(), because one of its
     /// counters costs as much as the rest of such a response.
     void answered_from_cache(int status);
@@ -119,6 +122,13 @@ public:
     /// client if that makes room; otherwise silent clients could fill the reserve and lock out the peers.
     bool make_room_in_reserve();
 
+    /// Gives the session one of the places of Limits::long_polls_max. False when requests wait in all of
+    /// them.
+    bool park(Session& session);
+    /// The session keeps its place until another one needs it. Otherwise thousands of long polls that are
+    /// answered together would fill Limits::connections_max until their clients ask again.
+    void unpark(Session& session);
+
     /// Whether another large response fits into Limits::unsent_bytes_max. Cuts off the slowest clients if
     /// that makes room, but none within Limits::evict_after.
     bool make_room_for_response();
@@ -158,9 +168,12 @@ public:
 
 private:
     void check_deadlines();
+    std::size_t long_polls() const { return parked_.size() + between_polls_.size(); }
+    void count_connections() { metrics.connections(sessions_.size() - long_polls()); }
 
     std::unordered_set<Session*> sessions_;
     std::vector<Session*> reserve_; ///< those of sessions_ that are in the reserve, oldest first
+    std::unordered_set<Session*> parked_, between_polls_; ///< those that have a place for long polls
     std::unordered_set<UnsentResponse*> unsent_responses_;
     std::size_t unsent_bytes_ = 0; ///< of unsent_responses_
     std::unique_ptr<base::Timer> check_timer_;

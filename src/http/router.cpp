@@ -36,6 +36,28 @@ private:
     std::function<void(Response)> done_;
 };
 
+/// Passes an edited response on. Deletes itself after that.
+class EditingWriter final : public ResponseWriter {
+public:
+    EditingWriter(Responder inner, std::function<void(Response&)> edit)
+        : inner_(std::move(inner)), edit_(std::move(edit)) {}
+
+    void write(Response response) override {
+        const std::unique_ptr<EditingWriter> self(this);
+        edit_(response);
+        std::move(inner_).send(std::move(response));
+    }
+    void abandon() override { delete this; }
+    boost::asio::any_io_executor executor() override { return inner_.executor(); }
+    bool park(base::TimePoint deadline, const std::function<void()>& on_close) override {
+        return inner_.park(deadline, on_close);
+    }
+
+private:
+    Responder inner_;
+    std::function<void(Response&)> edit_;
+};
+
 Response failed(std::string_view method, std::string_view path, std::string_view reason) {
     base::log::error("handler failed", {{"method", method}, {"path", path}, {"reason", reason}});
     return problem(500, "The request failed; this server's log has the reason.");
@@ -64,12 +86,7 @@ Responder::Responder(boost::asio::any_io_executor executor, std::function<void(R
     : writer_(new FunctionWriter(std::move(executor), std::move(done))) {}
 
 Responder Responder::edited_by(std::function<void(Response&)> edit) && {
-    const auto inner = std::make_shared<Responder>(std::move(*this));
-    const auto done = [inner, edit = std::move(edit)](Response response) {
-        edit(response);
-        std::move(*inner).send(std::move(response));
-    };
-    return Responder(inner->executor(), done);
+    return Responder(*new EditingWriter(std::move(*this), std::move(edit)));
 }
 
 Handler::Callback Handler::adapt(Function function) {

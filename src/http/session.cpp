@@ -318,11 +318,44 @@ bool Session::make_room() {
     return true;
 }
 
+// Long polls
+
+bool Session::park(base::TimePoint deadline, const std::function<void()>& on_close) {
+    if (in_reserve_ || answered_late_ || manager_->detached() || !manager_->park(*this)) return false;
+    phase_ = Phase::parked;
+    deadline_ = deadline + manager_->limits.request_time / 10;
+    long_poll_ = true;
+    on_close_ = on_close;
+    watch_for_close();
+    return true;
+}
+
+/// Only a read shows that the client has closed. Pipelined requests stay in the buffer; a client that fills
+/// it is not watched any longer.
+void Session::watch_for_close() {
+    const auto on_readable = [weak = weak_from_this()](error_code ec) {
+        const auto self = weak.lock();
+        if (ec || !self || self->phase_ != Phase::parked || self->manager_->detached() || !self->make_room())
+            return;
+        const auto room = asio::buffer(self->buffer_) + self->filled_;
+        self->filled_ += self->stream_.read_some(room, ec);
+        if (!is_broken(ec)) return self->watch_for_close();
+        if (const auto on_close = std::exchange(self->on_close_, nullptr)) on_close();
+    };
+    stream_.socket().async_wait(tcp::socket::wait_read, on_readable);
+}
+
 // Responses
 
 void Session::write(Response response) {
     const auto self = std::exchange(owned_, nullptr);
     if (answered_late_ || manager_->detached()) return;
+    if (phase_ == Phase::parked) {
+        phase_ = Phase::handling;
+        on_close_ = nullptr;
+        stream_.cancel();
+        manager_->unpark(*this);
+    }
     goes_on_ = respond(std::move(response));
     if (serving_ || !goes_on_) return;
     if (used_ < filled_ || in_a_row_ >= manager_->limits.pipelined_max || receive()) serve_soon();
@@ -395,13 +428,14 @@ bool Session::written() {
     if (status_ == 0)
         manager_->metrics.time_of_cached(took);
     else
-        manager_->metrics.answered(std::exchange(status_, 0), took);
+        manager_->metrics.answered(std::exchange(status_, 0),
+                                   long_poll_ ? std::nullopt : std::optional(took));
     if (out_.capacity() > kept_out_bytes_max) out_ = std::string();
     if (request_.body.capacity() > kept_body_bytes_max) request_.body = std::string();
     out_.clear();
     if (!body_.empty()) body_ = std::string();
     sent_ = 0;
-    to_head_ = false;
+    to_head_ = long_poll_ = false;
     held_.reset();
     unsent_response_.reset();
     if (!std::exchange(closing_, false)) return true;
@@ -462,6 +496,7 @@ void Session::check_deadline(base::TimePoint now) {
     case Phase::queued: // refused when its turn comes
         return;
     case Phase::handling:
+    case Phase::parked:
         return answer_late();
     case Phase::writing:
         manager_->metrics.rejected(Rejection::write_time);
@@ -503,7 +538,7 @@ void Session::drain() {
 }
 
 bool Session::waits_for_client() const {
-    return phase_ != Phase::queued && phase_ != Phase::handling && !evicted_;
+    return phase_ != Phase::queued && phase_ != Phase::handling && phase_ != Phase::parked && !evicted_;
 }
 
 void Session::evict() {

@@ -1,6 +1,7 @@
 #pragma once
 /// \file
 /// One HTTP/1.1 connection: reads requests, has them answered one after the other, and enforces every limit.
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,7 +48,7 @@ public:
 
 private:
     /// `deadline_` belongs to it.
-    enum class Phase { idle, header, body, queued, handling, writing, draining_input };
+    enum class Phase { idle, header, body, queued, handling, parked, writing, draining_input };
     /// What the request says about the connection.
     struct ConnectionOptions {
         bool keep_alive = true;
@@ -87,10 +88,12 @@ private:
     void drain_input();
     void discard_input(std::size_t bytes_max);
     void serve_soon();
+    void watch_for_close();
 
     void write(Response response) override;
     void abandon() override;
     asio::any_io_executor executor() override { return stream_.get_executor(); }
+    bool park(base::TimePoint deadline, const std::function<void()>& on_close) override;
 
     std::shared_ptr<ConnectionManager> manager_;
     net::Stream stream_;
@@ -113,6 +116,8 @@ private:
     bool serving_ = false;           ///< serve() is on the stack
     bool goes_on_ = false;           ///< the result of a response that was given within dispatch()
     bool answered_late_ = false;     ///< 503 was sent while the handler still runs
+    bool long_poll_ = false;         ///< the request was parked; until its response has been written
+    std::function<void()> on_close_; ///< see Responder::park()
 
     std::string out_;            ///< heads and small bodies to be sent; kept for its memory
     std::string body_;           ///< a larger body, behind out_

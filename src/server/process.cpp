@@ -60,14 +60,28 @@ bool has_public_listener(const cluster::Config& config) {
 /// Descriptors reserved for files and peers: a database that cannot open its file counts as a broken disk.
 constexpr rlim_t descriptors_reserved = 96;
 
+/// Readers of the journal get the descriptors that other connections leave, but at least these few.
+constexpr rlim_t long_polls_min = 64;
+
 /// Limits the connections of each server to the available descriptors.
 http::Limits within_descriptors(const cluster::Config& config) {
     http::Limits limits = config.http;
+    if (config.role != cluster::Role::frontend) limits.long_polls_max = 0;
     rlimit limit{};
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return limits;
     const rlim_t servers = has_public_listener(config) ? 2 : 1;
     const rlim_t needed = descriptors_reserved + servers * (limits.closing_max + limits.reserve_max);
-    const rlim_t room = limit.rlim_cur > needed + servers ? (limit.rlim_cur - needed) / servers : 1;
+    const rlim_t available = limit.rlim_cur > needed + servers ? limit.rlim_cur - needed : servers;
+
+    // The public listener has no long polls.
+    const rlim_t left = available - std::min<rlim_t>(available, servers * limits.connections_max);
+    const rlim_t readers = std::max(left, std::min(long_polls_min, available / 8));
+    if (readers < limits.long_polls_max) {
+        base::log::warning("the limit of open files is low: fewer readers may wait for the journal",
+                           {{"files", limit.rlim_cur}, {"readers", readers}});
+        limits.long_polls_max = readers;
+    }
+    const rlim_t room = (available - limits.long_polls_max) / servers;
     if (room >= limits.connections_max) return limits;
     base::log::warning("the limit of open files is low: fewer connections are served",
                        {{"files", limit.rlim_cur}, {"connections", room}});

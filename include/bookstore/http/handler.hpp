@@ -22,6 +22,10 @@ public:
     /// There will be no response.
     virtual void abandon() = 0;
     virtual boost::asio::any_io_executor executor() = 0;
+    /// See Responder::park(). A writer without a connection has no limits to lift.
+    virtual bool park(base::TimePoint /*deadline*/, const std::function<void()>& /*on_close*/) {
+        return true;
+    }
 
 protected:
     ~ResponseWriter() = default;
@@ -37,6 +41,16 @@ public:
     /// Once. Does not run other requests inside this call.
     void send(Response response) && { writer_.release()->write(std::move(response)); }
 
+    /// Makes the request a long poll; at most once. `deadline` replaces Request::deadline, the connection
+    /// counts for Limits::long_polls_max instead of Limits::connections_max, and the request's time is not
+    /// measured. False: too many long polls wait, and nothing has changed.
+    ///
+    /// The loop calls `on_close` if the client closes the connection before the response. The handler should
+    /// answer soon then: the place stays taken until it does.
+    [[nodiscard]] bool park(base::TimePoint deadline, const std::function<void()>& on_close) {
+        return writer_->park(deadline, on_close);
+    }
+
     /// A responder that lets `edit` see and change the response before it is sent.
     Responder edited_by(std::function<void(Response&)> edit) &&;
 
@@ -50,7 +64,8 @@ private:
     std::unique_ptr<ResponseWriter, Abandon> writer_;
 };
 
-/// Must answer before request.deadline; the session sends 503 a little after it.
+/// Must answer before request.deadline, or park the request; the session sends 503 a little after the
+/// deadline.
 class Handler {
 public:
     /// May move from the request, which is gone when the call returns.

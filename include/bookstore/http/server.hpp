@@ -33,6 +33,9 @@ struct Limits {
     /// gets 503 before it asks.
     std::size_t reserve_max = 64;
     base::Duration reserve_time = base::milliseconds(500); ///< for such a connection to send its request
+    /// Further connections, for requests that wait: see Responder::park(). A connection keeps this place
+    /// between its requests, until another long poll needs it.
+    std::size_t long_polls_max = 4'096;
     std::size_t pipelined_max = 64; ///< answered in a row on one connection before other connections continue
     base::Duration header_time =
         base::seconds(10); ///< from the first byte of a request to the end of its header, 408 beyond
