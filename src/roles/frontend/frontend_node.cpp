@@ -128,7 +128,8 @@ std::vector<http::Route> FrontendNode::routes() {
          [this](Request& r, http::Responder to) { purchases_.create_order(r, std::move(to)); }},
         {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},
         {Verb::get, "/v1/journal?after&limit&wait&item&order",
-         [this](Request r) { return journal_.answer(std::move(r)); }, Access::administrator},
+         [this](Request& r, http::Responder to) { journal_.answer(r, std::move(to)); },
+         Access::administrator},
         {Verb::get, "/heartbeat",
          [this](Request) {
              return heartbeat_response(context_.config, replication::Status(), readiness().ready);
@@ -181,6 +182,7 @@ Readiness FrontendNode::readiness() const {
 
 /// Waits until the lease has expired, so that this frontend's end delays no write.
 awaitable<void> FrontendNode::stop(base::TimePoint deadline) {
+    journal_.stop();
     lease_.stop();
     const auto expired = cache_.until() + context_.config.timings.drift_margin;
     if (lease_.live()) co_await net::sleep_until(context_.scheduler, std::min(expired, deadline));

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <variant>
+
+#include <prometheus/gauge.h>
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
@@ -17,13 +20,21 @@ namespace {
 
 constexpr std::uint64_t journal_limit_default = 100;
 constexpr std::uint64_t journal_wait_seconds_max = 60;
+/// A replica that hangs delays the readers by about twice this time.
+constexpr std::uint32_t journal_poll_ms = 1'000;
+constexpr base::Duration journal_pause = base::milliseconds(50);
 
 /// A replica asks the catalog's leader and reads up to a thousand entries from its disk.
 constexpr cluster::RetryPolicy journal_retries{.attempt_min = base::milliseconds(200),
                                                .attempt_max = base::seconds(2),
                                                .pause_max = base::milliseconds(100)};
 
-std::variant<ReadJournal, http::Response> parse_journal(const http::Request& request) {
+struct JournalRequest {
+    ReadJournal wanted;
+    base::Duration wait{};
+};
+
+std::variant<JournalRequest, http::Response> parse_journal(const http::Request& request) {
     auto parsed = parse_page(request, "the number of an entry", ReadJournal::limit_max);
     if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
     const auto& page = std::get<PageRequest>(parsed);
@@ -41,7 +52,7 @@ std::variant<ReadJournal, http::Response> parse_journal(const http::Request& req
     const std::uint64_t wait = value_of("wait");
     if (wait > journal_wait_seconds_max || (wait == 0 && request.parameter("wait").value_or("0") != "0"))
         return http::problem(400, "The parameter \"wait\" must be 0 to 60 seconds.");
-    return wanted;
+    return JournalRequest{wanted, base::seconds(static_cast<std::int64_t>(wait))};
 }
 
 http::Response journal_response(const ReadJournal& wanted, const base::result<ReadJournalAnswer>& answer) {
@@ -62,12 +73,130 @@ http::Response journal_response(const ReadJournal& wanted, const base::result<Re
 
 } // namespace
 
-awaitable<http::Response> JournalHandler::answer(http::Request request) {
-    const auto parsed = parse_journal(request);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    if (co_await lacks_feature_level(request.deadline)) co_return feature_level_response(shop::journal_level);
-    const auto& wanted = std::get<ReadJournal>(parsed);
-    co_return journal_response(wanted, co_await ask(wanted, request.deadline));
+JournalHandler::JournalHandler(const NodeContext& context, ReplicaSelector& selector)
+    : context_(context),
+      selector_(selector),
+      long_polls_(
+          context.metrics.gauge("bookstored_journal_readers", "Requests that wait for the journal.")) {}
+
+void JournalHandler::answer(const http::Request& request, http::Responder responder) {
+    auto parsed = parse_journal(request);
+    if (auto* refusal = std::get_if<http::Response>(&parsed))
+        return std::move(responder).send(std::move(*refusal));
+    const auto& [wanted, wait] = std::get<JournalRequest>(parsed);
+    const std::uint64_t id = ++last_id_;
+    Reader& reader = readers_.emplace(id, Reader{id, wanted, std::move(responder)}).first->second;
+    if (wait > base::Duration::zero() && !stopping_) {
+        const auto end = [this, id] { end_wait(id); };
+        // A read may begin just before the wait ends.
+        if (!reader.responder.park(request.deadline + wait, end))
+            return finish(reader, http::problem(503,
+                                                "Too many readers wait for the journal at this frontend "
+                                                "(frontend.journal-readers); try again later, or without "
+                                                "\"wait\".",
+                                                "too-many-readers")
+                                      .with("Retry-After", "1"));
+        reader.long_poll = true;
+        reader.wait = context_.scheduler.after(wait, end);
+        long_polls_.Increment();
+    }
+    advance(reader);
+}
+
+void JournalHandler::stop() {
+    stopping_ = true;
+    for (const auto& [id, reader] : readers_)
+        end_wait(id);
+}
+
+// The way of one reader
+
+void JournalHandler::advance(Reader& reader) {
+    if (advance_without_read(reader)) return;
+    reader.read_deadline = context_.scheduler.now() + context_.config.http.request_time;
+    queued_.push_back(&reader);
+    start_reads();
+}
+
+/// Answers or parks the reader. False when that takes a read.
+bool JournalHandler::advance_without_read(Reader& reader) {
+    if (reader.failure) {
+        finish(reader, http::problem_from(reader.failure));
+    } else if (reader.long_poll && window_ && window_->covers(reader.wanted.after)) {
+        window_used_ = context_.scheduler.now();
+        const ReadJournalAnswer page = window_->read(reader.wanted);
+        if (page.entries.empty()) {
+            reader.wanted.after = page.next;
+            wait_or_finish(reader);
+        } else {
+            finish(reader, journal_response(reader.wanted, page));
+        }
+    } else if (reader.checked && !reader.wait) {
+        wait_or_finish(reader);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/// No entry is known for the reader, and the window has none after its `after`.
+void JournalHandler::wait_or_finish(Reader& reader) {
+    const ReadJournal& wanted = reader.wanted;
+    reader.checked = true;
+    if (reader.wait)
+        parked_.insert({wanted.order, wanted.item, reader.id});
+    else
+        finish(reader, journal_response(wanted, ReadJournalAnswer{{}, wanted.after, wanted.after}));
+}
+
+void JournalHandler::finish(Reader& reader, http::Response response) {
+    auto finished = readers_.extract(reader.id);
+    if (finished.mapped().long_poll) long_polls_.Decrement();
+    slice_bytes_ += response.body.size();
+    std::move(finished.mapped().responder).send(std::move(response));
+}
+
+/// A reader that is not parked finishes its step first.
+void JournalHandler::end_wait(std::uint64_t id) {
+    Reader& reader = readers_.at(id);
+    reader.wait.reset();
+    if (parked_.erase({reader.wanted.order, reader.wanted.item, id}) == 1) wake(reader, window_->last());
+}
+
+// Reads at a replica
+
+void JournalHandler::start_reads() {
+    while (reads_ < reads_max && !queued_.empty()) {
+        ++reads_;
+        const auto task = [this, reader = queued_.front()]() -> awaitable<void> {
+            if (!advance_without_read(*reader)) co_await read(*reader); // there may be a window by now
+            context_.scheduler.post([this] { // lets others run between thousands of queued readers
+                --reads_;
+                start_reads();
+            });
+        };
+        queued_.pop_front();
+        net::spawn(context_.executor, "journal read", task);
+    }
+}
+
+awaitable<void> JournalHandler::read(Reader& reader) {
+    if (co_await lacks_feature_level(reader.read_deadline))
+        co_return finish(reader, feature_level_response(shop::journal_level));
+    const shop::EntryNumber seen = window_ ? window_->last() : shop::EntryNumber{};
+    const auto page = co_await ask(reader.wanted, reader.read_deadline);
+    if (page && page->last < seen) drop_window(); // the journal was set back
+    if (!page || !page->entries.empty() || page->last < reader.wanted.after || !reader.wait)
+        co_return finish(reader, journal_response(reader.wanted, page));
+
+    // The window has, or will get, every entry after `next`; or it begins later, and the reader reads again.
+    reader.wanted.after = page->next;
+    reader.checked = true;
+    if (!window_) open_window(page->last);
+    if (page->next > window_->last())
+        wait_or_finish(reader);
+    else
+        advance(reader);
 }
 
 /// A new shop raises its level at once, but only the next heartbeat tells of it. False when the level is not
@@ -78,7 +207,7 @@ awaitable<bool> JournalHandler::lacks_feature_level(base::TimePoint deadline) {
         scheduler.now() + std::min(2 * context_.config.health.interval, (deadline - scheduler.now()) / 2);
     while (selector_.shop_feature_level() < shop::journal_level) {
         if (scheduler.now() >= until) co_return selector_.shop_feature_level() != 0;
-        co_await net::sleep_until(scheduler, scheduler.now() + base::milliseconds(50));
+        co_await net::sleep_until(scheduler, scheduler.now() + journal_pause);
     }
     co_return false;
 }
@@ -95,6 +224,90 @@ awaitable<base::result<ReadJournalAnswer>> JournalHandler::ask(ReadJournal wante
         if (!attempts.failed(*attempt, answer.error())) break;
     }
     co_return attempts.failure();
+}
+
+// The window
+
+void JournalHandler::open_window(shop::EntryNumber last) {
+    window_ = std::make_shared<JournalWindow>(last);
+    window_used_ = context_.scheduler.now();
+    net::spawn(context_.executor, "journal window", [this, window = window_] { return follow(window); });
+}
+
+/// Fills `window` until it is dropped.
+awaitable<void> JournalHandler::follow(std::shared_ptr<JournalWindow> window) {
+    base::Scheduler& scheduler = context_.scheduler;
+    ReadJournal wanted;
+    wanted.limit = ReadJournal::limit_max;
+    wanted.wait_ms = journal_poll_ms;
+    for (base::TimePoint answered = scheduler.now(); window_ == window;) {
+        if (!parked_.empty()) window_used_ = scheduler.now();
+        if (stopping_ || scheduler.now() >= window_used_ + linger_time) co_return drop_window();
+        wanted.after = window->last();
+        const base::TimePoint deadline = answered + context_.config.http.request_time;
+        const auto page = co_await ask(wanted, deadline);
+        if (!page) co_await net::sleep_until(scheduler, std::min(deadline, scheduler.now() + journal_pause));
+        if (window_ != window) break;
+        if (!page) {
+            if (scheduler.now() >= deadline) drop_window(page.error());
+            continue;
+        }
+        answered = scheduler.now();
+        const auto appended = [this](const ShownEntry& entry) { return append(entry); };
+        if (page->last < wanted.after || !std::ranges::all_of(page->entries, appended)) drop_window();
+    }
+}
+
+/// Wakes the readers that select the entry. False when it does not continue the window.
+bool JournalHandler::append(const ShownEntry& entry) {
+    const shop::EntryNumber before = window_->last();
+    if (!window_->append(entry)) return false;
+    const auto wake_with_filter = [&](shop::OrderNumber order, shop::ItemId item) {
+        auto at = parked_.lower_bound({order, item, 0});
+        while (at != parked_.end() && at->order == order && at->item == item) {
+            Reader& reader = readers_.at(at->id);
+            if (reader.wanted.after >= entry.number) { // its read was ahead of the window
+                ++at;
+                continue;
+            }
+            at = parked_.erase(at);
+            wake(reader, before);
+        }
+    };
+    for (const shop::OrderNumber order : {shop::OrderNumber{}, entry.order}) {
+        wake_with_filter(order, shop::ItemId{});
+        for (const shop::ItemId item : entry.items)
+            wake_with_filter(order, item);
+    }
+    return true;
+}
+
+/// The parked readers get `failure`; without one they read at a replica.
+void JournalHandler::drop_window(boost::system::error_code failure) {
+    window_.reset();
+    for (const Parked& parked : std::exchange(parked_, {})) {
+        Reader& reader = readers_.at(parked.id);
+        reader.checked = false;
+        reader.failure = failure;
+        wake(reader, shop::EntryNumber{});
+    }
+}
+
+/// The reader has left `parked_`, and selects no entry up to `passed`.
+void JournalHandler::wake(Reader& reader, shop::EntryNumber passed) {
+    reader.wanted.after = std::max(reader.wanted.after, passed);
+    if (ready_.empty()) context_.scheduler.post([this] { run_slice(); });
+    ready_.push_back(&reader);
+}
+
+void JournalHandler::run_slice() {
+    slice_bytes_ = 0;
+    for (std::size_t count = 0; !ready_.empty(); ++count) {
+        if (count == slice_readers_max || slice_bytes_ >= slice_bytes_max)
+            return context_.scheduler.post([this] { run_slice(); });
+        advance(*ready_.front());
+        ready_.pop_front();
+    }
 }
 
 } // namespace bookstore::roles::frontend
