@@ -57,6 +57,10 @@ bool ReplicaChecker::has_journal() {
     });
 }
 
+bool ReplicaChecker::was_restored() {
+    return load<shop::CatalogState>(files_of("catalog"))->journal().restored != shop::EntryNumber{};
+}
+
 bool ReplicaChecker::converged() {
     if (!same_version("catalog", Role::catalog) || !same_version("order", Role::order)) return false;
     const auto catalog = load<shop::CatalogState>(files_of("catalog"));

@@ -37,6 +37,8 @@ public:
     static void check_disk(HostDisk& disk);
     /// Some order replica has stored an entry.
     bool has_journal();
+    /// The journal has the entry shop.restored. Only once the replicas have converged.
+    bool was_restored();
     /// All replicas have stored the same version, the journal has started, and nothing is unconfirmed.
     bool converged();
     /// Compares all replicas, both groups and the journal once they have converged. Returns the orders.

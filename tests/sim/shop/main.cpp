@@ -87,7 +87,8 @@ int run(const Arguments& arguments) {
               << total.purchases << " purchases answered, " << total.reads << " reads, "
               << total.journal_reads << " reads of the journal, " << total.unknown << " unknown outcomes, "
               << total.upgraded << " shops upgraded midway (" << total.upgraded_among_faults
-              << " before the faults ended), " << total.recovered << " recovered, no promise broken\n";
+              << " before the faults ended), " << total.recovered << " recovered (" << total.gaps
+              << " across a gap), no promise broken\n";
     return 0;
 }
 

@@ -44,10 +44,10 @@ void Simulation::choose_former_hosts() {
     }
 }
 
-/// The hosts take about half of the time of the faults, so the journal starts among faults, too.
+/// The hosts take about a third of the time of the faults, so the journal starts among faults, too.
 void Simulation::schedule_upgrades() {
     if (!scenario_.upgrade) return;
-    const auto turn = static_cast<std::uint64_t>(options_.fault_time.count()) / former_hosts_.size();
+    const auto turn = static_cast<std::uint64_t>(options_.fault_time.count()) * 2 / 3 / former_hosts_.size();
     base::Duration delay{};
     for (std::size_t left = former_hosts_.size(); left > (scenario_.upgrade->stalls ? 1 : 0); --left) {
         delay += base::Duration(random_.below(turn + 1));

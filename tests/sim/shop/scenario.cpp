@@ -96,6 +96,10 @@ void set_recovery(Scenario& s, base::Random& random) {
     // The order group tells by its wall clock which keys a recovered catalog still needs.
     if (s.recovered.contains(catalog)) s.every(Fault::clock_jump) = {};
     s.config.sale_retention = base::seconds(s.short_retention ? 1 : 86'400);
+    if (!s.short_retention) return;
+    // The other replicas must go on without the survivor.
+    s.orders = 3;
+    s.every(Fault::partition) = s.every(Fault::blackout) = {};
 }
 
 } // namespace
@@ -146,12 +150,12 @@ Scenario Scenario::draw(base::Random& random) {
         set_late_leases(s);
     else if (one_in(random, 6))
         set_repeated_registrations(s);
+    else if (one_in(random, 2)) // a third of all shops
+        s.upgrade = draw_upgrade(random);
+    else if (!one_in(random, 3))
+        set_recovery(s, random);
     s.attempts_max = pick(random, {1u, 3u, 6u});
     s.readers = pick(random, {0u, 1u, 1u, 2u});
-    if (one_in(random, 3))
-        s.upgrade = draw_upgrade(random);
-    else if (one_in(random, 3))
-        set_recovery(s, random);
     return s;
 }
 

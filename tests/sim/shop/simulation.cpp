@@ -20,9 +20,9 @@ constexpr base::Duration recovery_timeout = seconds(30);
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count :
-         {&Stats::events, &Stats::purchases, &Stats::reads, &Stats::operations, &Stats::unknown,
-          &Stats::journal_reads, &Stats::upgraded, &Stats::upgraded_among_faults, &Stats::recovered})
+    for (const auto count : {&Stats::events, &Stats::purchases, &Stats::reads, &Stats::operations,
+                             &Stats::unknown, &Stats::journal_reads, &Stats::upgraded,
+                             &Stats::upgraded_among_faults, &Stats::recovered, &Stats::gaps})
         this->*count += other.*count;
     return *this;
 }
@@ -114,7 +114,8 @@ Stats Simulation::run() {
             .journal_reads = seen_.journal_reads.size(),
             .upgraded = scenario_.upgrade.has_value(),
             .upgraded_among_faults = scenario_.upgrade && journal_started,
-            .recovered = seen_.catalog_recovered || seen_.orders_recovered};
+            .recovered = seen_.catalog_recovered || seen_.orders_recovered,
+            .gaps = scenario_.short_retention && replica_checker_.was_restored()};
 }
 
 void Simulation::open_shop() {

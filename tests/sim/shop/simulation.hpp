@@ -34,6 +34,7 @@ struct Stats {
     std::uint64_t upgraded = 0;
     std::uint64_t upgraded_among_faults = 0; ///< the journal started before the faults ended
     std::uint64_t recovered = 0;
+    std::uint64_t gaps = 0; ///< the catalog had forgotten entries that a recovered order group lacked
 
     Stats& operator+=(const Stats& other);
 };
