@@ -145,7 +145,15 @@ void Simulation::run_with_faults() {
     schedule_upgrades();
     for (const Role role : scenario_.recovered)
         schedule_recovery(role);
-    const auto end = schedule_.now() + options_.fault_time;
+    run_for(options_.fault_time);
+    if (!scenario_.upgrade || scenario_.upgrade->stalls) return;
+    // A group raises its level only while all its members answer. Give that up to twice the time again.
+    for (int round = 0; round < 8 && !replica_checker_.has_journal(); ++round)
+        run_for(options_.fault_time / 4);
+}
+
+void Simulation::run_for(base::Duration duration) {
+    const auto end = schedule_.now() + duration;
     while (schedule_.now() < end)
         run_event(end);
 }
@@ -216,9 +224,7 @@ void Simulation::run_until(const std::function<bool()>& condition, base::Duratio
             fail("timed out waiting for " + awaited);
             throw_failure();
         }
-        const auto next_check = std::min(end, schedule_.now() + milliseconds(50));
-        while (schedule_.now() < next_check)
-            run_event(next_check);
+        run_for(std::min<base::Duration>(end - schedule_.now(), milliseconds(50)));
     }
 }
 

@@ -98,6 +98,7 @@ private:
     /// Advances time until `condition` holds. Fails after `timeout`; `awaited` describes the condition.
     void run_until(const std::function<bool()>& condition, base::Duration timeout,
                    const std::string& awaited);
+    void run_for(base::Duration duration);
     void run_event(base::TimePoint end);
     void fail(const std::string& reason);
     [[noreturn]] void throw_failure() const;
