@@ -121,7 +121,8 @@ private:
                 if (entry.type == entry_type::stock_opened && sums.contains(item) && delta != 0 &&
                     !seen_.may_have_gap())
                     reject_entry(entry, "corrects the stock");
-                if ((sums[item] += delta) < 0) reject_entry(entry, "takes copies that are not there");
+                sums[item] += delta;
+                if (sums[item] < 0) reject_entry(entry, "takes copies that are not there");
             }
             if (entry.book && entry.book->stock != sums[entry.book->id])
                 reject_entry(entry, "shows another stock than the sum of the deltas");
