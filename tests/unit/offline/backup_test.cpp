@@ -75,6 +75,39 @@ std::string query(const std::filesystem::path& state, const char* sql) {
     return storage::test::Shell(state / "state.db").run(sql);
 }
 
+TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's position",
+          "[offline][backup]") {
+    const TemporaryFolder folder;
+    SavedShop saved;
+    const auto follow = [](const shop::CatalogState& catalog, shop::OrderState& orders) {
+        orders.apply(shop::FollowJournal{catalog.waiting_entries(orders.cursor().number), {}});
+    };
+    const auto trade = [&](shop::CatalogState& catalog, shop::OrderState& orders) {
+        catalog.apply(shop::LoadCatalog{0, true, {{item, "A title", "ds", 100, 50}}});
+        catalog.apply(shop::StartJournal{});
+        catalog.apply(shop::Sell{"kept", {{item, 2}}, base::WallTime{7}});
+        follow(catalog, orders);
+    };
+    saved.catalog.clear();
+    saved.orders.clear();
+    shop::OrderState expected;
+    trade(saved.catalog, expected);
+    shop::CatalogState later;
+    trade(later, saved.orders);
+    later.apply(shop::Sell{"cut", {{item, 3}}, base::WallTime{8}});
+    follow(later, saved.orders);
+    CHECK(saved.write(folder.path() / "backup").orders == 1);
+
+    CHECK(restore_backup(folder.path() / "backup", folder.path() / "order", {"order", 0, 1}).digest ==
+          expected.digest());
+    // A new table fails here until this test fills it.
+    for (const base::Table& table : expected.tables())
+        CHECK(query(folder.path() / "order/order",
+                    ("SELECT count(*) > 0 FROM " + std::string(table.name)).c_str()) == "1\n");
+    restore_backup(folder.path() / "backup", folder.path() / "catalog", {"catalog", 0, 1});
+    CHECK(query(folder.path() / "catalog/catalog", "SELECT count(*) FROM waiting_entries") == "2\n");
+}
+
 } // namespace
 
 TEST_CASE("a backup reports its contents and is never overwritten", "[offline][backup]") {

@@ -462,5 +462,23 @@ TEST_CASE("a purchase at a total invalidates what a plain one does", "[cache][to
     CHECK(affected_tags(SellAtTotal{sell, 400}, state) == affected_tags(sell, state));
 }
 
+TEST_CASE("a sale behind an unapplied change of topic raises the fence of every topic", "[cache]") {
+    CatalogState state;
+    test::open(state);
+    StoredEntry moved;
+    moved.entry.book = Book{ItemId{2}, "Title", "novels", 1, 1};
+    AffectedTags change(state);
+    change.add(TakeOver{{}, {moved}});
+    CHECK(change.places_books());
+    CHECK(change.take() == std::vector<Tag>{"item/2", "new", "topic/ds", "topic/novels"});
+
+    AffectedTags sale(state, false);
+    sale.add(test::sell("k", {{ItemId{2}, 1}}));
+    Cache cache({});
+    for (const Tag& tag : sale.take())
+        cache.invalidate(tag, 9);
+    CHECK(cache.ticket({topic_tag("novels")}).fence == 9);
+}
+
 } // namespace
 } // namespace bookstore::roles

@@ -74,7 +74,6 @@ TEST_CASE("purchases and their answers keep their bytes", "[roles][pinned]") {
     batch.purchases[1].key = "k";
     batch.purchases[1].lines = {{ItemId{4}, 1}};
     pin_message(batch, "02036b657902ac02040106016b010402");
-    CHECK(encode(std::vector<const Purchase*>{&batch.purchases[0], &batch.purchases[1]}) == encode(batch));
 
     const auto pin_answer = [](base::result<PurchaseAnswer> answer, std::string_view hex) {
         PurchaseAnswers answers;

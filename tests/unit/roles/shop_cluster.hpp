@@ -53,8 +53,22 @@ public:
     bool run_until_ready(base::Duration at_most = base::seconds(10)) {
         return scheduler.run_until([this] { return all_ready(); }, at_most);
     }
-    /// Stops a catalog or order server, and starts a new process on its disk.
-    void restart(cluster::Role role, unsigned id) {
+    struct Disks {
+        test::LogDisk log;
+        test::StateDisk state;
+    };
+    using HostDisks = std::map<std::string, Disks>; ///< by group
+
+    HostDisks disks_of(cluster::Role role, unsigned id) { return process(role, id).disks; }
+
+    /// Stops a catalog or order server, and starts a new process on its disks, or on `other` ones.
+    void restart(cluster::Role role, unsigned id, const HostDisks* other = nullptr) {
+        start_again(role, id, other);
+        REQUIRE(run_until_ready());
+    }
+
+    /// The same, without waiting for it.
+    void start_again(cluster::Role role, unsigned id, const HostDisks* other) {
         bool stopped = false;
         boost::asio::co_spawn(scheduler.executor(), node(role, id).stop(scheduler.now() + base::seconds(5)),
                               [&](std::exception_ptr failure) { stopped = !failure; });
@@ -62,14 +76,20 @@ public:
         Process& restarted = process(role, id);
         restarted.nodes.clear();
         restarted.transport.reset();
+        if (other != nullptr) restarted.disks = *other;
         start_nodes(restarted);
-        REQUIRE(run_until_ready());
     }
     /// Nothing reaches the process any more, nor leaves it.
     void cut_off(cluster::Role role, unsigned id) {
         for (const Process& other : processes_)
             if (&other != &process(role, id)) network.cut(endpoint(role, id), other.config.self());
         network.cut(endpoint(role, id), client_at_);
+    }
+
+    void reconnect(cluster::Role role, unsigned id) {
+        for (const Process& other : processes_)
+            if (&other != &process(role, id)) network.mend(endpoint(role, id), other.config.self());
+        network.mend(endpoint(role, id), client_at_);
     }
 
     /// One call from outside, until its answer has come.
@@ -114,10 +134,6 @@ public:
     test::VirtualNetwork network{scheduler};
 
 private:
-    struct Disks {
-        test::LogDisk log;
-        test::StateDisk state;
-    };
     struct Process {
         explicit Process(cluster::Config c) : config(std::move(c)) {}
 

@@ -148,6 +148,7 @@ TEST_CASE("the observer is called for every new book", "[shop][catalog]") {
         std::vector<std::uint64_t> heard;
         std::shared_ptr<int> kept = std::make_shared<int>();
         void book_added(const Book& book) override { heard.push_back(number(book.id)); }
+        void book_removed(const Book&) override { FAIL("no book has changed"); }
         std::shared_ptr<void> inventory_cleared() override { return std::exchange(kept, nullptr); }
     } listener;
     CatalogState shop(&listener);

@@ -33,6 +33,14 @@ std::string ranges_of(const OrderState& state) {
     return text;
 }
 
+std::vector<Order> not_stored(const OrderState& state, OrderNumber after, std::size_t limit) {
+    std::vector<Order> found;
+    for (const base::Row& row :
+         state.not_stored({OrderState::orders_table, static_cast<std::int64_t>(after), limit}))
+        found.push_back(OrderState::order_of(row));
+    return found;
+}
+
 TEST_CASE("orders are recorded once, in any sequence", "[shop][order]") {
     OrderState state;
     CHECK(state.last_number() == OrderNumber{0});
@@ -77,12 +85,12 @@ TEST_CASE("an order is in memory until it is stored", "[shop][order][rows]") {
     state.apply(RecordOrder{order(3)});
     rows.apply(state.take_changes());
     state.apply(RecordOrder{order(2)});
-    CHECK(state.not_stored({}, 10) == std::vector{order(1), order(2), order(3)});
-    CHECK(state.not_stored(OrderNumber{1}, 1) == std::vector{order(2)});
+    CHECK(not_stored(state, {}, 10) == std::vector{order(1), order(2), order(3)});
+    CHECK(not_stored(state, OrderNumber{1}, 1) == std::vector{order(2)});
     state.changes_stored();
-    CHECK(state.not_stored({}, 10) == std::vector{order(2)});
+    CHECK(not_stored(state, {}, 10) == std::vector{order(2)});
     rows.store(state);
-    CHECK(state.not_stored({}, 10).empty());
+    CHECK(not_stored(state, {}, 10).empty());
     CHECK(state.take_changes().empty());
 
     CHECK(rows.row(orders, 3) == Row{3, "k3", noon_ms, 800, two_lines_text});

@@ -2,13 +2,15 @@
 // their order shows.
 #include "support/pinned_bytes.hpp"
 
+#include <bookstore/record/codec.hpp>
+#include <bookstore/record/json.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {
 namespace {
 
-static_assert(std::variant_size_v<CatalogCommand> == 13 && std::variant_size_v<CatalogOutcome> == 14 &&
-                  std::variant_size_v<OrderCommand> == 1 && std::variant_size_v<OrderOutcome> == 2,
+static_assert(std::variant_size_v<CatalogCommand> == 18 && std::variant_size_v<CatalogOutcome> == 14 &&
+                  std::variant_size_v<OrderCommand> == 2 && std::variant_size_v<OrderOutcome> == 2,
               "pin the bytes of the new command or outcome here");
 
 constexpr base::WallTime pinned_time{1'800'000'000'123};
@@ -74,6 +76,45 @@ TEST_CASE("commands and outcomes of the order group keep their bytes", "[shop][p
                        "01c801036b6579f6c1e285e36802ac02074772c3b6c39f6504c41301015206008827");
     test::check_pinned(OrderOutcome{Done{}}, decode_order_outcome, "01");
     test::check_pinned(OrderOutcome{InvalidCommand{}}, decode_order_outcome, "02");
+}
+
+TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
+    const auto pin = [](const CatalogCommand& command, std::string_view hex) {
+        test::check_pinned(command, decode_catalog_command, hex);
+    };
+    const Entry entry{{2500,
+                       "alice",
+                       {{ItemId{300}, -2}},
+                       pinned_book(),
+                       {"cost"},
+                       EntryNumber{9},
+                       "key",
+                       77,
+                       pinned_lines()},
+                      EntryNumber{12},
+                      pinned_time,
+                      "type",
+                      OrderNumber{200}};
+    const Cursor cursor{EntryNumber{11}, 0x0102030405060708};
+    pin(StartJournal{pinned_time}, "PIN1");
+    pin(OpenStock{pinned_time}, "PIN2");
+    pin(ConfirmJournal{cursor}, "PIN3");
+    pin(TakeOver{cursor, {{entry, 5}}}, "PIN4");
+    pin(ResumeJournal{cursor, EntryNumber{3}, EntryNumber{1'000}, OrderNumber{100'000}, pinned_time}, "PIN5");
+    pin(ForgetKeys{OrderNumber{200}, 3, 4, EntryNumber{5}}, "PIN6");
+    pin(KeyAge{OrderNumber{200}, 3, 86'400, EntryNumber{5}}, "PIN7");
+    pin(Update{ItemId{300}, -2, std::nullopt, {.author = {"alice", pinned_time}}}, "PIN8");
+    test::check_pinned(CatalogOutcome{Sold{OrderNumber{200}, {}, 0, pinned_time, EntryNumber{12}}},
+                       decode_catalog_outcome, "PIN9");
+    test::check_pinned(OrderCommand{FollowJournal{{cursor, {"entry"}}, pinned_time}}, decode_order_command,
+                       "PINA");
+    CHECK(cursor.next(record::encode(entry)) == Cursor{EntryNumber{12}, 0u});
+    // Replicas of different releases store and hash this text.
+    CHECK(
+        record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written) ==
+        R"({"total":2500,"by":"alice","stock":[{"item":300,"delta":-2}],"book":{"id":300,"title":"Größe","topic":"ds",)"
+        R"("cost":1250,"stock":7,"version":41},"changed":["cost"],"kept":9,"key":"key","request":77,"lines":[)"
+        R"({"item":300,"title":"Größe","quantity":2,"cost":1250},{"item":1,"title":"R","quantity":3,"cost":0}]})");
 }
 
 } // namespace

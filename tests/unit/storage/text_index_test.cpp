@@ -37,6 +37,18 @@ TEST_CASE("every word must be there, in any order and case", "[storage][text]") 
     CHECK(titles.find("677") == Ids{1});
 }
 
+TEST_CASE("a text can be replaced", "[storage][text]") {
+    Titles titles;
+    titles.index.remove(3, "Xen and the Art of Surviving Graduate School");
+    titles.index.add(3, "Zen and the well-known Art");
+    CHECK(titles.find("graduate") == Ids{4});
+    CHECK(titles.find("surviv").empty());
+    CHECK(titles.find("art") == Ids{3});
+    CHECK(titles.find("wellknown ze") == Ids{3});
+    titles.index.remove(3, "Zen and the well-known Art");
+    CHECK(titles.find("well").empty());
+}
+
 TEST_CASE("the last word is also a beginning, the others are whole", "[storage][text]") {
     const Titles titles;
     CHECK(titles.find("grad") == Ids{1, 3, 4}); // grade, graduate

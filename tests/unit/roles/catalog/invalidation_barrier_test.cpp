@@ -120,6 +120,23 @@ TEST_CASE_METHOD(BarrierTest, "every frontend drops what a batch touches before 
     }
 }
 
+TEST_CASE_METHOD(BarrierTest, "a sale affects every topic while a book may be changing its own",
+                 "[roles][invalidation]") {
+    lead_with_registered_frontends();
+    const auto affects_all = [&](const shop::CatalogCommand& command, std::uint64_t index) {
+        REQUIRE(passes(prepare({command}, index), milliseconds(10)));
+        return std::ranges::count(frontends_[0].told.back().tags, "new") == 1;
+    };
+    applied_ = 4; // the predecessor's last entry is not applied
+    CHECK(affects_all(sell(1), 6));
+    applied_ = 5;
+    CHECK_FALSE(affects_all(sell(1), 7));
+    CHECK(affects_all(shop::AddBook{{{}, "A title", "xy", 1, 1}}, 8));
+    CHECK(affects_all(sell(1), 9));
+    applied_ = 8;
+    CHECK_FALSE(affects_all(sell(1), 10));
+}
+
 TEST_CASE_METHOD(BarrierTest, "writes that readers cannot see pass at once", "[roles][invalidation]") {
     barrier_.leading(3, 5); // a predecessor's leases may live
     CHECK(*prepare({shop::ConfirmSales{}, shop::ForgetKeys{}}));

@@ -12,6 +12,8 @@ namespace {
 
 using cluster::Role;
 
+constexpr std::uint64_t without_journal = shop::journal_level - 1;
+
 std::string key_of(std::size_t sale) {
     return "left" + std::to_string(sale);
 }
@@ -66,7 +68,7 @@ void check_orders(ShopCluster& shop, unsigned replica, std::size_t sales) {
 
 TEST_CASE("thousands of sales without an order are recorded within a second", "[roles][reconciler]") {
     constexpr std::size_t sales = 3'000;
-    ShopCluster shop(1, 1);
+    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
     REQUIRE(shop.run_until_ready());
     leave_unconfirmed(shop, sales);
     wait_for_first_order(shop);
@@ -77,7 +79,7 @@ TEST_CASE("thousands of sales without an order are recorded within a second", "[
 
 TEST_CASE("a new leader completes what a lost one was recording, once", "[roles][reconciler]") {
     constexpr std::size_t sales = 3'000;
-    ShopCluster shop(1, 3);
+    ShopCluster shop(1, 3, std::chrono::hours(24), without_journal);
     REQUIRE(shop.run_until_ready());
     leave_unconfirmed(shop, sales);
     wait_for_first_order(shop);
@@ -94,7 +96,7 @@ TEST_CASE("a new leader completes what a lost one was recording, once", "[roles]
 
 TEST_CASE("a recovered catalog never answers a purchase with the number of another order",
           "[roles][reconciler]") {
-    ShopCluster shop(1, 1);
+    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
     REQUIRE(shop.run_until_ready());
     // The lost majority gave number 1 to one purchase, the recovered log gives it to another.
     const shop::Order recorded{shop::OrderNumber{1}, "committed", {}, {{shop::ItemId{2}, "Title", 1, 5}}, 5};
@@ -111,7 +113,7 @@ TEST_CASE("a recovered catalog never answers a purchase with the number of anoth
 
 TEST_CASE("a recovered catalog continues above all numbers that the clock has reached",
           "[roles][reconciler]") {
-    ShopCluster shop(1, 1);
+    ShopCluster shop(1, 1, std::chrono::hours(24), GENERATE(+without_journal, +shop::journal_level));
     REQUIRE(shop.run_until_ready());
     const std::vector<shop::Line> lines{{shop::ItemId{1}, 1}};
     CHECK(shop.buy(0, "first", lines).value().order.number == shop::OrderNumber{1});
@@ -123,7 +125,7 @@ TEST_CASE("a recovered catalog continues above all numbers that the clock has re
 }
 
 TEST_CASE("one answer has no more unconfirmed sales than one proposal can record", "[roles][reconciler]") {
-    ShopCluster shop(1, 1);
+    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
     REQUIRE(shop.run_until_ready());
 
     SECTION("in number") {
