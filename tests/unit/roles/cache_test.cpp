@@ -416,7 +416,6 @@ TEST_CASE("the cache behaves like a simple reference implementation", "[shop][ca
 }
 
 using Tags = std::vector<Tag>;
-using affected_tags;
 
 TEST_CASE("a change affects its items and their topics", "[shop][tags]") {
     CatalogState state;

@@ -216,7 +216,7 @@ struct Shop {
     LeaseAnswer grant{5, 7, 1'000'000};  ///< what the leader answers to who asks for a lease
     std::uint64_t version = 7;           ///< that every catalog replica has applied
     std::string body = "{\"books\":[]}"; ///< of every query's answer
-    int status = 200;
+    std::uint16_t status = 200;
 
     std::size_t cached_responses = 0;
 
