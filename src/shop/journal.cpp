@@ -50,9 +50,7 @@ Journal::Journal(record::Tables& tables, ShopRow& shop)
       waiting_(tables, {waiting_entries_table, "waiting_entries", journal_level},
                [this](const WaitingEntry& row) {
                    const auto entry = decode_entry(row.entry);
-                   if (!entry || entry->number != row.number)
-                       throw std::runtime_error("table waiting_entries, row " +
-                                                std::to_string(number(row.number)) + ": entry is invalid");
+                   if (!entry || entry->number != row.number) throw std::runtime_error("entry is invalid");
                    note(row, *entry);
                }),
       pages_(tables, {confirmed_entries_table, "confirmed_entries", journal_level}, nullptr) {}

@@ -60,7 +60,8 @@ public:
     using Key = FieldOf<Row, 0>::Type;
     using OnLoad = std::function<void(const Row& row)>;
 
-    /// `on_load` sees each loaded row, to build what is derived from the table.
+    /// `on_load` sees each loaded row, to build what is derived from the table. It throws std::runtime_error
+    /// to refuse one.
     Table(Tables& tables, TableName name, OnLoad on_load = {})
         : AnyTable(tables, name, columns_of<Row>), on_load_(std::move(on_load)) {}
 
@@ -119,8 +120,13 @@ public:
         if (size() == before) in.reject_row("is a duplicate");
         slot.row = std::move(row);
         slot.stored = true;
+        try {
+            if (on_load_) on_load_(slot.row);
+        } catch (const std::runtime_error& refusal) {
+            slots_.erase(Key(FieldOf<Row, 0>::of(slot.row)));
+            in.reject_row(refusal.what());
+        }
         rehash(slot);
-        if (on_load_) on_load_(slot.row);
     }
 
     void take_changes(base::RowChanges& into) override {

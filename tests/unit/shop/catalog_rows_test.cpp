@@ -96,8 +96,8 @@ TEST_CASE("take_changes() returns each row once", "[shop][rows]") {
     for (int i = 0; i < 1'000; ++i)
         shop.state.apply(Sell{"k" + std::to_string(i), {{ItemId{1}, 1}}, noon});
     shop.state.apply(ConfirmSales{{{OrderNumber{1}, OrderNumber{900}}}});
-    CHECK(shop.state.changed_rows() == 1'000 + 900 + 1);
-    CHECK(shop.state.take_changes().size() == 1'000 + 1'000 + 1 + 4);
+    CHECK(shop.state.changed_rows() == 1'000 + 1'000 + 1);
+    CHECK(shop.state.take_changes().size() == 1'000 + 1'000 + 1 + 2);
     CHECK(shop.state.changed_rows() == 0);
 
     shop.state.apply(Update{ItemId{1}, std::nullopt, std::nullopt});
@@ -440,7 +440,10 @@ TEST_CASE("damaged commands have the same effect on all replicas", "[shop][catal
         std::string command = encode(commands.next());
         if (random.below(2) == 0)
             command[random.below(command.size())] ^= static_cast<char>(1 + random.below(255));
-        REQUIRE(one.apply(command) == other.apply(command));
+        if (one.feature_level_of(command))
+            REQUIRE(one.apply(command) == other.apply(command));
+        else
+            REQUIRE_THROWS_AS(one.apply(command), base::UnknownCommand);
     }
     CHECK(one.digest() == other.digest());
     one.check_invariants();

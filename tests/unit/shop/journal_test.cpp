@@ -98,7 +98,7 @@ TEST_CASE_METHOD(Groups, "each decision is one entry, and a refusal or a repetit
     const ChangeTerms terms{"change", test::noon, {}, {"alice", base::WallTime{0}}};
     for (int round = 0; round < 2; ++round) {
         CHECK(std::get<Sold>(catalog.apply(buy("sale", 2, 3))).entry == EntryNumber{8});
-        catalog.apply(buy("too many", 2, 3));
+        CHECK(is<OutOfStock>(catalog.apply(buy("more", 2, 3))));
         catalog.apply(Update{ItemId{2}, 20, std::nullopt, terms});
     }
     catalog.apply(Update{ItemId{2}, -99, std::nullopt});
@@ -205,11 +205,11 @@ TEST_CASE_METHOD(Groups, "confirmed entries stay on the disk until they are forg
 }
 
 TEST_CASE_METHOD(Groups, "a catalog that is behind takes over stock, books and keys", "[shop][journal]") {
-    catalog.apply(buy("in both", 1));
+    catalog.apply(buy("both", 1));
     CatalogState recovered;
     copy_to(recovered);
     const Update delivery{ItemId{2}, 10, 250, {"delivery", test::noon}};
-    catalog.apply(buy("last copies", 1, 4));
+    catalog.apply(buy("last", 1, 4));
     catalog.apply(delivery);
     catalog.apply(AddBook{{{}, "New", "novels", 5, 6}});
     follow(catalog);
@@ -220,7 +220,7 @@ TEST_CASE_METHOD(Groups, "a catalog that is behind takes over stock, books and k
         Texts{
             R"({"number":5000,"at":"2023-11-14T22:13:20.000Z","type":"shop.restored","stock":[],"kept":11})"});
     CHECK(is<OutOfStock>(recovered.apply(buy("again", 1))));
-    CHECK(recovered.apply(buy("last copies", 1, 4)) == CatalogOutcome{AlreadySold{OrderNumber{2}}});
+    CHECK(recovered.apply(buy("last", 1, 4)) == CatalogOutcome{AlreadySold{OrderNumber{2}}});
     CHECK(std::get<Updated>(recovered.apply(delivery)).book.cost == 250);
     CHECK(test::stock_of(recovered, 2) == 15);
     CHECK(recovered.page("novels", {}, 9).size() == 1);

@@ -73,7 +73,7 @@ TEST_CASE("invalid orders are refused", "[shop][order]") {
     wrong = order(1);
     wrong.key.clear();
     refused(wrong);
-    CHECK(decode_order_outcome(state.apply("\xffnonsense")).value() == OrderOutcome{InvalidCommand{}});
+    CHECK_THROWS_AS(state.apply("\xffnonsense"), base::UnknownCommand);
     CHECK(state.last_number() == OrderNumber{0});
     CHECK(state.digest() == 0);
 }

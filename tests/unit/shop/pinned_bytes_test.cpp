@@ -96,19 +96,23 @@ TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
                       "type",
                       OrderNumber{200}};
     const Cursor cursor{EntryNumber{11}, 0x0102030405060708};
-    pin(StartJournal{pinned_time}, "PIN1");
-    pin(OpenStock{pinned_time}, "PIN2");
-    pin(ConfirmJournal{cursor}, "PIN3");
-    pin(TakeOver{cursor, {{entry, 5}}}, "PIN4");
-    pin(ResumeJournal{cursor, EntryNumber{3}, EntryNumber{1'000}, OrderNumber{100'000}, pinned_time}, "PIN5");
-    pin(ForgetKeys{OrderNumber{200}, 3, 4, EntryNumber{5}}, "PIN6");
-    pin(KeyAge{OrderNumber{200}, 3, 86'400, EntryNumber{5}}, "PIN7");
-    pin(Update{ItemId{300}, -2, std::nullopt, {.author = {"alice", pinned_time}}}, "PIN8");
+    pin(StartJournal{pinned_time}, "0ef6c1e285e368");
+    pin(OpenStock{pinned_time}, "0ff6c1e285e368");
+    pin(ConfirmJournal{cursor}, "100b0807060504030201");
+    pin(TakeOver{cursor, {{entry, 5}}},
+        "110b0807060504030201010cf6c1e285e3680474797065c80101882705616c69636501ac020301ac02074772c3b6c39f"
+        "65026473c4130e290104636f73740109036b65794d02ac02074772c3b6c39f6504c41301015206000500000000000000");
+    pin(ResumeJournal{cursor, EntryNumber{3}, EntryNumber{1'000}, OrderNumber{100'000}, pinned_time},
+        "120b080706050403020103e807a08d06f6c1e285e368");
+    pin(ForgetKeys{OrderNumber{200}, 3, 4, EntryNumber{5}}, "06c801030400030105");
+    pin(KeyAge{OrderNumber{200}, 3, 86'400, EntryNumber{5}}, "0ac8010380a30500030105");
+    pin(Update{ItemId{300}, -2, std::nullopt, {.author = {"alice", pinned_time}}},
+        "03ac0201030000020c05616c696365f6c1e285e368");
     test::check_pinned(CatalogOutcome{Sold{OrderNumber{200}, {}, 0, pinned_time, EntryNumber{12}}},
-                       decode_catalog_outcome, "PIN9");
+                       decode_catalog_outcome, "02c8010000f6c1e285e3680004010c");
     test::check_pinned(OrderCommand{FollowJournal{{cursor, {"entry"}}, pinned_time}}, decode_order_command,
-                       "PINA");
-    CHECK(cursor.next(record::encode(entry)) == Cursor{EntryNumber{12}, 0u});
+                       "020b08070605040302010105656e747279f6c1e285e368");
+    CHECK(cursor.next(record::encode(entry)).hash == 0x7dcefeb60407c632u);
     // Replicas of different releases store and hash this text.
     CHECK(
         record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written) ==

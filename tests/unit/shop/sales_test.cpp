@@ -121,7 +121,7 @@ TEST_CASE("invalid sales are refused and not remembered", "[shop][catalog]") {
     CHECK(shop.apply(sell("k", {{ItemId{1}, 0}})) == refused);
     CHECK(shop.apply(sell("k", {{ItemId{1}, -1}})) == refused);
     CHECK(shop.apply(sell("k", {{ItemId{1}, 1}, {ItemId{1}, 1}})) == refused);
-    CHECK(decode_catalog_outcome(shop.apply("\xffnonsense")).value() == refused);
+    CHECK_THROWS_AS(shop.apply("\xffnonsense"), base::UnknownCommand);
     CHECK(shop.digest() == before);
 }
 
