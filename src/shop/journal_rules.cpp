@@ -8,6 +8,7 @@ namespace bookstore::shop {
 namespace {
 
 constexpr std::size_t books_per_opening = 500;
+constexpr std::size_t remembered_change_bytes_max = 1'024;
 
 // ---- Making the change of an entry ----
 
@@ -97,6 +98,13 @@ void take_over(Catalog& catalog, const StoredEntry& taken) {
         undo(catalog, catalog.journal.take_back());
         open_all_again(catalog.shop);
     }
+    // The lost catalog had the same limits, so it had forgotten these keys.
+    using enum RememberedOutcomes::Kind;
+    if (catalog.sales.bytes() >= catalog.memory_max() + remembered_key_bytes)
+        catalog.sales.forget(catalog.sales.forgettable(catalog.shop.orders, 1));
+    if (catalog.outcomes.bytes(change) >= catalog.changes_bytes_max() + remembered_change_bytes_max)
+        catalog.outcomes.forget(change, catalog.outcomes.forgettable(change, catalog.shop.outcomes, 1));
+
     Entry entry = taken.entry;
     enact(catalog, entry);
     catalog.journal.skip_to(taken.cursor());

@@ -181,10 +181,11 @@ public:
     /// trusted or contradicts first_start; the folder is unchanged then.
     void start();
 
-    /// On the leader: queues, replicates and applies a command. Refused: not_leader, not_ready, overloaded (a
-    /// full queue or a disk that is nearly full), too_large, invalid_argument (it cannot be decoded, or needs
-    /// a higher feature level than the group uses). Unknown outcome: outcome_unknown (leadership
-    /// lost), timed_out, storage_failed: repeat only with the same key.
+    /// On the leader: queues, replicates and applies a command. Refused: not_leader, not_ready (also: the
+    /// group is below its feature level), overloaded (a full queue or a disk that is nearly full), too_large,
+    /// invalid_argument (it cannot be decoded, or needs a higher feature level than this process supports).
+    /// Unknown outcome: outcome_unknown (leadership lost), timed_out, storage_failed: repeat only with the
+    /// same key.
     boost::asio::awaitable<base::result<CommandResult>> propose(std::string command,
                                                                 base::TimePoint deadline);
 

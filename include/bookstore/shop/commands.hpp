@@ -235,7 +235,7 @@ struct ConfirmJournal {
 struct TakeOver {
     static constexpr std::uint64_t feature_level = journal_level;
     Cursor after;
-    std::vector<StoredEntry> entries; ///< with the keys that have not expired
+    std::vector<StoredEntry> entries; ///< with the keys of their orders
     static constexpr auto fields() { return list(&TakeOver::after, &TakeOver::entries); }
     bool operator==(const TakeOver&) const = default;
 };

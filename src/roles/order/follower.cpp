@@ -180,13 +180,8 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
             keys[order.number] = std::move(order.key);
         }
     }
-    // Keys that have expired would fill the catalog's memory.
-    const base::WallTime expired{static_cast<std::int64_t>(context_.scheduler.wall_now()) -
-                                 context_.config.sale_retention / base::milliseconds(1)};
-    for (auto& [entry, hash] : entries) {
+    for (auto& [entry, hash] : entries)
         if (entry.type == shop::entry_type::order_placed) entry.key = keys[entry.order];
-        if (entry.at < expired) entry.key.clear();
-    }
     shop::CatalogCommand command = shop::TakeOver{after, std::move(entries)};
     const bool taken = co_await propose(std::move(command));
     co_return taken ? base::result<void>() : base::Errc::outcome_unknown;

@@ -130,7 +130,7 @@ TEST_CASE("a change of a book is read", "[roles][json]") {
     CHECK(both.value->delta == -3);
     CHECK(both.value->cost == 250);
     CHECK(both.value->order == 0);
-    const auto one = record::parse_json<shop::Update>(R"({"cost": 0})");
+    const auto one = record::parse_json<json::ForwardedUpdate>(R"({"cost": 0})");
     REQUIRE(one.value);
     CHECK_FALSE(one.value->delta);
     CHECK(one.value->order == 1);

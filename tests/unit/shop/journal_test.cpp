@@ -230,6 +230,22 @@ TEST_CASE_METHOD(Groups, "a catalog that is behind takes over stock, books and k
     check_deltas(recovered);
 }
 
+TEST_CASE_METHOD(Groups, "a takeover keeps the newest keys that fit", "[shop][journal][limits]") {
+    CatalogState recovered;
+    copy_to(recovered);
+    recovered.apply(LimitMemory{4'000});
+    for (int i = 0; i < 200; ++i) {
+        catalog.apply(Update{ItemId{1}, 1, std::nullopt, {"d" + std::to_string(i), test::noon}});
+        catalog.apply(buy("k" + std::to_string(i), 1));
+    }
+    follow(catalog);
+    take_over(recovered);
+    CHECK(recovered.outcome_count() < 4'000 / 40 + 12);
+    CHECK(is<AlreadySold>(recovered.apply(buy("k100", 1))));
+    CHECK(is<Updated>(recovered.apply(Update{ItemId{1}, 1, std::nullopt, {"d199", test::noon}})));
+    check_deltas(recovered);
+}
+
 TEST_CASE_METHOD(Groups, "entries that were never committed give way to the order group's",
                  "[shop][journal]") {
     CatalogState recovered;

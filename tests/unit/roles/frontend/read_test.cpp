@@ -363,7 +363,7 @@ TEST_CASE("repeated hits are answered before the routes, while the lease allows 
     const auto target = GENERATE(as<std::string>(), "/lookup?item=3", "/search?topic=gs", "/v1/books/3",
                                  "/v1/books?topic=gs&limit=2", "/v1/books?q=art", "/lookup?a=b&item=3");
     shop->body = "book three";
-    shop->status = GENERATE(200, 404);
+    shop->status = GENERATE(as<std::uint16_t>(), 200, 404);
     const auto miss = shop->get(target);
     const auto hit = shop->get(target);
     CHECK(shop->cached_responses == 0);

@@ -141,8 +141,10 @@ protected:
     Answer buy(const std::string& key, const std::vector<shop::Line>& lines) {
         const Answer answer = finish(start(key, lines));
         if (!answer || answer->result != Result::repeated) return answer;
-        const auto orders = book_.not_stored(shop::OrderNumber{shop::number(answer->order.number) - 1}, 1);
-        return answer_repeated({key, lines}, *answer, FindOrderAnswer{orders.at(0)});
+        const auto orders = book_.not_stored(
+            {shop::OrderState::orders_table, static_cast<std::int64_t>(answer->order.number) - 1, 1});
+        return answer_repeated({key, lines}, *answer,
+                               FindOrderAnswer{shop::OrderState::order_of(orders.at(0))});
     }
     std::int64_t stock(std::uint64_t item) const { return catalog_.find(shop::ItemId{item})->stock; }
     static shop::Line line(std::uint64_t item, std::int64_t quantity = 1) {
