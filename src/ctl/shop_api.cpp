@@ -21,7 +21,7 @@ std::string show_shortages(const Shortages& shortages) {
     std::string all;
     for (const auto& [item, stock] : shortages.items)
         all +=
-            (all.empty() ? "item " : ", item ") + to_text(item) + " has " + std::to_string(stock) + " left";
+            (all.empty() ? "item " : ", item ") + decimal(item) + " has " + std::to_string(stock) + " left";
     return all;
 }
 
@@ -35,7 +35,7 @@ std::string show_stock(std::int64_t stock, const Style& style) {
 
 std::string show_book(const Book& book, int decimals, const Style& style) {
     return style.bold(printable(book.title)) + "\n" +         //
-           "  item   " + to_text(book.id) + "\n" +            //
+           "  item   " + decimal(book.id) + "\n" +            //
            "  topic  " + printable(book.topic) + "\n" +       //
            "  price  " + amount(book.cost, decimals) + "\n" + //
            "  stock  " + show_stock(book.stock, style) + "\n";
@@ -48,11 +48,11 @@ std::string show_order(const Order& order, int decimals, const Style& style) {
                      {"COPIES", Align::right},
                      {"AMOUNT", Align::right}});
     for (const shop::SoldLine& line : order.lines)
-        table.add({to_text(line.item), printable(line.title), amount(line.cost, decimals),
+        table.add({decimal(line.item), printable(line.title), amount(line.cost, decimals),
                    std::to_string(line.quantity), amount(line.cost * line.quantity, decimals)});
     table.rule();
     table.add({"", "total", "", "", style.bold(amount(order.total, decimals))});
-    return style.bold("Order " + to_text(order.number)) + style.dim("  " + utc_text(order.at)) + "  key " +
+    return style.bold("Order " + decimal(order.number)) + style.dim("  " + utc_text(order.at)) + "  key " +
            printable(order.key) + "\n" + table.text(style);
 }
 
@@ -136,7 +136,7 @@ std::string show_books(const std::vector<Book>& books, int decimals, const Style
                      {"PRICE", Align::right},
                      {"STOCK", Align::right}});
     for (const Book& book : books)
-        table.add({to_text(book.id), printable(book.title), printable(book.topic),
+        table.add({decimal(book.id), printable(book.title), printable(book.topic),
                    amount(book.cost, decimals), show_stock(book.stock, style)});
     return table.text(style);
 }
@@ -151,14 +151,14 @@ boost::asio::awaitable<http::Response> change_book(Context& context, ItemId item
                                                    std::int64_t value) {
     http::ClientRequest request;
     request.verb = http::Verb::patch;
-    request.target = "/v1/books/" + to_text(item);
+    request.target = "/v1/books/" + decimal(item);
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
     request.body = "{\"" + member + "\":" + std::to_string(value) + "}";
     try {
         co_return co_await context.shop.send(std::move(request), Repeat::always);
     } catch (const OutcomeUnknown& e) {
         throw OutcomeUnknown(std::string(e.what()) + "; it may have been done: see `bookstorectl lookup " +
-                             to_text(item) + "` before trying again");
+                             decimal(item) + "` before trying again");
     }
 }
 

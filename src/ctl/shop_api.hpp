@@ -26,7 +26,7 @@ using shop::Book, shop::ItemId, shop::Line, shop::Order;
 /// The number of an item, an order or an entry.
 template <typename Id>
     requires std::is_enum_v<Id>
-std::string to_text(Id id) {
+std::string decimal(Id id) {
     return std::to_string(number(id));
 }
 

@@ -111,7 +111,7 @@ private:
         bool more_entries = with_journal;
         for (std::optional after = shop::OrderNumber{}; after;) {
             const http::Response answer =
-                co_await get_page(replica, into, "/v1/orders?after=" + to_text(*after));
+                co_await get_page(replica, into, "/v1/orders?after=" + decimal(*after));
             const auto page = parse<roles::json::OrderPage>(answer);
             for (const Order& order : page.orders) {
                 contents.add_order(number(order.number), record::to_json(order));
@@ -133,7 +133,7 @@ private:
                                  JournalAudit& into) {
         const shop::EntryNumber after = into.last();
         const http::Response answer =
-            co_await get_page(replica, facts, "/v1/journal?after=" + to_text(after));
+            co_await get_page(replica, facts, "/v1/journal?after=" + decimal(after));
         for (const shop::Entry& entry : parse<EntryPage>(answer).entries)
             into.add_entry(entry);
         co_return into.last() > after;

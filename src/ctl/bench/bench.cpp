@@ -204,7 +204,7 @@ private:
         http::ClientRequest request;
         request.target =
             operation == Operation::lookup
-                ? "/v1/books/" + to_text(item)
+                ? "/v1/books/" + decimal(item)
                 : "/v1/books?topic=" + http::percent_encode(load_.topics[rng_.below(load_.topics.size())]);
         return request;
     }

@@ -57,7 +57,7 @@ awaitable<void> Customers::visit(base::Random rng) {
     while (!stopped_) {
         co_await pause(base::milliseconds(rng.below(2 * mean_pause_ms)));
         const ItemId item = items_[rng.below(items_.size())];
-        static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + to_text(item)));
+        static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + decimal(item)));
         while (context_.scheduler.now() < hold_until_)
             co_await pause(base::milliseconds(2));
         std::string key = rng.uuid();

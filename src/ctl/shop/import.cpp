@@ -127,7 +127,7 @@ private:
                 ++counters_.present;
                 co_return;
             }
-            reason = "the shop has another book with the id " + to_text(book.id);
+            reason = "the shop has another book with the id " + decimal(book.id);
         }
         std::vector<RowProblem> reasons;
         reasons.push_back({row.line, status == conflict ? "id" : "", std::move(reason)});
@@ -135,7 +135,7 @@ private:
     }
 
     static awaitable<bool> is_present(ShopClient& client, const shop::Book& book) {
-        const http::Response response = co_await fetch(client, "/v1/books/" + to_text(book.id));
+        const http::Response response = co_await fetch(client, "/v1/books/" + decimal(book.id));
         const Book found = parse<Book>(response);
         co_return found.title == book.title&& found.topic == book.topic;
     }

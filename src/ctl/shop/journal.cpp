@@ -28,18 +28,18 @@ constexpr int journal_wait_seconds = 10;
 std::string show_entry(const shop::Entry& entry, int decimals, const Style& style) {
     constexpr std::size_t type_width = 13;
     std::vector<std::string> parts;
-    if (entry.order != shop::OrderNumber{}) parts.push_back("order " + to_text(entry.order));
+    if (entry.order != shop::OrderNumber{}) parts.push_back("order " + decimal(entry.order));
     if (entry.total) parts.push_back("total " + amount(*entry.total, decimals));
     for (const auto& [item, delta] : entry.stock)
-        parts.push_back("item " + to_text(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
+        parts.push_back("item " + decimal(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
     if (const auto& book = entry.book) {
-        if (entry.stock.empty()) parts.push_back("item " + to_text(book->id));
+        if (entry.stock.empty()) parts.push_back("item " + decimal(book->id));
         parts.push_back("\"" + book->title + "\" (" + book->topic + ") at " + amount(book->cost, decimals));
     }
     if (!entry.changed.empty()) parts.push_back("new " + boost::join(entry.changed, " and "));
-    if (entry.kept) parts.push_back("continues after entry " + to_text(*entry.kept));
+    if (entry.kept) parts.push_back("continues after entry " + decimal(*entry.kept));
     if (!entry.by.empty()) parts.push_back("by " + entry.by);
-    return to_text(entry.number) + "  " + style.dim(utc_text(entry.at)) + "  " +
+    return decimal(entry.number) + "  " + style.dim(utc_text(entry.at)) + "  " +
            style.bold(padded(printable(entry.type), type_width)) + "  " + printable(boost::join(parts, ", "));
 }
 
@@ -90,7 +90,7 @@ private:
 
     http::ClientRequest request(EntryNumber after) const {
         http::ClientRequest made;
-        made.target = "/v1/journal?limit=1000&after=" + to_text(after) + filters_;
+        made.target = "/v1/journal?limit=1000&after=" + decimal(after) + filters_;
         return made;
     }
 

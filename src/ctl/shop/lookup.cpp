@@ -6,7 +6,7 @@ namespace {
 boost::asio::awaitable<int> lookup(Context& context) {
     const ItemId item = parse_item(context.options.arguments.front());
     const int decimals = co_await shown_decimals(context);
-    const http::Response response = co_await fetch(context.shop, "/v1/books/" + to_text(item));
+    const http::Response response = co_await fetch(context.shop, "/v1/books/" + decimal(item));
     print_book(context, response, decimals);
     co_return 0;
 }

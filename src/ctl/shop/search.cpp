@@ -13,7 +13,7 @@ std::string page_target(const Options& options, std::int64_t wanted, std::option
     std::string target = "/v1/books?limit=" + std::to_string(limit);
     if (!options.arguments.empty()) target += "&topic=" + http::percent_encode(options.arguments.front());
     if (const auto words = options.setting("query")) target += "&q=" + http::percent_encode(*words);
-    if (after) target += "&after=" + to_text(*after);
+    if (after) target += "&after=" + decimal(*after);
     return target;
 }
 

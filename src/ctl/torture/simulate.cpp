@@ -89,7 +89,7 @@ private:
     }
 
     awaitable<Event> lookup(Book book) {
-        const http::Response response = co_await fetch(context_.shop, "/v1/books/" + to_text(book.id));
+        const http::Response response = co_await fetch(context_.shop, "/v1/books/" + decimal(book.id));
         const Book found = parse<Book>(response);
         co_return Event{Event::Kind::success, found.title,
                         amount(found.cost, decimals_) + ", " + in_stock(found)};
@@ -104,7 +104,7 @@ private:
         require_success(response);
         const Order order = parse<Order>(response);
         co_return Event{Event::Kind::success, book.title,
-                        "bought for " + amount(order.total, decimals_) + ", order " + to_text(order.number)};
+                        "bought for " + amount(order.total, decimals_) + ", order " + decimal(order.number)};
     }
 
     awaitable<Event> add_copies(Book book) {

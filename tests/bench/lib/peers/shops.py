@@ -14,7 +14,7 @@ def catalogue(items):
 
 
 class Bookstored(Peer):
-    name, durable = 'bookstored, 3 catalogs, 3 orders', 'a majority of 3, twice'
+    name, durable = 'bookstored, 3 catalogs, 3 orders', 'a majority of 3'
     layout = (3, 3, 1)
     shop = None
 
@@ -45,7 +45,7 @@ class Bookstored(Peer):
 
 
 class Bookstored2(Bookstored):
-    name, durable = 'bookstored, 2 catalogs, 2 orders', '2, twice'
+    name, durable = 'bookstored, 2 catalogs, 2 orders', '2'
     layout = (2, 2, 1)
 
 
