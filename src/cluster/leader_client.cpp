@@ -85,6 +85,9 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
                 co_return answer;
             }
             retry.record(answer.error());
+            // An earlier release that does not know the method need not be the leader.
+            if (answer.error() == base::Errc::protocol_error && leader_ == *member)
+                leader_ = (*member + 1) % group_.slots.size();
             if (!retry.may_repeat(answer.error())) {
                 if (!base::outcome_is_unknown(answer.error()))
                     search_->found(); // it was the leader's refusal

@@ -81,9 +81,9 @@ std::string JsonReader::text_of(const json::value& value, std::string_view name)
 base::WallTime JsonReader::time_of(const json::value& value, std::string_view name) {
     const std::string text = text_of(value, name);
     std::tm parts{};
-    std::int64_t ms = 0;
+    int ms = 0;
     if (const char* fraction = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S.", &parts))
-        std::from_chars(fraction, text.data() + std::min<std::size_t>(text.size(), 23), ms);
+        std::from_chars(fraction, text.data() + text.size(), ms);
     const base::WallTime time{::timegm(&parts) * 1'000 + ms};
     if (base::to_iso8601(time) != text) fail(name, "must be a time such as 2026-01-31T12:00:00.000Z");
     return time;

@@ -1,7 +1,11 @@
 #include "roles/change_route.hpp"
 
+#include <bookstore/net/loop.hpp>
+
 namespace bookstore::roles {
 namespace {
+
+constexpr base::Duration first_heartbeat_time = base::milliseconds(200);
 
 shop::ChangeTerms& terms_of(shop::CatalogCommand& command) {
     shop::ChangeTerms* terms = nullptr;
@@ -41,6 +45,11 @@ std::optional<http::Response> set_terms(const ChangePath& path, http::Request& r
 boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Request request,
                                                       record::Parsed<shop::CatalogCommand> command) {
     if (!command.value) co_return http::problem(400, command.problem);
+    // A new frontend learns the level from its first heartbeats. Without it, the entry would lack its author.
+    base::Scheduler& clock = path.context.scheduler;
+    for (const auto until = clock.now() + first_heartbeat_time;
+         path.feature_level() == 0 && clock.now() < until;)
+        co_await net::sleep_until(clock, clock.now() + first_heartbeat_time / 20);
     if (auto refusal = set_terms(path, request, *command.value)) co_return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(*command.value);
     const auto repeat = terms.key.empty() ? cluster::Repeat::if_refused : cluster::Repeat::always;

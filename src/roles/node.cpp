@@ -22,7 +22,10 @@ OpenDisk open_files_in(const storage::DataDirectory& directory, base::Scheduler&
         disk.state = storage::open_sqlite_state(folder, tables);
         disk.snapshots = storage::open_sqlite_snapshots(folder, tables);
         disk.log_worker = base::make_thread_worker(scheduler, group + "-log");
-        disk.state_worker = base::make_thread_worker(scheduler, group + "-state");
+        // Orders and entries are written in bursts of 60 ms, which would delay purchases on a busy host.
+        disk.state_worker =
+            base::make_thread_worker(scheduler, group + "-state",
+                                     group == "order" ? base::Priority::background : base::Priority::normal);
         disk.snapshot_worker =
             base::make_thread_worker(scheduler, group + "-snap", base::Priority::background);
         disk.space = [folder] { return storage::disk_space_at(folder); };

@@ -35,6 +35,7 @@ struct Catalog {
 
     bool is_open() const { return shop.open != ShopRow::Open::no; }
     bool is_waiting() const { return shop.open == ShopRow::Open::waiting; }
+    bool may_be_outdated() const { return is_waiting() && (shop.journal || shop.orders != OrderNumber{}); }
 
     /// Limits of remembered outcomes: see CatalogState::memory_max().
     std::uint64_t memory_max() const { return shop.memory == 0 ? 1u << 30 : shop.memory; }

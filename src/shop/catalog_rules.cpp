@@ -52,6 +52,8 @@ CatalogOutcome decide(Catalog& catalog, const ForgetKeys& forget) {
     catalog.outcomes.forget(Kind::refusal, forget.refusals);
     catalog.outcomes.forget(Kind::change, forget.changes);
     catalog.journal.forget(forget.entries);
+    while (catalog.outcomes.bytes(Kind::change) == 0 && !catalog.former_books.empty())
+        catalog.former_books.erase(catalog.former_books.front().version);
     return Done{};
 }
 
@@ -274,7 +276,10 @@ template <typename Command>
     requires requires(Command command) { command.terms; }
 CatalogOutcome decide(Catalog& catalog, const Command& command) {
     const ChangeTerms& terms = command.terms;
-    if (!catalog.is_open() || (catalog.is_waiting() && catalog.shop.journal)) return NotReady{};
+    // Commands from below the journal's level were decided while the catalog waited, and logs still have
+    // them.
+    const bool may_wait = catalog.shop.journal || terms.author != Author{};
+    if (!catalog.is_open() || (catalog.may_be_outdated() && may_wait)) return NotReady{};
     Entry entry;
     entry.at = terms.author.at == base::WallTime{} ? terms.at : terms.author.at;
     entry.by = terms.author.name;

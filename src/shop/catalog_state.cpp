@@ -113,6 +113,10 @@ bool CatalogState::waits_for_order_number() const {
     return impl_->is_waiting();
 }
 
+bool CatalogState::may_be_outdated() const {
+    return impl_->may_be_outdated();
+}
+
 JournalStatus CatalogState::journal() const {
     const ShopRow& shop = impl_->shop;
     return {shop.journal, shop.opening != ItemId{}, impl_->journal.confirmed(), impl_->journal.head(),

@@ -9,6 +9,7 @@
 namespace bookstore::shop {
 namespace {
 
+constexpr std::size_t confirmed_at_once_max = 5'000; ///< and the rest of a page; more would delay the loop
 constexpr std::size_t stored_page_bytes = 64u << 10;
 constexpr std::size_t waiting_overhead_bytes = 144; ///< the node of the map, and the allocator's part
 
@@ -94,7 +95,8 @@ void Journal::append(Entry& entry) {
 void Journal::confirm(const Cursor& cursor) {
     const WaitingEntry* last = waiting_.find(cursor.number);
     if (last == nullptr || last->hash != cursor.hash) return;
-    while (shop_.confirmed < cursor.number) {
+    const std::size_t left_min = waiting_.size() - std::min(waiting_.size(), confirmed_at_once_max);
+    while (shop_.confirmed < cursor.number && waiting_.size() > left_min) {
         JournalPage page{confirmed()};
         for (std::size_t bytes = 0; bytes < stored_page_bytes && shop_.confirmed < cursor.number;) {
             WaitingEntry row = erase(waiting_.front().number);

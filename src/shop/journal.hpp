@@ -50,7 +50,8 @@ public:
 
     /// Numbers `entry`, unless it has a number, which is above the head.
     void append(Entry& entry);
-    /// Moves the entries up to `cursor` to the disk. Does nothing unless a waiting entry ends there.
+    /// Moves the entries up to `cursor` to the disk, or the first thousands of them. Does nothing unless a
+    /// waiting entry ends there.
     void confirm(const Cursor& cursor);
     /// Removes the newest waiting entry, which exists.
     Entry take_back();

@@ -92,6 +92,17 @@ void enter_unconfirmed_sales(Catalog& catalog) {
     catalog.sales.confirm({OrderNumber{}, catalog.shop.orders});
 }
 
+/// The order group has a journal, so it has every committed sale from before it, and has confirmed those.
+void undo_unconfirmed_sales(Catalog& catalog) {
+    while (!catalog.sales.unconfirmed().empty()) {
+        const Order sale = catalog.sales.unconfirmed().front().order();
+        for (const SoldLine& line : sale.lines)
+            move_stock(catalog, line.item, line.quantity, true);
+        catalog.sales.confirm({sale.number, sale.number});
+        catalog.sales.erase(sale.key);
+    }
+}
+
 void take_over(Catalog& catalog, const StoredEntry& taken) {
     if (catalog.journal.continues_with(taken.cursor())) return catalog.journal.confirm(taken.cursor());
     while (catalog.journal.waiting_count() > 0) {
@@ -170,7 +181,10 @@ CatalogOutcome decide(Catalog& catalog, const TakeOver& take) {
             return InvalidCommand{};
         if (entry.book && entry.book->id == ItemId{}) return InvalidCommand{};
     }
-    if (!std::exchange(catalog.shop.journal, true)) open_all_again(catalog.shop);
+    if (!std::exchange(catalog.shop.journal, true)) {
+        undo_unconfirmed_sales(catalog);
+        open_all_again(catalog.shop);
+    }
     for (const StoredEntry& entry : take.entries)
         take_over(catalog, entry);
     return Done{};

@@ -41,8 +41,14 @@ OrderNumber Sales::forgettable(OrderNumber until, std::size_t limit) const {
 void Sales::add(OrderNumber number, std::string_view key) {
     shop_.orders = std::max(shop_.orders, number);
     const OrderNumber before{shop::number(number) - 1};
-    if (number == OrderNumber{} || key.empty() || !keys_.after(before).empty()) return;
-    if (shop_.open == ShopRow::Open::waiting) erase(key); // it had expired, and was used again
+    if (number == OrderNumber{} || key.empty()) return;
+    if (shop_.open == ShopRow::Open::waiting) { // the entry is taken over
+        if (find(key) == number) return;
+        erase(key); // it had expired, and was used again
+        auto uncommitted = keys_.after(before);
+        for (const SoldKey& other : std::vector(uncommitted.begin(), uncommitted.end()))
+            erase(other);
+    }
     reported_ = std::min(reported_, before);
     insert({number, base::hash64(key)});
     ++new_keys_;

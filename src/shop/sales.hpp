@@ -45,7 +45,7 @@ public:
     /// See CatalogState::forgettable(); 0: none.
     OrderNumber forgettable(OrderNumber until, std::size_t limit) const;
 
-    /// Remembers the key of a sale, unless it is empty or a later sale has one.
+    /// Remembers the key of a sale, unless it is empty. It replaces the keys of this and later numbers.
     void add(OrderNumber number, std::string_view key);
     void erase(std::string_view key);
     /// Without a journal, a sale stays whole until its order is recorded.

@@ -179,11 +179,11 @@ public:
             });
             if constexpr (requires { v.decodable(); }) require(v.decodable());
         } else if constexpr (is_list<T>) {
-            const std::size_t length = in_.count(bytes_min<typename T::value_type>());
+            const std::size_t length = in_.count();
             if (std::cmp_greater(length, rules.max)) return in_.fail();
-            v.resize(length);
-            for (auto& element : v)
-                value(element);
+            v.reserve(std::min(length, reserved_max));
+            while (v.size() < length && !in_.failed())
+                value(v.emplace_back());
         } else if constexpr (is_optional<T>) {
             if (in_.boolean()) value(v.emplace(), rules);
         } else if constexpr (!Number<T>) {
@@ -221,14 +221,7 @@ public:
     }
 
 private:
-    /// Checks the length of a list before its memory is allocated.
-    template <typename T>
-    static constexpr std::size_t bytes_min() {
-        if constexpr (Record<T> && !requires(Decoder& decoder, T& v) { T::code(decoder, v); })
-            return std::max<std::size_t>(1, original_count<T>);
-        else
-            return 1;
-    }
+    static constexpr std::size_t reserved_max = 256; ///< a damaged length may claim any number of elements
 
     void require(bool valid) {
         if (!valid) in_.fail();
@@ -254,8 +247,8 @@ std::string encode(const auto& value) {
     return encoder.take();
 }
 
-/// Errc::corrupt for bytes that encode() does not produce. Uses at most a small multiple of the input's size
-/// in memory, whatever lengths the input claims.
+/// Errc::corrupt for bytes that encode() does not produce. Uses memory only for elements that the input has,
+/// whatever lengths it claims.
 template <typename T>
 base::result<T> decode(std::string_view bytes) {
     T value{};

@@ -120,7 +120,7 @@ public:
     /// Nothing is sold until ContinueOrders or ResumeJournal.
     bool waits_for_order_number() const;
     /// It waits, and the order group may have later entries. Nothing is changed or shown meanwhile.
-    bool may_be_outdated() const { return waits_for_order_number() && journal().started; }
+    bool may_be_outdated() const;
 
     JournalStatus journal() const;
     std::size_t journal_bytes() const; ///< of waiting entries

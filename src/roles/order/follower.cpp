@@ -25,7 +25,11 @@ constexpr std::size_t handed_over_max = 500;
 } // namespace
 
 Follower::Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
-    : context_(context), replica_(replica), catalog_(catalog), reconciler_(context, replica, catalog) {}
+    : context_(context),
+      replica_(replica),
+      catalog_(catalog),
+      reconciler_(context, replica, catalog),
+      pause_(follower_pause) {}
 
 void Follower::stop() {
     stopped_ = true;
@@ -34,7 +38,7 @@ void Follower::stop() {
 
 void Follower::schedule() {
     if (stopped_) return;
-    timer_ = context_.scheduler.after(follower_pause, [this] {
+    timer_ = context_.scheduler.after(std::exchange(pause_, follower_pause), [this] {
         if (replica_.leading()) return net::spawn(context_.executor, "follower", [this] { return run(); });
         // The groups of a new shop raise their feature level meanwhile, and need no reconciler.
         next_reconciliation_ = context_.scheduler.now() + follower_interval;
@@ -50,9 +54,16 @@ awaitable<void> Follower::run() {
             more = more && active();
         }
     } catch (const std::exception& failure) { // the next run is due all the same
-        base::log::error("following the catalog's journal failed", {{"reason", failure.what()}});
+        report(failure.what());
     }
     schedule();
+}
+
+void Follower::report(const std::string& reason) {
+    pause_ = follower_interval;
+    if (const auto others = log_limit_.pass(context_.scheduler.now()))
+        base::log::warning("cannot follow the catalog's journal; will try again",
+                           {{"reason", reason}, {"others", *others}});
 }
 
 bool Follower::active() const {
@@ -87,6 +98,8 @@ awaitable<bool> Follower::step() {
     if (linked) co_return co_await resume(std::move(*catalog)) != shop::EntryNumber{};
     if (catalog->waiting) {
         const auto handed = co_await hand_over(catalog->journal.confirmed);
+        if (!handed && handed.error() == base::Errc::storage_failed)
+            report("this replica cannot read its journal");
         if (handed || handed.error() != base::Errc::not_found) co_return handed.has_value();
     }
     co_return co_await close_gap(std::move(*catalog));
@@ -130,6 +143,7 @@ awaitable<bool> Follower::start_journal(FetchJournalAnswer catalog) {
     const bool started = applied && *std::next(applied->outcomes.begin(), catalog.waiting ? 1 : 0) ==
                                         shop::encode(shop::CatalogOutcome{shop::Done{}});
     if (started) base::log::info("the journal has started");
+    if (!applied && applied.error() == base::Errc::overloaded) report("the catalog refuses to start it");
     co_return started;
 }
 
@@ -162,7 +176,10 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
     if (!found) co_return found.error();
     auto& entries = found->entries;
     if (after != shop::Cursor{}) {
-        if (entries.empty() || entries.front().cursor() != after) co_return base::Errc::not_found;
+        if (entries.empty()) co_return base::Errc::storage_failed;
+        const shop::Entry& first = entries.front().entry;
+        if (first.number != after.number && !first.kept) co_return base::Errc::storage_failed;
+        if (entries.front().cursor() != after) co_return base::Errc::not_found;
         entries.erase(entries.begin());
     }
 
@@ -180,8 +197,17 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
             keys[order.number] = std::move(order.key);
         }
     }
-    for (auto& [entry, hash] : entries)
-        if (entry.type == shop::entry_type::order_placed) entry.key = keys[entry.order];
+    // A disk that has lost rows must not make the catalog skip them. Scrubbing will repair it.
+    shop::EntryNumber before = after.number;
+    for (auto& [entry, hash] : entries) {
+        if (entry.type == shop::entry_type::order_placed) {
+            entry.key = keys[entry.order];
+            if (entry.key.empty()) co_return base::Errc::storage_failed;
+        }
+        if (entry.kept.value_or(shop::EntryNumber{number(entry.number) - 1}) !=
+            std::exchange(before, entry.number))
+            co_return base::Errc::storage_failed;
+    }
     shop::CatalogCommand command = shop::TakeOver{after, std::move(entries)};
     const bool taken = co_await propose(std::move(command));
     co_return taken ? base::result<void>() : base::Errc::outcome_unknown;
@@ -230,7 +256,11 @@ awaitable<bool> Follower::follow(shop::JournalPage page) {
 awaitable<bool> Follower::propose(shop::CatalogCommand command) {
     const auto applied = co_await propose_to(catalog_, catalog_group_methods, shop::encode(command),
                                              deadline(), cluster::Repeat::always);
-    co_return applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Done{}});
+    const bool done = applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Done{}});
+    // Without a leader, the next call waits for one anyway.
+    if (!done && (applied || applied.error() == base::Errc::overloaded))
+        report("the catalog refuses a command");
+    co_return done;
 }
 
 awaitable<base::result<FetchJournalAnswer>> Follower::fetch(shop::Cursor after) {

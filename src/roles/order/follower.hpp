@@ -5,6 +5,8 @@
 /// a restore or a recovery. docs/architecture/journal.md explains the protocol, tests/model/journal.pml
 /// checks it.
 
+#include <bookstore/base/log.hpp>
+
 #include "roles/order/reconciler.hpp"
 
 namespace bookstore::roles::order {
@@ -40,6 +42,8 @@ private:
     boost::asio::awaitable<shop::EntryNumber> resume(FetchJournalAnswer catalog);
     boost::asio::awaitable<base::result<FetchJournalAnswer>> fetch(shop::Cursor after);
 
+    /// Logs a failure that may last, and makes the next pause longer.
+    void report(const std::string& reason);
     /// This replica leads in the term in which the step began.
     bool active() const;
     base::TimePoint deadline() const;
@@ -48,6 +52,8 @@ private:
     OrderReplica& replica_;
     cluster::LeaderClient& catalog_;
     Reconciler reconciler_;
+    base::Duration pause_; ///< before the next run
+    base::LogLimit log_limit_{};
     std::uint64_t term_ = 0;
     shop::Cursor cursor_; ///< of the group, when the step began
     base::TimePoint next_reconciliation_{}, next_confirmation_{};

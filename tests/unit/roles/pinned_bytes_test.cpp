@@ -74,6 +74,24 @@ TEST_CASE("purchases and their answers keep their bytes", "[roles][pinned]") {
     batch.purchases[1].key = "k";
     batch.purchases[1].lines = {{ItemId{4}, 1}};
     pin_message(batch, "02036b657902ac02040106016b010402");
+    batch.purchases[1].expected_total = 5;
+    pin_message(batch, "02036b657902ac02040106016b010402040202010a");
+
+    const shop::Cursor cursor{shop::EntryNumber{11}, 0x0102030405060708};
+    pin_message(FetchJournal{cursor}, "010b0807060504030201");
+    pin_message(
+        FetchJournalAnswer{
+            6, true, shop::OrderNumber{9}, {true, false, {}, cursor, shop::EntryNumber{3}}, {cursor, {"e"}}},
+        "0601090100000000000000000000"
+        "0b0807060504030201"
+        "03"
+        "0b0807060504030201"
+        "010165");
+    pin_message(ReadJournal{shop::EntryNumber{1}, 2, ItemId{3}, shop::OrderNumber{4}, 5}, "0102030405");
+    const ShownEntry shown{
+        shop::EntryNumber{1}, shop::OrderNumber{2}, {ItemId{3}}, shop::EntryNumber{4}, "j"};
+    pin_message(ReadJournalAnswer{{shown}, shop::EntryNumber{5}, shop::EntryNumber{6}},
+                "01010201030104016a0506");
 
     const auto pin_answer = [](base::result<PurchaseAnswer> answer, std::string_view hex) {
         PurchaseAnswers answers;

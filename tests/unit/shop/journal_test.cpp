@@ -273,6 +273,37 @@ TEST_CASE_METHOD(Groups, "entries that were never committed give way to the orde
     CHECK(loaded.digest() == recovered.digest());
 }
 
+TEST_CASE("a catalog from before the journal takes it over, and drops its uncommitted sales",
+          "[shop][journal]") {
+    Groups groups;
+    groups.catalog.apply(buy("committed", 1));
+    groups.follow(groups.catalog);
+    CatalogState recovered;
+    test::open(recovered);
+    recovered.apply(buy("numbered", 2, 5));
+    recovered.apply(buy("unnumbered", 3, 5));
+    recovered.apply(RenumberChanges{0, 1'000});
+    CHECK(is<NotReady>(recovered.apply(Update{ItemId{1}, 1, std::nullopt, {.author = {"", test::noon}}})));
+    recovered.apply(ConfirmSales{groups.orders.recorded({}, 9)});
+
+    groups.take_over(recovered);
+    CHECK(recovered.apply(buy("committed", 1)) == CatalogOutcome{AlreadySold{OrderNumber{1}}});
+    CHECK(groups.orders.last_number() == OrderNumber{1});
+    CHECK(std::get<Sold>(recovered.apply(buy("numbered", 2, 5))).number == OrderNumber{100'000});
+    CHECK(std::get<Sold>(recovered.apply(buy("unnumbered", 3, 5))).number == OrderNumber{100'001});
+    groups.follow(recovered);
+    groups.check_deltas(recovered);
+}
+
+TEST_CASE_METHOD(Groups, "a large confirmation takes several commands", "[shop][journal][limits]") {
+    for (int i = 0; i < 9'000; ++i)
+        catalog.apply(Update{ItemId{1}, 1, std::nullopt});
+    catalog.apply(ConfirmJournal{catalog.journal().head});
+    CHECK(catalog.unconfirmed_count() > 0);
+    catalog.apply(ConfirmJournal{catalog.journal().head});
+    CHECK(catalog.unconfirmed_count() == 0);
+}
+
 TEST_CASE_METHOD(Groups, "after a gap the opened stock makes up for the lost entries", "[shop][journal]") {
     catalog.apply(buy("lost", 1, 2));
     catalog.apply(ConfirmJournal{catalog.journal().head});

@@ -141,6 +141,30 @@ TEST_CASE("a catalog that is behind sells nothing that the order group knows as 
     CHECK(entries[0].kept == shop::EntryNumber{1'208});
 }
 
+TEST_CASE("a catalog takes nothing over from a disk that has lost a row", "[roles][journal]") {
+    JournalShop shop;
+    shop.scheduler.run_for(base::seconds(1));
+    const auto earlier = shop.disks_of(Role::catalog, 0);
+    shop.sell("a", 1);
+    shop.sell("b", 1);
+    shop.scheduler.run_for(base::seconds(5));
+    using shop::OrderState;
+    const auto lost =
+        GENERATE(std::pair(OrderState::journal_table, 7), std::pair(OrderState::journal_table, 8),
+                 std::pair(OrderState::orders_table, 1));
+    auto row = shop.stored_orders(0).written.rows.extract({lost.first, lost.second});
+    REQUIRE_FALSE(row.empty());
+
+    shop.cut_off(Role::order, 0);
+    shop.restart(Role::catalog, 0, &earlier);
+    REQUIRE(shop.propose_to_catalog({encode(shop::CatalogCommand{shop::RenumberChanges{7, 100'000}})}));
+    shop.reconnect(Role::order, 0);
+    CHECK_FALSE(shop.run_until_ready());
+    shop.stored_orders(0).written.rows.insert(std::move(row));
+    REQUIRE(shop.run_until_ready());
+    CHECK(shop.sell("c", 1, 4).result == PurchaseAnswer::Result::out_of_stock);
+}
+
 TEST_CASE("a leader refuses what its group cannot decode", "[roles][levels]") {
     ShopCluster shop(1, 1, std::chrono::hours(24), shop::journal_level - 1);
     REQUIRE(shop.run_until_ready());
@@ -179,8 +203,9 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
     const NodeContext context{config,     shop.scheduler.executor(), shop.scheduler, random, metrics,
                               shop.client};
     // The change gets its author, which needs the journal's level. Then the level turns out to be lower.
-    std::uint64_t level = shop::journal_level;
-    const ChangePath path{context, nullptr, [&] { return level--; }, nullptr};
+    int asked = 0;
+    const ChangePath path{context, nullptr, [&] { return shop::journal_level - (++asked > 2 ? 1 : 0); },
+                          nullptr};
     record::Parsed<shop::CatalogCommand> command{shop::Update{shop::ItemId{1}, 1, std::nullopt}, {}};
     const auto response = test::begin(shop.scheduler, propose_change(path, {}, command));
     REQUIRE(shop.scheduler.run_until([&] { return response->has_value(); }, base::seconds(1)));
