@@ -93,7 +93,7 @@ void set_recovery(Scenario& s, base::Random& random) {
     s.recovered = pick<std::set<cluster::Role>>(random, {{catalog}, {order}, {order}, {catalog, order}});
     s.short_retention = !s.recovered.contains(catalog) && one_in(random, 2);
     s.every(Fault::disk_loss) = {}; // the survivor has the only copy
-    // The order group tells by its wall clock which keys a recovered catalog still needs.
+    // After a recovery, numbers continue at one that the wall clock gives.
     if (s.recovered.contains(catalog)) s.every(Fault::clock_jump) = {};
     s.config.sale_retention = base::seconds(s.short_retention ? 1 : 86'400);
     if (!s.short_retention) return;
