@@ -53,7 +53,7 @@ boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Req
     if (auto refusal = set_terms(path, request, *command.value)) co_return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(*command.value);
     const auto repeat = terms.key.empty() ? cluster::Repeat::if_refused : cluster::Repeat::always;
-    for (;;) {
+    for (bool first = true;; first = false) {
         std::string bytes = shop::encode(*command.value);
         // A leader of an earlier release would put a command into its log that it cannot decode.
         const auto level = record::feature_level_of<shop::CatalogCommand>(bytes).value_or(1);
@@ -67,7 +67,7 @@ boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Req
         }
         const auto outcome = shop::decode_catalog_outcome(applied->outcome);
         if (!outcome) co_return http::problem_from(outcome.error());
-        if (prepare_second_attempt(request, *outcome, terms)) continue;
+        if (first && prepare_second_attempt(request, *outcome, terms)) continue;
 
         auto response = change_response(*outcome, applied->version);
         const auto* updated = std::get_if<shop::Updated>(&*outcome);

@@ -206,7 +206,7 @@ TEST_CASE("a stuck disk does not delay a read of stored rows beyond its deadline
     const auto read = [&group] {
         const auto before = group.scheduler.now();
         const auto rows = begin(group.scheduler,
-                                group.replica(0).read_stored({0, 0, 10}, group.in(base::milliseconds(500))));
+                                group.replica(0).read_stored({1, 0, 10}, group.in(base::milliseconds(500))));
         REQUIRE(group.run([&rows] { return rows->has_value(); }));
         CHECK(group.scheduler.now() - before <= base::milliseconds(500));
         return **rows;

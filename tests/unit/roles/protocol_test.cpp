@@ -81,7 +81,7 @@ TEST_CASE("expected totals follow the purchases of a batch, only if there are an
     const std::string plain("\x02\x01k\x01\x03\x02\x01l\0", 9);
     CHECK(encode(batch) == plain);
     batch.purchases[1].expected_total = 5;
-    CHECK(encode(batch) == plain + std::string("\0\x01\x0a", 3));
+    CHECK(encode(batch) == plain + "\x02\x02\x02\x01\x0a");
     const auto read = decode<Purchases>(encode(batch)).value();
     CHECK_FALSE(read.purchases[0].expected_total);
     CHECK(read.purchases[1].expected_total == 5);

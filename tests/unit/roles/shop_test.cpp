@@ -43,8 +43,10 @@ std::optional<shop::Order> find(ShopCluster& shop, unsigned replica, std::uint64
     return answer->order;
 }
 
-TEST_CASE("a new shop opens, sells, and both sides agree", "[roles][shop]") {
-    ShopCluster shop(1, 1);
+constexpr std::uint64_t without_journal = shop::journal_level - 1;
+
+TEST_CASE("a new shop without a journal opens, sells, and both sides agree", "[roles][shop]") {
+    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
     REQUIRE(shop.run_until_ready());
     const auto answer = shop.buy(0, "k", {line(1, 2), line(4)});
     REQUIRE(answer);
@@ -59,7 +61,7 @@ TEST_CASE("a new shop opens, sells, and both sides agree", "[roles][shop]") {
 }
 
 TEST_CASE("a sale whose order replica died is recorded by the order leader", "[roles][shop]") {
-    ShopCluster shop(1, 1);
+    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
     REQUIRE(shop.run_until_ready());
     const auto sold = sell_only(shop, "orphan", {line(2, 3)});
     REQUIRE(sold);
@@ -84,7 +86,7 @@ TEST_CASE("a sale whose order replica died is recorded by the order leader", "[r
 TEST_CASE("a sale made under a clock that is years wrong is recorded as soon as any other", "[roles][shop]") {
     constexpr std::int64_t year_ms = 365LL * 24 * 3'600 * 1'000;
     const std::int64_t wrong_by_ms = GENERATE(-3 * year_ms, 3 * year_ms);
-    ShopCluster shop(1, 1);
+    ShopCluster shop(1, 1, std::chrono::hours(24), without_journal);
     REQUIRE(shop.run_until_ready());
     REQUIRE(std::holds_alternative<shop::Sold>(sell_only(shop, "orphan", {line(2, 3)}, wrong_by_ms).value()));
     shop.scheduler.run_for(base::seconds(4));

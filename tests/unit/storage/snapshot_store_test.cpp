@@ -417,7 +417,7 @@ TEST_CASE("a snapshot of other tables is refused", "[storage][snapshot]") {
     }
     SECTION("a newer version") {
         Shell(source.directory / "state.db").run("PRAGMA user_version = 99");
-        refused(test_tables, "schema version 2 is newer than this program knows (1)");
+        refused(test_tables, "schema version 99 is newer than this program knows");
     }
 }
 

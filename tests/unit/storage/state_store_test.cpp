@@ -552,7 +552,7 @@ TEST_CASE("a newer schema is refused and not changed", "[storage][schema]") {
     Shell(folder.path() / "state.db").run("PRAGMA user_version = 99");
     const std::string before = read_file(folder.path() / "state.db");
     CHECK_THROWS_WITH(open_sqlite_state(folder.string(), test_tables),
-                      Contains("state.db: schema version 2 is newer than this program knows (1)"));
+                      Contains("state.db: schema version 99 is newer than this program knows"));
     CHECK(read_file(folder.path() / "state.db") == before);
 }
 

@@ -85,8 +85,9 @@ TEST_CASE_METHOD(QueryTest, "a search returns the whole topic in id order", "[ro
     open();
     const auto found = search("ds");
     REQUIRE(found);
-    CHECK(found->body == record::to_json(json::Books{{state_.find(shop::ItemId{1}), state_.find(shop::ItemId{2}),
-                                      state_.find(shop::ItemId{5})}}));
+    CHECK(found->body ==
+          record::to_json(json::Books{
+              {state_.find(shop::ItemId{1}), state_.find(shop::ItemId{2}), state_.find(shop::ItemId{5})}}));
     CHECK(found->tags == Tags{"topic/ds", "item/1", "item/2", "item/5"});
     CHECK(search("none")->body == R"({"books":[]})");
     CHECK(search("none")->tags == Tags{"topic/none"});
