@@ -101,6 +101,7 @@ std::vector<RefusedLine> refused_lines(const std::vector<Line>& lines, const Out
 
 std::vector<RefusedLine> refused_lines(const std::vector<Line>& lines, const UnknownItem& unknown) {
     std::vector<RefusedLine> refused;
+    refused.reserve(lines.size());
     for (const Line& line : lines)
         refused.push_back({line, std::nullopt, line.item == unknown.item});
     return refused;
@@ -108,6 +109,7 @@ std::vector<RefusedLine> refused_lines(const std::vector<Line>& lines, const Unk
 
 std::vector<RefusedLine> refused_lines(const std::vector<Line>& /*lines*/, const TotalChanged& changed) {
     std::vector<RefusedLine> refused;
+    refused.reserve(changed.lines.size());
     for (const SoldLine& line : changed.lines)
         refused.push_back({{line.item, line.quantity}, std::nullopt, false, line.cost});
     return refused;
@@ -260,7 +262,8 @@ CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry) {
     entry.stock = {{book.id, book.stock}};
     entry.book = book;
     publish(catalog, entry);
-    return Updated{*catalog.inventory.find(book.id)};
+    const Book* added = catalog.inventory.find(book.id);
+    return Updated{*added};
 }
 
 /// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.

@@ -55,6 +55,11 @@ public:
         const auto known = known_entries();
         for (const JournalRead& read : seen_.journal_reads) {
             if (seen_.may_have_gap() && seen_.may_be_lost(read.call)) continue;
+            // A frontend serves waiting readers from its memory until it hears of the recovery.
+            constexpr verify::Instant unaware_ns = 2'000'000'000;
+            if (read.waits && seen_.may_have_gap() && !entries_.contains(read.next) &&
+                seen_.may_be_lost(read.call - unaware_ns))
+                continue;
             check_contents(read);
             check_recency(read, known);
         }

@@ -267,7 +267,7 @@ TEST_CASE_METHOD(Groups, "entries that were never committed give way to the orde
     follow(recovered);
     check_deltas(recovered);
     recovered_disk.store(recovered);
-    CHECK(recovered_disk.row(sold_keys_table, 1) != base::Row{});
+    CHECK_FALSE(recovered_disk.row(sold_keys_table, 1).empty());
     CatalogState loaded;
     recovered_disk.load_into(loaded);
     CHECK(loaded.digest() == recovered.digest());

@@ -87,7 +87,7 @@ TEST_CASE("the shop's refusals of a change", "[frontend][admin]") {
         CHECK(patch() == 503);
     }
     SECTION("an outcome that is none") {
-        leader_says(*shop, applied(shop::OutOfStock{}));
+        leader_says(*shop, applied(shop::Done{}));
         CHECK(patch() == 500);
         leader_says(*shop, "?");
         CHECK(patch() == 500);
