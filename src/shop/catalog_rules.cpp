@@ -1,4 +1,4 @@
-// What the commands of the catalog do: a function decide() for each. Those that concern the journal are
+// The effects of the catalog commands: a function decide() for each. Those that concern the journal are
 // in journal_rules.cpp.
 
 #include <algorithm>

@@ -29,7 +29,7 @@ inline constexpr std::uint64_t duration_us_max = 86'400'000'000;
 template <typename T>
 using Integer = std::conditional_t<std::is_enum_v<T>, std::underlying_type<T>, std::type_identity<T>>::type;
 
-/// What encoder and decoder have in common.
+/// The parts that encoder and decoder share.
 class Codec {
 public:
     /// The lowest feature level at which the value can be read.

@@ -165,7 +165,7 @@ std::vector<std::string> differences(const R& one, const R& other) {
 
 // ---- Validation ----
 
-/// What is wrong with a value, as a sentence for the client. Nothing: it is valid.
+/// The fault of a value, as a sentence for the client. Nothing: it is valid.
 using Problem = std::optional<std::string>;
 
 Problem problem_with_number(std::string_view name, std::int64_t number, const Rules& rules);

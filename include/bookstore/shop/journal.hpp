@@ -37,7 +37,7 @@ struct StockDelta {
     bool operator==(const StockDelta&) const = default;
 };
 
-/// What changed. It is enough for a catalog that lacks the entry to make the same change.
+/// The change. It is enough for a catalog that lacks the entry to make the same change.
 struct EntryDetails {
     static constexpr std::int64_t stock_max = 1'000;
 
@@ -125,7 +125,7 @@ struct StoredEntry {
     Cursor cursor() const { return {entry.number, hash}; }
 };
 
-/// Where the catalog's journal stands.
+/// The position of the catalog's journal.
 struct JournalStatus {
     bool started = false;
     bool opening = false; ///< some books have no stock.opened yet

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// What the commands of commands.hpp answer. Alternatives of the variants are only ever appended.
+/// The answers to the commands of commands.hpp. Alternatives of the variants are only ever appended.
 
 #include <variant>
 

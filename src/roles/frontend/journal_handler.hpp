@@ -47,7 +47,7 @@ private:
         ReadJournal wanted; ///< `after` advances over entries that it does not select
         http::Responder responder;
         bool long_poll = false;                 ///< the request has `wait`
-        std::unique_ptr<base::Timer> wait = {}; ///< null: it does not wait, or no longer
+        std::unique_ptr<base::Timer> wait = {}; ///< null unless the request is waiting
         base::TimePoint read_deadline = {};     ///< while it is queued or reads
         bool checked = false;                   ///< `after` is known not to be beyond the journal
         boost::system::error_code failure = {}; ///< why it cannot go on waiting

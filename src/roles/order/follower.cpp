@@ -85,7 +85,7 @@ awaitable<bool> Follower::step() {
     if (linked && (!catalog->page.entries.empty() || !catalog->waiting))
         co_return co_await keep_up(std::move(*catalog));
 
-    // What follows depends on the cursor. An earlier page may still be in the log, so commit something first.
+    // The next steps need the cursor. An earlier page may still be in the log, so commit something first.
     shop::JournalPage nothing{cursor_};
     const bool settled = co_await follow(std::move(nothing));
     if (!settled) co_return false;
