@@ -20,7 +20,7 @@ include(Layers)
 # Folders are layers. NEEDS are the layers that a layer may include; the test `layering` refuses any other include.
 bookstore_layer(base        LIBRARIES OpenSSL::Crypto ICU::uc spdlog::spdlog prometheus-cpp::core PkgConfig::xxhash)
 bookstore_layer(record      NEEDS base LIBRARIES Boost::json)
-bookstore_layer(shop        NEEDS record base)
+bookstore_layer(shop        NEEDS record base LIBRARIES absl::btree)
 bookstore_layer(import      NEEDS shop record base LIBRARIES Boost::json)
 bookstore_layer(verify      NEEDS base LIBRARIES Boost::json)
 bookstore_layer(consensus   NEEDS base)

@@ -23,6 +23,7 @@ Problem problem_with_text(std::string_view name, std::string_view text, const Ru
     while (!text.empty()) {
         const auto character = base::take_code_point(text);
         if (!character) return std::string(name) + " must be valid UTF-8";
+        if (rules.lines && (*character == '\n' || *character == '\r' || *character == '\t')) continue;
         if (*character < 0x20 || (*character >= 0x7f && *character < 0xa0))
             return std::string(name) + " must not contain control characters";
     }

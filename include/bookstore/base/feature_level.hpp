@@ -14,6 +14,7 @@ namespace bookstore::base {
 ///   4: the command HashKeys
 ///   5: the commands SellAtTotal and MatchQuotedKeys; purchases with an expected total
 ///   6: the journal
-inline constexpr std::uint64_t feature_level = 6;
+///   7: details of books, corrections, stock changes and imports
+inline constexpr std::uint64_t feature_level = 7;
 
 } // namespace bookstore::base

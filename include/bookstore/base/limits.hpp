@@ -13,6 +13,7 @@ constexpr std::size_t topic_bytes_max = 100;
 constexpr std::size_t query_bytes_max = 200;  ///< of ?q=
 constexpr std::size_t page_books_max = 1'000; ///< of ?limit=
 constexpr std::size_t page_books_default = 100;
+constexpr std::size_t lookup_books_max = 100; ///< of ?ids= and ?isbn=
 constexpr std::size_t page_topics_max = 1'000;
 constexpr std::size_t page_orders_max = 1'000;
 /// One frame between processes. Checked before memory is allocated.

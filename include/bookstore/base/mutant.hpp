@@ -49,6 +49,8 @@ inline constexpr std::array mutants{
     Mutant{"registers-at-committed", "shop",
            "a registration's fence is the committed, not the proposed index"},
     Mutant{"keeps-topics", "shop", "a new topic does not invalidate the cached list of topics"},
+    Mutant{"keeps-corrected-lists", "shop", "a correction invalidates only the answers that show the book"},
+    Mutant{"ignores-isbn-in-tags", "shop", "a stock change that names an ISBN does not invalidate its book"},
     Mutant{"retries-with-fresh-key", "shop", "a frontend repeats a purchase under another key"},
     Mutant{"takes-copies-again", "shop", "a repeated sale takes copies once more"},
     Mutant{"changes-again", "shop", "a repeated change of a book is made once more"},

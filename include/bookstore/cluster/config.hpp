@@ -83,7 +83,8 @@ struct Config {
     std::filesystem::path file;
     std::filesystem::path data_dir; ///< default /var/lib/bookstored/<role>-<id>
     std::optional<bool> first_start;
-    std::filesystem::path catalog_file;  ///< empty: the default catalogue
+    std::filesystem::path catalog_file; ///< empty: the default catalogue
+    bool empty_catalog = false;         ///< [shop] start-empty: without catalog_file, a new shop has no books
     std::optional<net::Endpoint> listen; ///< [process] listen; port 0: that of this process's replica line
     base::log::Level log_level = base::log::Level::info;
     bool check_only = false;      ///< --check-config
@@ -110,6 +111,9 @@ struct Config {
     std::vector<std::string> allowed_origins;               ///< [frontend] allowed-origins: CORS; {"*"}: all
     std::vector<net::Endpoint> public_addresses;            ///< [frontend] public
     bool public_tls = true;                                 ///< [frontend] public-tls
+    bool public_office = false;                             ///< [frontend] public-office
+    std::vector<std::string> cover_origins;                 ///< [frontend] cover-origins
+    std::size_t upload_bytes_max = 16u << 20;               ///< [frontend] upload-mb
     bool get_buy = true;                                    ///< [frontend] get-buy: GET /buy is served
     std::size_t cache_bytes_max = 64u << 20;                ///< [cache] size-mb
     std::size_t cache_entries_max = 100'000;                ///< [cache] entries

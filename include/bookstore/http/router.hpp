@@ -55,6 +55,7 @@ struct Route {
     /// send GET after a 405.
     bool safe = true;
     bool in_reserve = false; ///< also served on connections over the limit: health checks of a full server
+    std::size_t body_bytes_max = 0; ///< 413 beyond; 0: that of the server
 };
 
 /// What a listener for the public serves of `routes`: the open ones, which ignore credentials there.

@@ -15,6 +15,7 @@
 ///
 /// A field that is never in JSON or in a row needs no name: list(&Sell::key, &Sell::lines).
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -40,8 +41,9 @@ struct Rules {
     bool read_only = false; ///< the shop sets it; a value in a request is ignored
     bool hidden = false;    ///< stored, but not in the API
     bool fixed = false;     ///< a number in 8 bytes instead of a varint
-    bool free_text = false; ///< a text that may have several lines; it is not validated
-    bool binary = false;    ///< the same, with any bytes
+    bool free_text = false; ///< a text that is not validated
+    bool lines = false;     ///< a text that may have line breaks and tabs
+    bool binary = false;    ///< free text with any bytes
     bool indexed = false;   ///< archived rows can be selected by this column
 };
 
@@ -78,6 +80,14 @@ constexpr auto insert(auto fields, auto... more) {
                                                             std::index_sequence<After...>) {
         return list(std::get<Before>(fields)..., more..., std::get<At + After>(fields)...);
     }(std::make_index_sequence<At>(), std::make_index_sequence<std::tuple_size_v<decltype(fields)> - At>());
+}
+
+/// The fields from `First` on, at most `Count`.
+template <std::size_t First, std::size_t Count = SIZE_MAX>
+constexpr auto slice(auto fields) {
+    return [&]<std::size_t... I>(std::index_sequence<I...>) {
+        return list(std::get<First + I>(fields)...);
+    }(std::make_index_sequence<std::min(Count, std::tuple_size_v<decltype(fields)> - First)>());
 }
 
 template <typename T>
@@ -200,5 +210,41 @@ Problem check(const T& value, std::string_view name = {}, const Rules& rules = {
     }
     return problem;
 }
+
+/// Some fields of a record. In JSON it is a merge patch (RFC 7396): null stands for the default of a field
+/// that is Rules::optional.
+template <Record R>
+struct Patch {
+    R values{};
+    std::vector<std::string> members = {}; ///< the names of the fields that count
+    static constexpr auto fields() { return list(&Patch::values, &Patch::members); }
+    bool operator==(const Patch&) const = default;
+
+    bool has(std::string_view name) const { return std::ranges::find(members, name) != members.end(); }
+
+    /// `Target` is `R` or a base of it.
+    template <Record Target>
+    void apply_to(Target& target) const {
+        for_each_field<Target>([&]<typename F>(F) {
+            if (has(F::name)) F::of(target) = F::of(values);
+        });
+    }
+
+    Problem problem() const {
+        Problem found;
+        for_each_field<R>([&]<typename F>(F) {
+            if (!found && has(F::name) && !(F::rules.optional && F::is_default(values)))
+                found = check(F::of(values), F::name, F::rules);
+        });
+        if constexpr (requires { values.problem(); })
+            if (!found) found = values.problem();
+        return found;
+    }
+};
+
+template <typename T>
+inline constexpr bool is_patch = false;
+template <typename R>
+inline constexpr bool is_patch<Patch<R>> = true;
 
 } // namespace bookstore::record

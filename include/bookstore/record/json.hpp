@@ -19,7 +19,15 @@ void append_string(std::string& out, std::string_view text); ///< UTF-8, quoted 
 /// Times are ISO 8601, and an empty std::optional is null unless its field is Rules::optional.
 template <typename T>
 void append_json(std::string& out, const T& value, Hidden hidden = Hidden::left_out) {
-    if constexpr (Record<T>) {
+    if constexpr (is_patch<T>) {
+        char separator = '{';
+        for_each_field<decltype(value.values)>([&]<typename F>(F) {
+            if (!value.has(F::name)) return;
+            append_string(out += std::exchange(separator, ','), F::name);
+            append_json(out += ':', F::of(value.values));
+        });
+        out += separator == '{' ? "{}" : "}";
+    } else if constexpr (Record<T>) {
         char separator = '{';
         for_each_field<T>([&]<typename F>(F) {
             if constexpr (!F::name.empty()) {

@@ -16,7 +16,7 @@ enum class Source : bool {
     /// A client's request. An unknown member is an error, because it is probably misspelt, and so is a
     /// missing or invalid one. Texts are normalised (base::normalise()), so state machines cannot read these.
     request,
-    /// What a program of this project wrote, of any version: a response, or a stored value.
+    /// A response or a stored value, written by any version of this project's programs.
     own,
 };
 
@@ -31,7 +31,9 @@ public:
     /// `name`: of the member that `json` is or belongs to; empty for the whole body.
     template <typename T>
     void read(const boost::json::value& json, T& into, std::string_view name = {}, const Rules& rules = {}) {
-        if constexpr (Record<T>) {
+        if constexpr (is_patch<T>) {
+            if (const auto* object = object_of(json, name)) read_members(*object, into.values, &into.members);
+        } else if constexpr (Record<T>) {
             if (const auto* object = object_of(json, name)) read_members(*object, into);
         } else if constexpr (is_list<T>) {
             if (!json.is_array()) return fail(name, "must be an array");
@@ -54,20 +56,27 @@ public:
     const Problem& problem() const { return problem_; }
 
 private:
+    /// `given`: of a Patch. A record may define tidy() to bring a request's values into their standard form.
     template <Record R>
-    void read_members(const boost::json::object& object, R& into) {
+    void read_members(const boost::json::object& object, R& into, std::vector<std::string>* given = nullptr) {
         std::array<std::string_view, field_count<R>> names{};
         for_each_field<R>([&]<typename F>(F) { names[F::index] = F::rules.hidden ? "" : F::name; });
         if (source_ == Source::request) allow_only(object, names);
         for_each_field<R>([&]<typename F>(F) {
             if constexpr (!F::name.empty()) {
+                const auto* member = object.if_contains(F::name);
+                if (member != nullptr && given != nullptr) given->emplace_back(F::name);
                 if (source_ == Source::request && (F::rules.read_only || F::rules.hidden)) return;
-                if (const auto* member = object.if_contains(F::name))
+                if (member == nullptr) {
+                    if (given == nullptr && !F::rules.optional && !is_optional<typename F::Type>)
+                        fail(F::name, "is missing");
+                } else if (given == nullptr || !F::rules.optional || !member->is_null()) {
                     read(*member, F::of(into), F::name, F::rules);
-                else if (!F::rules.optional && !is_optional<typename F::Type>)
-                    fail(F::name, "is missing");
+                }
             }
         });
+        if constexpr (requires { into.tidy(); })
+            if (source_ == Source::request) into.tidy();
     }
 
     const boost::json::object* object_of(const boost::json::value& json, std::string_view name);

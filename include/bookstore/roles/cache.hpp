@@ -26,6 +26,9 @@ using Tag = std::string;
 Tag item_tag(shop::ItemId item);
 Tag topic_tag(std::string_view topic);
 Tag new_books_tag();
+/// "all": every response depends on it without naming it. A correction can move a book into lists and
+/// searches that do not show it yet.
+Tag all_tag();
 
 /// Collects the tags that commands may affect, before they are proposed: those of every item and book in
 /// them. `state` may be behind the log. A command for an unknown item therefore affects "new" besides the
@@ -39,7 +42,7 @@ public:
         : state_(state), topics_current_(topics_current) {}
 
     void add(const shop::CatalogCommand& command);
-    /// A command may add a book, or change its title or topic.
+    /// A command may add a book, or change where it is found.
     bool places_books() const { return places_books_; }
     /// Returns each tag once. Empty when readers cannot see a difference. Call it last.
     std::vector<Tag> take();

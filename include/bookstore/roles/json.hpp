@@ -11,21 +11,37 @@
 
 namespace bookstore::roles::json {
 
-using record::append_string;
 using record::field;
 using record::list;
 
 /// /search and /lookup.
 struct Books {
-    std::vector<const shop::Book*> books;
+    std::vector<shop::OriginalBook> books;
     static constexpr auto fields() { return list(field("books", &Books::books)); }
 };
 
+/// /v1/books?ids= and ?isbn=.
+struct FoundBooks {
+    std::vector<shop::Book> books;
+    static constexpr auto fields() { return list(field("books", &FoundBooks::books)); }
+};
+
 struct BookPage {
-    std::vector<const shop::Book*> books;
+    std::vector<shop::Book> books;
     std::optional<std::uint64_t> next;
     static constexpr auto fields() {
         return list(field("books", &BookPage::books), field("next", &BookPage::next));
+    }
+};
+
+/// A page that is not sorted by id.
+struct SortedPage {
+    std::vector<shop::Book> books;
+    std::optional<std::string> next;
+    std::string corrected = {}; ///< the words that were searched instead of the given ones
+    static constexpr auto fields() {
+        return list(field("books", &SortedPage::books), field("next", &SortedPage::next),
+                    field("corrected", &SortedPage::corrected, {.optional = true}));
     }
 };
 

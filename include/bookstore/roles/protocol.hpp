@@ -44,6 +44,8 @@ inline constexpr rpc::Method invalidate{0x1003};
 inline constexpr rpc::Method new_leader{0x1004};
 // order replica → catalog leader: FetchJournal → FetchJournalAnswer
 inline constexpr rpc::Method fetch_journal{0x1005};
+// frontend → catalog leader: shop::CatalogCommand with ImportBooks → shop::CatalogOutcome
+inline constexpr rpc::Method preview_import{0x1006};
 // frontend → any order replica: Purchases → PurchaseAnswers
 inline constexpr rpc::Method purchase{0x2000};
 // frontend → any order replica: FindOrderRequest → FindOrderAnswer
@@ -60,25 +62,45 @@ struct Query {
         book,   ///< the book itself            /v1/books/{id}; 404 when there is none
         page,   ///< {"books": [...], "next":}  /v1/books
         topics, ///< {"topics": [...], "next":} /v1/topics
+        books,  ///< {"books": [...]}           /v1/books?ids= and ?isbn=
     };
+    enum class Sort : std::uint8_t { id, relevance, title, price, newest };
+
     Shape shape = Shape::lookup;
-    std::uint64_t item = 0;            ///< lookup, book
-    std::optional<std::string> topic;  ///< search, page; topics: those behind this one
-    std::optional<std::string> words;  ///< page: full-text search over the titles
-    std::uint64_t after = 0;           ///< page: ids above this one
-    std::uint64_t limit = 0;           ///< page: 1 to limits::page_books_max; topics: to page_topics_max
-    std::uint64_t minimum_version = 0; ///< the fence: do not answer from an older state; not in the key
+    std::uint64_t item = 0;              ///< lookup, book
+    std::optional<std::string> topic;    ///< search, page; topics: those behind this one
+    std::optional<std::string> words;    ///< page: full-text search
+    std::uint64_t after = 0;             ///< page: ids above this one
+    std::uint64_t limit = 0;             ///< page: 1 to limits::page_books_max; topics: to page_topics_max
+    std::uint64_t minimum_version = 0;   ///< the fence: do not answer from an older state; not in the key
+    std::vector<std::uint64_t> ids = {}; ///< books
+    std::vector<std::string> isbns = {}; ///< books: 13 digits each
+    Sort sort = Sort::id;                ///< page
+    std::string cursor = {};             ///< page: the `next` of the page before, unless sorted by id
+    bool in_stock = false;               ///< page: only books with copies
+    bool unlisted = false;               ///< page: the unlisted books instead of the listed ones
+    std::optional<std::int64_t> stock_max = {}; ///< page: only books with at most this many copies
 
     /// The lowest feature level at which the catalog group can answer this query.
-    std::uint64_t feature_level() const { return shape == Shape::topics ? 2 : 1; }
+    std::uint64_t feature_level() const;
+    /// False when a sale or a new price of a book that the answer does not show can change it, or when only
+    /// the staff may see it. tags() must then be "new" alone, which has the highest fence.
+    bool is_cacheable() const { return !in_stock && !unlisted && !stock_max && sort != Sort::price; }
     std::string cache_key() const;
     /// The tags that are known before the answer is; they give a miss its fence. The answer also depends on
     /// the books that it shows. A write to one of those raises the fence of its topic too, or by "new" every
     /// fence, so an answer at these fences may be shown. Whether it may be cached depends on its own tags.
     std::vector<Tag> tags() const;
     static constexpr auto fields() {
-        return list(field(&Query::shape, {.max = static_cast<int>(Shape::topics)}), &Query::item,
-                    &Query::topic, &Query::words, &Query::after, &Query::limit, &Query::minimum_version);
+        constexpr record::Rules added{.since = shop::details_level};
+        constexpr record::Rules lookups{.max = base::limits::lookup_books_max, .since = shop::details_level};
+        return list(
+            field(&Query::shape, {.max = static_cast<int>(Shape::books)}), &Query::item, &Query::topic,
+            &Query::words, &Query::after, &Query::limit, &Query::minimum_version, field(&Query::ids, lookups),
+            field(&Query::isbns, lookups),
+            field(&Query::sort, {.max = static_cast<int>(Sort::newest), .since = shop::details_level}),
+            field(&Query::cursor, added), field(&Query::in_stock, added), field(&Query::unlisted, added),
+            field(&Query::stock_max, added));
     }
 };
 
@@ -128,9 +150,12 @@ struct Invalidation {
     std::uint64_t index = 0;   ///< of the write
     std::uint64_t session = 0; ///< of the lease; a frontend with another session answers not_ready
     std::vector<Tag> tags;
+    /// `tags` has "all". A frontend that does not know this tag cannot decode the message, and loses its
+    /// lease.
+    bool has_all = false;
     static constexpr auto fields() {
         return list(&Invalidation::term, &Invalidation::index, field(&Invalidation::session, {.fixed = true}),
-                    &Invalidation::tags);
+                    &Invalidation::tags, field(&Invalidation::has_all, {.since = shop::details_level}));
     }
 };
 struct InvalidationAnswer {

@@ -34,10 +34,20 @@ inline constexpr std::int64_t amount_max = 10'000'000'000;
 
 inline constexpr record::Rules item_rules{.min = 1};
 inline constexpr record::Rules amount_rules{.min = 0, .max = amount_max};
+inline constexpr record::Rules delta_rules{.min = -amount_max, .max = amount_max, .optional = true};
 inline constexpr record::Rules title_rules{.min = 1, .max = base::limits::title_bytes_max};
 inline constexpr record::Rules topic_rules{.min = 1, .max = base::limits::topic_bytes_max};
 
+/// The feature level of the members after `version`, and of the commands that correct and import books.
+inline constexpr std::uint64_t details_level = 7;
+
+/// The 13 digits of an ISBN-10 or ISBN-13, which may have hyphens and blanks. Nothing unless its check digit
+/// is right.
+std::optional<std::string> parse_isbn(std::string_view text);
+
 struct Book {
+    static constexpr std::size_t authors_bytes_max = 2'000; ///< all names together
+
     ItemId id{}; ///< 0 in a new book: the next free one
     std::string title;
     std::string topic;
@@ -46,14 +56,84 @@ struct Book {
     /// Number of the latest change to this book; the API's `version`. The catalogue numbers all changes in
     /// rising order and never reuses a number.
     std::uint64_t change_number = 0;
+    bool listed = true;           ///< false: in no list or search, and not for sale
+    std::string description = {}; ///< only the disk has it: see CatalogState::description()
+    std::string isbn = {};        ///< 13 digits; unique together with `variant`
+    std::vector<std::string> authors = {};
+    std::string variant = {};
+    std::string publisher = {};
+    std::string published = {}; ///< YYYY, YYYY-MM or YYYY-MM-DD
+    std::string cover = {};     ///< an http or https URL
+    std::string tax_class = {};
+
     static constexpr auto fields() {
-        return list(field("id", &Book::id, {.min = 1, .optional = true}),
-                    field("title", &Book::title, title_rules), field("topic", &Book::topic, topic_rules),
-                    field("cost", &Book::cost, amount_rules), field("stock", &Book::stock, amount_rules),
-                    field("version", &Book::change_number, {.read_only = true}));
+        constexpr auto detail = [](std::int64_t max, bool lines = false) {
+            return record::Rules{.max = max, .since = details_level, .optional = true, .lines = lines};
+        };
+        return list(
+            field("id", &Book::id, {.min = 1, .optional = true}), field("title", &Book::title, title_rules),
+            field("topic", &Book::topic, topic_rules), field("cost", &Book::cost, amount_rules),
+            field("stock", &Book::stock, amount_rules),
+            field("version", &Book::change_number, {.read_only = true}),
+            field("listed", &Book::listed, detail(1)),
+            field("description", &Book::description, detail(20'000, true)),
+            field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
+            field("variant", &Book::variant, detail(100)), field("publisher", &Book::publisher, detail(200)),
+            field("published", &Book::published, detail(10)), field("cover", &Book::cover, detail(500)),
+            field("tax_class", &Book::tax_class, detail(50)));
     }
     auto operator<=>(const Book&) const = default;
+
+    /// Turns a valid ISBN into its 13 digits.
+    void tidy();
+    record::Problem problem() const;
 };
+
+/// A book with the members that the original routes show.
+struct OriginalBook : Book {
+    static constexpr auto fields() { return record::slice<0, record::original_count<Book>>(Book::fields()); }
+};
+
+/// A book in the catalog's memory and in its table. It takes about half the memory of a Book.
+struct StoredBook {
+    ItemId id{};
+    std::string title;
+    std::string topic;
+    std::int64_t cost = 0;
+    std::int64_t stock = 0;
+    std::int64_t sold = 0;     ///< copies sold ever
+    std::int64_t received = 0; ///< sum of the initial stock and all stock changes
+    std::uint64_t change_number = 0;
+    std::uint64_t isbn = 0;             ///< 0: none
+    std::string details = {};           ///< JSON of the members of Book after `isbn`; empty: it has none
+    std::uint64_t description_hash = 0; ///< 0: it has no description
+    bool unlisted = false;
+
+    static constexpr auto fields() {
+        using B = StoredBook;
+        constexpr record::Rules added{.since = details_level};
+        return list(field("id", &B::id, item_rules), field("title", &B::title, title_rules),
+                    field("topic", &B::topic, topic_rules), field("cost", &B::cost, amount_rules),
+                    field("stock", &B::stock, amount_rules),
+                    field("sold", &B::sold, {.min = 0, .max = INT64_MAX - amount_max}),
+                    field("received", &B::received),
+                    field("version", &B::change_number, {.min = 1, .max = change_number_max}),
+                    field("isbn", &B::isbn, added), field("details", &B::details, added),
+                    field("description_hash", &B::description_hash, added),
+                    field("unlisted", &B::unlisted, added));
+    }
+    bool operator==(const StoredBook&) const = default;
+    record::Problem problem() const;
+
+    /// Leaves `sold`, `received` and `description_hash` 0.
+    static StoredBook of(const Book& book);
+    /// Without the description. Takes about a microsecond for a book with details. Throws std::runtime_error
+    /// when `details` is invalid.
+    Book book() const;
+};
+
+/// StoredBook::description_hash of a text.
+std::uint64_t description_hash(std::string_view description);
 
 /// The seven books of the original system: ids 1 to 7, five copies each.
 std::vector<Book> default_catalog();

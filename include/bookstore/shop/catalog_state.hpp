@@ -20,9 +20,13 @@ namespace bookstore::shop {
 class InventoryObserver {
 public:
     virtual ~InventoryObserver() = default;
-    /// A command or load() added `book`. A book whose title or topic changes is removed, and added again.
-    virtual void book_added(const Book& book) = 0;
-    virtual void book_removed(const Book& book) = 0;
+    /// A command or load() added `book`. A book whose title, topic, ISBN, details or listing changes is
+    /// removed, and added again. Its address stays the same until inventory_cleared().
+    virtual void book_added(const StoredBook& book) = 0;
+    /// `book` is as it was added, but for its numbers.
+    virtual void book_removed(const StoredBook& book) = 0;
+    /// The cost has changed, and the book was not removed for it.
+    virtual void cost_changed(const StoredBook& /*book*/, std::int64_t /*former*/) {}
     /// All books were removed. Returns the observer's old data, like StateMachine::clear().
     virtual std::shared_ptr<void> inventory_cleared() = 0;
 };
@@ -38,6 +42,7 @@ enum CatalogTable : std::uint8_t {
     waiting_entries_table,
     confirmed_entries_table,
     former_books_table,
+    descriptions_table,
 };
 
 struct Catalog;
@@ -46,8 +51,11 @@ struct Catalog;
 /// O(log n) time for each line, key and book in it.
 ///
 /// Tables, which operators read with sqlite3:
-///   books(id, title, topic, cost, stock, sold, received, version)
-///       received = stock + sold, counted separately as a check
+///   books(id, title, topic, cost, stock, sold, received, version, isbn, details, description_hash, unlisted)
+///       received = stock + sold, counted separately as a check. `details` is JSON. The columns after
+///       `version` appear with the first book that needs them.
+///   descriptions(id, description)
+///       on disk only; the digest covers them through description_hash
 ///   sales(number, key, at, total, lines)
 ///       sales before the journal whose order is perhaps not recorded yet, by its number. `lines` has a line
 ///       of text per item, e.g. "3 x 2 @ 300 Xen and the Art of Surviving Graduate School" (item x quantity @
@@ -102,14 +110,24 @@ public:
     bool open() const;               ///< the first catalogue is complete
     std::uint64_t next_part() const; ///< the LoadCatalog::part expected next
     std::size_t size() const;        ///< number of books
-    const Book* find(ItemId item) const;
+    const StoredBook* find(ItemId item) const;
+    /// The books with this ISBN of 13 digits, listed or not, by id.
+    std::vector<const StoredBook*> with_isbn(std::string_view isbn) const;
+    /// The description of a book that the store perhaps does not have yet. Otherwise it is the row of the
+    /// book in descriptions_table, if that matches StoredBook::description_hash.
+    const std::string* description(ItemId item) const;
     std::uint64_t last_change() const;    ///< last change number used
     std::int64_t sold(ItemId item) const; ///< copies sold ever; 0 for an unknown item
+    /// The outcome of `import` if each book were its only one.
+    CatalogOutcome preview(const ImportBooks& import) const;
 
-    /// At most `limit` books with ids above `after`, by id; of all topics or of one.
-    std::vector<const Book*> page(std::optional<std::string_view> topic, ItemId after,
-                                  std::size_t limit) const;
-    /// At most `limit` topics of books that sort after `after`, in the order of their bytes.
+    /// At most `limit` listed books with ids above `after`, by id; of all topics or of one.
+    std::vector<const StoredBook*> page(std::optional<std::string_view> topic, ItemId after,
+                                        std::size_t limit) const;
+    std::vector<const StoredBook*> unlisted(ItemId after, std::size_t limit) const;
+    /// Listed or not.
+    std::vector<const StoredBook*> all(ItemId after, std::size_t limit) const;
+    /// At most `limit` topics of listed books that sort after `after`, in the order of their bytes.
     std::vector<std::string_view> topics(std::string_view after, std::size_t limit) const;
 
     /// At most `limit` sales with numbers up to `until` whose orders are perhaps not recorded yet, by number.

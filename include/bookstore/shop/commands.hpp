@@ -58,7 +58,7 @@ struct SellAtTotal {
     bool operator==(const SellAtTotal&) const = default;
 };
 
-/// Who asked for a change, and when: for its entry in the journal.
+/// The administrator and the time of a change, for its entry in the journal.
 struct Author {
     std::string name; ///< empty: no administrator is configured
     base::WallTime at{};
@@ -117,6 +117,98 @@ struct AddBook {
     static constexpr auto fields() { return list(&AddBook::book, &AddBook::terms); }
 
     bool operator==(const AddBook&) const = default;
+};
+
+/// The members of PATCH /v1/books/{id}.
+struct BookEdit : Book {
+    std::optional<std::int64_t> delta = {}; ///< added to the stock
+    static constexpr auto fields() {
+        return std::tuple_cat(list(field("delta", &BookEdit::delta, delta_rules)), Book::fields());
+    }
+    bool operator==(const BookEdit&) const = default;
+};
+
+/// Corrects members of a book.
+struct EditBook {
+    static constexpr std::uint64_t feature_level = details_level;
+
+    ItemId item{};
+    record::Patch<BookEdit> patch;
+    std::optional<std::vector<std::uint64_t>> expected = {}; ///< as ChangeTerms::expected
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        return list(&EditBook::item, &EditBook::patch, &EditBook::expected, &EditBook::terms);
+    }
+    bool operator==(const EditBook&) const = default;
+    record::Problem problem() const;
+};
+
+/// Names a book by `item`, or by `isbn` and `variant`, and has either `delta` or `counted`.
+struct StockChange {
+    ItemId item{};
+    std::string isbn = {};
+    std::string variant = {}; ///< may be left out while only one book has the ISBN
+    std::optional<std::int64_t> delta = {};
+    std::optional<std::int64_t> counted = {}; ///< copies on the shelf
+    static constexpr auto fields() {
+        using C = StockChange;
+        return list(field("item", &C::item, {.min = 1, .optional = true}),
+                    field("isbn", &C::isbn, {.max = 32, .optional = true}),
+                    field("variant", &C::variant, {.max = 100, .optional = true}),
+                    field("delta", &C::delta, delta_rules),
+                    field("counted", &C::counted, {.min = 0, .max = amount_max, .optional = true}));
+    }
+    bool operator==(const StockChange&) const = default;
+    void tidy();
+    record::Problem problem() const;
+};
+
+/// Makes all changes, in their order, or none.
+struct ChangeStock {
+    static constexpr std::uint64_t feature_level = details_level;
+    static constexpr std::int64_t changes_max = 500;
+
+    std::string reason;
+    std::vector<StockChange> changes;
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        return list(field("reason", &ChangeStock::reason, {.max = 200, .optional = true}),
+                    field("changes", &ChangeStock::changes, {.min = 1, .max = changes_max}),
+                    &ChangeStock::terms);
+    }
+    bool operator==(const ChangeStock&) const = default;
+};
+
+/// A row of a file.
+struct ImportedBook : Book {
+    ItemId new_id{}; ///< the id if the book is new and this id is free; it does not identify the book
+    static constexpr auto fields() {
+        return std::tuple_cat(list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})),
+                              Book::fields());
+    }
+    bool operator==(const ImportedBook&) const = default;
+};
+
+/// Adds the books that the shop does not have, one after the other. A book is recognised by its id, else by
+/// ISBN and variant, else by title, authors and variant. A repetition therefore adds nothing.
+struct ImportBooks {
+    static constexpr std::uint64_t feature_level = details_level;
+    static constexpr std::int64_t books_max = 500;
+    static constexpr std::size_t json_bytes_max = 512u << 10; ///< of a request; its command then fits the log
+
+    std::vector<record::Patch<ImportedBook>> books;
+    record::Patch<Book> defaults = {}; ///< for members that a new book lacks
+    bool update = false;               ///< known books take the given members, except `stock`
+    bool update_stock = false;         ///< known books take the given `stock`
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using I = ImportBooks;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("books", &I::books, {.min = 1, .max = books_max}),
+                    field("defaults", &I::defaults, optional), field("update", &I::update, optional),
+                    field("update_stock", &I::update_stock, optional), &I::terms);
+    }
+    bool operator==(const ImportBooks&) const = default;
 };
 
 /// The order group has recorded the orders with these numbers.
@@ -259,7 +351,7 @@ struct ResumeJournal {
 using CatalogCommand =
     std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory, RenumberChanges,
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
-                 ConfirmJournal, TakeOver, ResumeJournal>;
+                 ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks>;
 
 // ---- Commands of the order group ----
 

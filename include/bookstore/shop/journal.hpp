@@ -44,22 +44,27 @@ struct EntryDetails {
     std::optional<std::int64_t> total; ///< of the order
     std::string by;                    ///< the administrator
     std::vector<StockDelta> stock;     ///< each item once
-    std::optional<Book> book;          ///< after the change; absent when only its stock changed
-    std::vector<std::string> changed;  ///< members of `book`
-    std::optional<EntryNumber> kept;   ///< of shop.restored: the entry before it
-    std::string key;                   ///< idempotency key
-    std::uint64_t request = 0;         ///< hash of a change that has a key
-    std::vector<SoldLine> lines;       ///< of a new order
+    /// After the change; absent when only its stock changed. Has the description only if that is new.
+    std::optional<Book> book;
+    std::vector<std::string> changed; ///< members of `book`
+    std::optional<EntryNumber> kept;  ///< of shop.restored: the entry before it
+    std::string key;                  ///< idempotency key
+    std::uint64_t request = 0;        ///< hash of a change that has a key
+    std::vector<SoldLine> lines;      ///< of a new order
+    std::string reason;               ///< of a stock change
+    bool of_several = false;          ///< made by ChangeStock, which is answered with a list
 
     static constexpr auto fields() {
         using E = EntryDetails;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
-        return list(field("total", &E::total, optional),
-                    field("by", &E::by, {.optional = true, .free_text = true}),
-                    field("stock", &E::stock, {.max = stock_max}), field("book", &E::book, optional),
-                    field("changed", &E::changed, optional), field("kept", &E::kept, optional),
-                    field("key", &E::key, hidden), field("request", &E::request, hidden),
-                    field("lines", &E::lines, {.max = lines_rules.max, .optional = true, .hidden = true}));
+        return list(
+            field("total", &E::total, optional), field("by", &E::by, {.optional = true, .free_text = true}),
+            field("stock", &E::stock, {.max = stock_max}), field("book", &E::book, optional),
+            field("changed", &E::changed, optional), field("kept", &E::kept, optional),
+            field("key", &E::key, hidden), field("request", &E::request, hidden),
+            field("lines", &E::lines, {.max = lines_rules.max, .optional = true, .hidden = true}),
+            field("reason", &E::reason, {.since = details_level, .optional = true}),
+            field("of_several", &E::of_several, {.since = details_level, .optional = true, .hidden = true}));
     }
     bool operator==(const EntryDetails&) const = default;
 };

@@ -100,10 +100,13 @@ struct TotalChanged {
                     "Idempotency-Key."};
     }
 };
-/// The book after the change.
+/// The book after the change, without its description.
 struct Updated {
     Book book;
-    static constexpr auto fields() { return list(&Updated::book); }
+    bool described = false; ///< the book has a description
+    static constexpr auto fields() {
+        return list(&Updated::book, field(&Updated::described, {.since = details_level}));
+    }
 
     bool operator==(const Updated&) const = default;
 };
@@ -155,10 +158,81 @@ struct ConditionFailed {
                     ", which If-Match or If-None-Match rules out; nothing was changed. Read the book again."};
     }
 };
+/// Another book has this ISBN and variant.
+struct IsbnTaken {
+    ItemId item{};
+    static constexpr auto fields() { return list(field("item", &IsbnTaken::item)); }
+    bool operator==(const IsbnTaken&) const = default;
+    Refusal refusal() const {
+        return {
+            409, "isbn-taken",
+            "Item " + std::to_string(number(item)) +
+                " has this ISBN and variant already. Change that book, or give this one another variant."};
+    }
+};
+/// A stock change names an ISBN that no book has, or that several have.
+struct UnknownIsbn {
+    std::string isbn;
+    bool ambiguous = false;
+    static constexpr auto fields() {
+        return list(field("isbn", &UnknownIsbn::isbn), &UnknownIsbn::ambiguous);
+    }
+    bool operator==(const UnknownIsbn&) const = default;
+    Refusal refusal() const {
+        if (ambiguous)
+            return {409, "ambiguous-isbn",
+                    "Several books have the ISBN " + isbn + "; nothing was changed. Name the variant."};
+        return {404, "unknown-item", "There is no book with the ISBN " + isbn + " and this variant."};
+    }
+};
+/// The books after ChangeStock, each once.
+struct StockChanged {
+    std::vector<Book> books;
+    static constexpr auto fields() { return list(field("books", &StockChanged::books)); }
+    bool operator==(const StockChanged&) const = default;
+};
+/// Nothing changed: the stock of these books would fall below zero.
+struct StockShort {
+    std::vector<Shortage> items;
+    static constexpr auto fields() { return list(field("short", &StockShort::items)); }
+    bool operator==(const StockShort&) const = default;
+    Refusal refusal() const {
+        return {409, "out-of-stock", "A stock would fall below zero; nothing was changed."};
+    }
+};
+
+namespace import_result {
+inline constexpr std::string_view added = "added";
+inline constexpr std::string_view same = "same";
+inline constexpr std::string_view differs = "differs"; ///< the shop keeps its own values
+inline constexpr std::string_view updated = "updated";
+inline constexpr std::string_view refused = "refused";
+} // namespace import_result
+
+struct ImportResult {
+    std::string result;                    ///< an import_result
+    ItemId item{};                         ///< 0 in a preview of a new book, and in most refusals
+    std::vector<std::string> changed = {}; ///< differs, updated: the members
+    std::string problem = {};              ///< refused: the reason
+    static constexpr auto fields() {
+        using R = ImportResult;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("result", &R::result), field("item", &R::item, optional),
+                    field("changed", &R::changed, optional), field("problem", &R::problem, optional));
+    }
+    bool operator==(const ImportResult&) const = default;
+};
+/// One result for each book of ImportBooks, in their order.
+struct Imported {
+    std::vector<ImportResult> results;
+    static constexpr auto fields() { return list(field("results", &Imported::results)); }
+    bool operator==(const Imported&) const = default;
+};
 
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
-                 InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged>;
+                 InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
+                 StockChanged, StockShort, Imported>;
 using OrderOutcome = std::variant<Done, InvalidCommand>;
 
 } // namespace bookstore::shop
