@@ -1,12 +1,7 @@
 #pragma once
 /// \file
-/// Reads files of books for `bookstored --catalog-file` and `bookstorectl import`: CSV as spreadsheets, tills
-/// and pandas write it, or JSON objects.
-///
-/// Columns (JSON members) are found by name, in any case and order. They are the texts and numbers among the
-/// fields of shop::Book. The cost is either `cost` in the smallest currency unit, or `price`, e.g. 12.50 or
-/// 12,50. Whole numbers may be written as 5.0. One thread at a time. Memory use does not depend on the file's
-/// size.
+/// Reads files of books (CSV, JSON, xlsx and ONIX, recognised by their content), and writes CSV that reads
+/// back unchanged. docs/import.md describes the formats, columns and limits. One thread at a time.
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -19,6 +14,7 @@
 #include <vector>
 
 #include <bookstore/shop/book.hpp>
+#include <bookstore/shop/commands.hpp>
 
 namespace bookstore::shop {
 
@@ -26,6 +22,11 @@ namespace bookstore::shop {
 class CatalogFileError : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
+
+    /// The fields that the file lacks and that a default can give: "topic", "price". what() names the option.
+    std::vector<std::string> missing;
+    /// The likely encoding of a file that is not UTF-8, for CatalogFileOptions::encoding. Else empty.
+    std::string encoding;
 };
 
 /// Reads at most `size` bytes into `buffer` and returns their number; 0 at the end. Throws CatalogFileError.
@@ -45,9 +46,14 @@ struct CatalogFileOptions {
     /// Maps a field to the value of empty cells, written as in a cell. Not for id and title.
     std::map<std::string, std::string> defaults;
     /// Numbers books without an id, beginning here and continuing after the highest id so far. If not set,
-    /// each book needs an id.
+    /// such books keep the id 0.
     std::optional<std::uint64_t> first_id;
     int decimals = 2; ///< of the shop's currency
+    /// The shop's ISO 4217 code. It selects among the prices of ONIX, and prices that are marked with another
+    /// currency are refused. Empty: unknown.
+    std::string currency;
+    /// The file is a list of changes: a row only needs an id, an ISBN or a title.
+    bool partial = false;
 };
 
 struct RowProblem {
@@ -64,11 +70,17 @@ struct BookRow {
     std::uint64_t line = 0;
     Book book;                        ///< normalised and valid if there are no problems
     std::vector<RowProblem> problems; ///< all problems of this row
+    /// The names of the fields of Book that the row itself gives ("cost" also for a price). Empty cells give
+    /// nothing. Defaults and numbered ids are only in `book`.
+    std::vector<std::string> members;
 };
+
+/// The row for shop::ImportBooks: its `members`, and a numbered id as `new_id`.
+record::Patch<ImportedBook> to_patch(const BookRow& row);
 
 class CatalogFile {
 public:
-    /// Reads the first line. Throws CatalogFileError when it is unusable, e.g. because a column is missing,
+    /// Reads the beginning. Throws CatalogFileError when it is unusable, e.g. because a column is missing,
     /// and std::invalid_argument for invalid options.
     CatalogFile(ByteSource source, CatalogFileOptions options);
     ~CatalogFile();
@@ -77,6 +89,11 @@ public:
     /// Returns nothing at the end. Continues after a row with problems. Throws CatalogFileError when the rest
     /// of the file cannot be read.
     std::optional<BookRow> next();
+
+    /// Sentences for the user: the format, the columns taken, and warnings. Complete after the last row.
+    std::vector<std::string> notes() const;
+    /// CatalogFileOptions::defaults, for shop::ImportBooks.
+    const record::Patch<Book>& defaults() const;
 
     std::uint64_t bytes_read() const;
     /// Unknown columns so far; at most ignored_columns_max.
@@ -87,5 +104,11 @@ private:
     class Reader;
     std::unique_ptr<Reader> reader_;
 };
+
+/// The beginning of a CSV file of books: a byte order mark, which Excel needs, and the line of column names.
+std::string book_csv_header();
+/// One book, with the line's end. `decimals` are those of the shop's currency. A spreadsheet shows its texts
+/// and its ISBN as text and evaluates none of them.
+std::string book_csv_line(const Book& book, int decimals);
 
 } // namespace bookstore::shop
