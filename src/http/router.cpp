@@ -228,12 +228,16 @@ std::optional<Response> refuse_parameters(const std::vector<std::string>& allowe
 
 } // namespace
 
-std::vector<Route> public_routes(std::vector<Route> routes) {
-    std::erase_if(routes, [](const Route& route) { return route.access != Access::open; });
+std::vector<Route> public_routes(std::vector<Route> routes, bool with_staff) {
+    std::erase_if(routes, [&](const Route& route) {
+        return route.access != Access::open && !(with_staff && route.access == Access::administrator);
+    });
     for (Route& route : routes) {
-        route.handler = [serve = std::move(route.handler)](Request& request, Responder responder) {
-            std::erase_if(request.headers,
-                          [](const auto& header) { return iequals(header.first, "Authorization"); });
+        route.handler = [serve = std::move(route.handler), with_staff](Request& request,
+                                                                       Responder responder) {
+            if (!with_staff)
+                std::erase_if(request.headers,
+                              [](const auto& header) { return iequals(header.first, "Authorization"); });
             request.is_public = true;
             serve(request, std::move(responder));
         };

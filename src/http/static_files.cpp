@@ -15,9 +15,13 @@
 namespace bookstore::http {
 namespace {
 
-constexpr std::string_view content_security_policy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'; "
-    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+std::string content_security_policy(std::span<const std::string> image_origins) {
+    std::string policy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'";
+    for (const std::string& origin : image_origins)
+        policy.append(" ").append(origin);
+    return policy + "; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+}
 
 std::string_view content_type(std::string_view name) {
     constexpr auto types = std::to_array<std::pair<std::string_view, std::string_view>>({
@@ -101,15 +105,22 @@ Response static_file_response(std::span<const StaticFile> files, const Request& 
     return response;
 }
 
-HtmlPage::HtmlPage(std::string_view html, const std::vector<std::pair<std::string, std::string>>& values)
-    : html_(html) {
-    for (const auto& [name, value] : values) {
-        const std::string placeholder = "{{" + name + "}}", escaped = base::escape_markup(value);
-        for (auto at = html_.find(placeholder); at != std::string::npos;
-             at = html_.find(placeholder, at + escaped.size()))
-            html_.replace(at, placeholder.size(), escaped);
+HtmlPage::HtmlPage(std::string_view html, const std::vector<std::pair<std::string, std::string>>& values,
+                   std::span<const std::string> image_origins)
+    : policy_(content_security_policy(image_origins)) {
+    // One pass, so that braces in a value stay text.
+    for (auto at = html.find("{{"); at != std::string_view::npos; at = html.find("{{")) {
+        html_ += html.substr(0, at);
+        html.remove_prefix(at);
+        const auto begins_html = [&](const auto& value) {
+            return html.starts_with("{{" + value.first + "}}");
+        };
+        const auto value = std::ranges::find_if(values, begins_html);
+        html_ += value == values.end() ? "{" : base::escape_markup(value->second);
+        html.remove_prefix(value == values.end() ? 1 : value->first.size() + 4);
     }
-    tag_ = "\"" + std::to_string(base::hash64(html_)) + "\"";
+    html_ += html;
+    tag_ = "\"" + std::to_string(base::hash64(html_ + policy_)) + "\"";
 }
 
 Response HtmlPage::respond(const Request& request) const {
@@ -117,7 +128,7 @@ Response HtmlPage::respond(const Request& request) const {
     response.content_type = "text/html; charset=utf-8";
     response.with("Cache-Control", "no-cache")
         .with("ETag", tag_)
-        .with("Content-Security-Policy", std::string(content_security_policy))
+        .with("Content-Security-Policy", policy_)
         .with("Referrer-Policy", "same-origin")
         .with("X-Content-Type-Options", "nosniff");
     if (is_not_modified(request, tag_))

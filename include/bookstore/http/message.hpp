@@ -32,7 +32,8 @@ struct Request {
     Headers headers;
     std::string body;
     base::TimePoint deadline; ///< for the response
-    bool is_public = false;   ///< came through a listener that has only the public routes
+    bool is_public = false;   ///< came through a listener for the public
+    std::string client = {};  ///< the IP address of the connection; only set for requests with Authorization
 
     /// The first header of that name (case-insensitive), or nothing.
     std::optional<std::string_view> header(std::string_view name) const;

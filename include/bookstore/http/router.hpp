@@ -2,6 +2,7 @@
 /// \file
 /// The route table and its access control. A role declares its whole API in one table; 404, and 405 with
 /// Allow, follow from it.
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,7 +10,13 @@
 
 #include <bookstore/http/handler.hpp>
 
+namespace bookstore::base {
+class Scheduler;
+}
+
 namespace bookstore::http {
+
+class TokenGuard;
 
 /// Bearer tokens (RFC 6750).
 struct Administrator {
@@ -55,11 +62,13 @@ struct Route {
     /// send GET after a 405.
     bool safe = true;
     bool in_reserve = false; ///< also served on connections over the limit: health checks of a full server
-    std::size_t body_bytes_max = 0; ///< 413 beyond; 0: that of the server
+    /// Raises Limits::body_bytes_max for requests that have the route's credential.
+    std::size_t body_bytes_max = 0;
 };
 
 /// What a listener for the public serves of `routes`: the open ones, which ignore credentials there.
-std::vector<Route> public_routes(std::vector<Route> routes);
+/// `with_staff`: also those for administrators, and credentials count on all of them.
+std::vector<Route> public_routes(std::vector<Route> routes, bool with_staff = false);
 
 /// Several servers may share one. A server for the public gets a router of its own, with
 /// public_routes().
@@ -71,6 +80,17 @@ public:
     Router(std::vector<Route> routes, Credentials credentials);
 
     void set_credentials(Credentials credentials) { credentials_ = std::move(credentials); }
+
+    /// From now on, clients that have sent too many wrong tokens get 429 for every request with a token. See
+    /// src/http/token_guard.hpp. `scheduler` outlives the router.
+    void limit_wrong_tokens(base::Scheduler& scheduler);
+
+    struct BodyAllowance {
+        std::size_t bytes_max = 0;            ///< Route::body_bytes_max; 0 if there is no such route
+        std::optional<Response> refusal = {}; ///< the request lacks that route's credential
+    };
+    /// For a request whose body has not been read and may exceed the server's limit.
+    BodyAllowance allow_body(Request& head) const;
 
     /// Answers 404 when no pattern matches, 405 with Allow when one does for other verbs. Patterns without a
     /// {name} are preferred to those with one. May move from `request`.
@@ -94,6 +114,7 @@ private:
     std::vector<Entry> routes_; ///< those without a {name} first
     std::size_t exact_count_;   ///< how many those are
     Credentials credentials_;
+    std::shared_ptr<TokenGuard> guard_; ///< null: wrong tokens are not limited
 };
 
 } // namespace bookstore::http

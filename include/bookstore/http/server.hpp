@@ -51,6 +51,9 @@ struct Limits {
     /// Large responses that clients have not read completely, all connections together. Beyond this the next
     /// one replaces that of the slowest client, whose connection is closed, or is refused with 503.
     std::size_t unsent_bytes_max = 64u << 20;
+    /// Request bodies above body_bytes_max (Route::body_bytes_max), all connections together: 503 beyond,
+    /// except for the only one. They get the time of body_time, and more at write_rate_min.
+    std::size_t uploads_bytes_max = 64u << 20;
 };
 
 /// Bodies from this size on are large: sockets do not take them at once, and they count for

@@ -29,13 +29,15 @@ Response static_file_response(std::span<const StaticFile> files, const Request& 
 /// its own server has, and nothing in the page itself.
 class HtmlPage {
 public:
-    /// Replaces each {{name}} in `html` by its value, escaped.
-    HtmlPage(std::string_view html, const std::vector<std::pair<std::string, std::string>>& values);
+    /// Replaces each {{name}} in `html` by its value, escaped. Images may also come from `image_origins`.
+    HtmlPage(std::string_view html, const std::vector<std::pair<std::string, std::string>>& values,
+             std::span<const std::string> image_origins = {});
 
     Response respond(const Request& request) const;
 
 private:
     std::string html_;
+    std::string policy_;
     std::string tag_;
 };
 

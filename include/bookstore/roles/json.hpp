@@ -66,9 +66,11 @@ struct Shop {
     std::string name, currency;
     std::int64_t decimals = 0;
     std::string locale;
+    std::vector<std::string> cover_origins = {};
     static constexpr auto fields() {
         return list(field("name", &Shop::name), field("currency", &Shop::currency),
-                    field("decimals", &Shop::decimals), field("locale", &Shop::locale));
+                    field("decimals", &Shop::decimals), field("locale", &Shop::locale),
+                    field("cover_origins", &Shop::cover_origins, {.optional = true}));
     }
 };
 
