@@ -1,6 +1,8 @@
 #include <bookstore/base/text.hpp>
 
 #include <algorithm>
+#include <charconv>
+#include <cstdio>
 #include <stdexcept>
 
 #include <unicode/bytestream.h>
@@ -264,6 +266,19 @@ std::string escape_markup(std::string_view text) {
             escaped += static_cast<unsigned char>(c) < ' ' ? '?' : c;
     }
     return escaped;
+}
+
+std::string hex(std::uint64_t number) {
+    char text[17];
+    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
+    return text;
+}
+
+std::optional<std::uint64_t> parse_unsigned(std::string_view digits, int radix) {
+    std::uint64_t number = 0;
+    const auto [end, failure] = std::from_chars(digits.data(), digits.data() + digits.size(), number, radix);
+    if (failure != std::errc{} || end != digits.data() + digits.size()) return std::nullopt;
+    return number;
 }
 
 } // namespace bookstore::base

@@ -4,7 +4,6 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <cstdio>
 #include <stdexcept>
 #include <string_view>
 #include <system_error>
@@ -80,12 +79,6 @@ std::string first_command(const base::StateMachine& state) {
     const std::uint64_t last = catalog->last_change();
     return encode(shop::CatalogCommand{
         shop::RenumberChanges{last, std::max(last + 1, static_cast<std::uint64_t>(now))}});
-}
-
-std::string hex(std::uint64_t number) {
-    char text[17];
-    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-    return text;
 }
 
 } // namespace bookstore::offline

@@ -1,7 +1,6 @@
 #pragma once
 /// \file
 /// The folders of the replicas below a data directory that no process uses.
-#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -65,8 +64,5 @@ struct VerifiedGroup {
 
 /// As verify_directory(), for one group of a directory that the caller has locked.
 VerifiedGroup verify_group(const GroupFolder& folder);
-
-/// 16 hexadecimal digits, as nodes and digests are always written.
-std::string hex(std::uint64_t number);
 
 } // namespace bookstore::offline

@@ -8,6 +8,7 @@
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/random.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/consensus/message.hpp>
 #include <bookstore/replication/identity.hpp>
 #include <bookstore/storage/log_store.hpp>
@@ -60,7 +61,7 @@ ReplicaInfo describe(const GroupFolder& folder, const replication::Identity& ide
                      const storage::LoadedLog& log) {
     ReplicaInfo info;
     info.group = folder.group;
-    info.node = hex(number(identity.node));
+    info.node = base::hex(number(identity.node));
     info.slot = replication::slot_in(identity.node);
     info.slots = identity.initial_members.size();
     info.generation = identity.generation;
@@ -69,7 +70,7 @@ ReplicaInfo describe(const GroupFolder& folder, const replication::Identity& ide
     info.last_term = log.entries.empty() ? log.base_term : log.entries.back().term;
     info.last_index = log.entries.empty() ? log.base_index : log.entries.back().index;
     for (const auto voter : last_configuration(log, identity).voters)
-        info.voters.push_back({hex(number(voter)), replication::slot_in(voter)});
+        info.voters.push_back({base::hex(number(voter)), replication::slot_in(voter)});
     return info;
 }
 

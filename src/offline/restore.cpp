@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <bookstore/base/random.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/replication/identity.hpp>
 #include <bookstore/shop/order_state.hpp>
 #include <bookstore/storage/file.hpp>
@@ -123,7 +124,7 @@ Restored restore_backup(const std::filesystem::path& file, const std::filesystem
     give_to_owner_of(data.path(), folder.path);
     storage::rename_durably(folder.path, data.path() / target.group);
 
-    restored.node = hex(consensus::number(first.identity.node));
+    restored.node = base::hex(consensus::number(first.identity.node));
     restored.generation = first.identity.generation;
     restored.version = part.version;
     restored.unrecorded = backup.contents().unrecorded;

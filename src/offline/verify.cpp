@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/replication/identity.hpp>
 #include <bookstore/storage/log_store.hpp>
 #include <bookstore/storage/state_store.hpp>
@@ -88,7 +89,7 @@ void GroupVerifier::verify_identity(const storage::LoadedLog& log) {
             ": another version of this program wrote it; it is not damaged: use that version");
     if (!identity)
         return add("log", Result::damaged, std::string("its identity cannot be read.") + log_refused);
-    std::string text = "node " + hex(consensus::number(identity->node)) + " of slot " +
+    std::string text = "node " + base::hex(consensus::number(identity->node)) + " of slot " +
                        std::to_string(replication::slot_in(identity->node));
     if (!identity->formed()) return add("log", Result::noted, text + ", of no group yet");
     if (identity->removed) return add("log", Result::noted, text + ", removed from its group");
@@ -100,7 +101,7 @@ std::optional<Position> GroupVerifier::verify_state(base::StateMachine& machine)
     try {
         const auto position = storage::check_sqlite_state(folder_.path.string(), machine);
         add("state.db", Result::sound,
-            "version " + std::to_string(position.index) + ", digest " + hex(machine.digest()) +
+            "version " + std::to_string(position.index) + ", digest " + base::hex(machine.digest()) +
                 ", matches its rows");
         return position;
     } catch (const storage::CorruptionError& damage) {

@@ -1,6 +1,7 @@
 #pragma once
 /// \file
-/// UTF-8 and Unicode, through ICU.
+/// UTF-8 and Unicode, through ICU, and numbers as text.
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,5 +36,10 @@ std::string fold(std::string_view utf8, Umlauts umlauts);
 /// `text` as the contents of an HTML or XML element, or of an attribute in double quotes. Control characters,
 /// which XML does not allow, become "?".
 std::string escape_markup(std::string_view text);
+
+/// 16 hexadecimal digits, as nodes and digests are written: many JSON readers round numbers of 64 bits.
+std::string hex(std::uint64_t number);
+/// Nothing unless all of `digits` is one number of at most 64 bits, without a sign.
+std::optional<std::uint64_t> parse_unsigned(std::string_view digits, int radix = 10);
 
 } // namespace bookstore::base

@@ -6,11 +6,13 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::roles::json {
 
+using base::hex;
 using record::field;
 using record::list;
 
@@ -88,9 +90,6 @@ struct NewMember {
     std::int64_t slot = 0;
     static constexpr auto fields() { return list(field("slot", &NewMember::slot)); }
 };
-
-/// 16 hexadecimal digits, not quoted. Many readers lose precision in JSON numbers of 64 bits.
-std::string hex(std::uint64_t value);
 
 /// A topic in a query, normalised as a book's topic is. Nothing when it is blank, too long or not UTF-8.
 std::optional<std::string> parse_topic(std::string_view text);
