@@ -152,6 +152,10 @@ boost::asio::awaitable<base::result<ChangeOutcome>> RaftNode::change_member(cons
     return hold(node_, node_->membership.change(change, deadline));
 }
 
+std::uint64_t RaftNode::term() const {
+    return node_->raft() == nullptr ? 0 : number(node_->raft()->term());
+}
+
 bool RaftNode::leading() const {
     return node_->leading();
 }

@@ -232,6 +232,7 @@ public:
     void store_applied();
     Phase phase() const;                 ///< that of status(), but cheap
     std::uint64_t feature_level() const; ///< the same
+    std::uint64_t term() const;          ///< the same
     Status status() const;
 
     /// `handler` runs with the reason when this replica must not continue, e.g. a first start where a group

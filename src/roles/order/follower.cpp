@@ -47,7 +47,7 @@ void Follower::schedule() {
 }
 
 awaitable<void> Follower::run() {
-    term_ = replica_.status().term;
+    term_ = replica_.term();
     try {
         for (bool more = active(); more;) {
             more = co_await step();
@@ -67,7 +67,7 @@ void Follower::report(const std::string& reason) {
 }
 
 bool Follower::active() const {
-    return !stopped_ && replica_.leading() && replica_.status().term == term_;
+    return !stopped_ && replica_.leading() && replica_.term() == term_;
 }
 
 base::TimePoint Follower::deadline() const {
