@@ -67,7 +67,7 @@ public:
         : network_(network), self_(std::move(self)), alive_(std::make_shared<VirtualTransport*>(this)) {
         network_.attach(self_, this);
     }
-    ~VirtualTransport() override;
+    ~VirtualTransport() override { close(); }
     VirtualTransport(const VirtualTransport&) = delete;
     VirtualTransport& operator=(const VirtualTransport&) = delete;
 
@@ -76,6 +76,9 @@ public:
         message_handlers_[method] = std::move(handler);
     }
     void on_state(StateHandler handler) override { states_.push_back(std::move(handler)); }
+
+    /// The process has ended: nothing arrives or leaves any more, and another one may take the endpoint.
+    void close();
 
     void notify(const net::Endpoint& to, rpc::Method method, std::string message) override;
     boost::asio::awaitable<base::result<std::string>>
@@ -127,9 +130,10 @@ inline void VirtualNetwork::detach(const net::Endpoint& endpoint) {
         });
 }
 
-inline VirtualTransport::~VirtualTransport() {
+inline void VirtualTransport::close() {
+    if (!std::exchange(alive_, nullptr)) return;
     network_.detach(self_);
-    for (auto& [id, pending] : pending_)
+    for (auto& [id, pending] : std::exchange(pending_, {}))
         pending.answer.set(base::Errc::connection_lost);
 }
 
@@ -157,7 +161,7 @@ inline void VirtualTransport::peer_died(const net::Endpoint& peer) {
 
 inline void VirtualTransport::notify(const net::Endpoint& to, rpc::Method method, std::string message) {
     auto* target = network_.at(to);
-    if (target == nullptr) return;
+    if (target == nullptr || !alive_) return;
     open(to);
     network_.carry(self_, to, [alive = Alive(target->alive_), method, message = std::move(message)] {
         const auto receiver = alive.lock();
@@ -175,7 +179,7 @@ inline void VirtualTransport::complete(std::uint64_t id, Answer answer) {
 inline boost::asio::awaitable<base::result<std::string>>
 VirtualTransport::call(net::Endpoint to, rpc::Method method, std::string request, base::TimePoint deadline) {
     auto* target = network_.at(to);
-    if (target == nullptr) co_return base::Errc::unreachable;
+    if (target == nullptr || !alive_) co_return base::Errc::unreachable;
     open(to);
     const auto id = next_call_++;
     net::Promise<Answer> answer;

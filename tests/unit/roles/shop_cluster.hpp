@@ -74,8 +74,8 @@ public:
                               [&](std::exception_ptr failure) { stopped = !failure; });
         REQUIRE(scheduler.run_until([&] { return stopped; }, base::seconds(10)));
         Process& restarted = process(role, id);
-        restarted.nodes.clear();
-        restarted.transport.reset();
+        restarted.transport->close();
+        restarted.stopped.push_back({std::move(restarted.transport), std::exchange(restarted.nodes, {})});
         if (other != nullptr) restarted.disks = *other;
         start_nodes(restarted);
     }
@@ -134,15 +134,21 @@ public:
     test::VirtualNetwork network{scheduler};
 
 private:
+    /// Tasks of a stopped node may still run, so it lives as long as the loop.
+    struct Stopped {
+        std::unique_ptr<test::VirtualTransport> transport;
+        std::vector<std::unique_ptr<Node>> nodes;
+    };
     struct Process {
         explicit Process(cluster::Config c) : config(std::move(c)) {}
 
         cluster::Config config;
         base::Random random{7};
         base::Metrics metrics;
-        std::optional<test::VirtualTransport> transport;
+        std::unique_ptr<test::VirtualTransport> transport;
         std::map<std::string, Disks> disks;
         std::vector<std::unique_ptr<Node>> nodes;
+        std::vector<Stopped> stopped;
     };
 
     void add(cluster::Role role, unsigned count) {
@@ -159,7 +165,7 @@ private:
         start_nodes(started);
     }
     void start_nodes(Process& started) {
-        started.transport.emplace(network, started.config.self());
+        started.transport = std::make_unique<test::VirtualTransport>(network, started.config.self());
         const NodeContext context{started.config, scheduler.executor(), scheduler,
                                   started.random, started.metrics,      *started.transport};
         const OpenDisk open = [this, &started](const std::string& group,
