@@ -1,6 +1,7 @@
 #include <bookstore/roles/cache.hpp>
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <iterator>
 #include <list>
@@ -117,6 +118,7 @@ struct Cache::Impl {
     bool is_stale(const Ticket& ticket, const CachedResponse& response) const;
     void insert(std::string_view key, CachedResponse response, std::size_t bytes);
     void erase(const Entry& entry);
+    void erase_all();
     std::size_t erase_dependents(std::string_view tag);
     void drop_oldest_alias(Entry& entry);
     void evict_to(std::size_t entries_max, std::size_t bytes_max);
@@ -139,13 +141,17 @@ void Cache::reset(std::uint64_t fence) {
     Impl& cache = *impl_;
     ++cache.registration;
     cache.stats.drops += cache.entries.size();
-    cache.by_key.clear();
-    cache.by_alias.clear();
-    cache.entries.clear();
-    cache.by_tag.clear();
-    cache.stats.entries = 0;
-    cache.stats.bytes = 0;
+    cache.erase_all();
     cache.fences.reset(fence);
+}
+
+void Cache::Impl::erase_all() {
+    by_key.clear();
+    by_alias.clear();
+    entries.clear();
+    by_tag.clear();
+    stats.entries = 0;
+    stats.bytes = 0;
 }
 
 const CachedResponse* Cache::find(std::string_view key) {
@@ -262,7 +268,7 @@ void Cache::Impl::evict_to(std::size_t entries_max, std::size_t bytes_max) {
 
 void Cache::invalidate(std::string_view tag, std::uint64_t index) {
     impl_->stats.invalidations += impl_->erase_dependents(tag);
-    if (tag == new_books_tag())
+    if (tag == new_books_tag() || tag == all_tag())
         impl_->fences.raise_all(index);
     else
         impl_->fences.raise(tag, index);
@@ -274,6 +280,10 @@ void Cache::drop(std::string_view tag) {
 
 std::size_t Cache::Impl::erase_dependents(std::string_view tag) {
     std::size_t erased = 0;
+    if (tag == all_tag()) {
+        erased = entries.size();
+        erase_all();
+    }
     // Erasing the last dependent entry erases the tag.
     for (auto found = by_tag.find(tag); found != by_tag.end(); found = by_tag.find(tag)) {
         erase(*found->second.front().entry);
@@ -300,6 +310,13 @@ Tag new_books_tag() {
     return "new";
 }
 
+Tag all_tag() {
+    return "all";
+}
+
+/// These decide which lists, searches and look-ups find a book.
+constexpr std::array placing_members{"title", "topic", "listed", "isbn", "variant", "authors"};
+
 struct AffectedTags::Visitor {
     AffectedTags& tags;
 
@@ -311,10 +328,34 @@ struct AffectedTags::Visitor {
 
     void operator()(shop::ItemId item) const {
         tags.items_.push_back(item);
-        if (const shop::Book* book = tags.state_.find(item))
+        if (const shop::StoredBook* book = tags.state_.find(item))
             tags.topics_.push_back(book->topic);
         else
             tags.others_.push_back(new_books_tag());
+    }
+
+    void operator()(const std::same_as<shop::EditBook> auto& edit) const {
+        (*this)(edit.item);
+        const auto places = [&](std::string_view member) { return edit.patch.has(member); };
+        if (std::ranges::any_of(placing_members, places) && !MUTANT("keeps-corrected-lists")) affect_all();
+    }
+
+    void operator()(const std::same_as<shop::ImportBooks> auto& /*import*/) const { affect_all(); }
+
+    void operator()(const std::same_as<shop::StockChange> auto& change) const {
+        if (change.isbn.empty()) return (*this)(change.item);
+        if (MUTANT("ignores-isbn-in-tags")) return;
+        const auto books = tags.state_.with_isbn(change.isbn);
+        // An unapplied command may give the ISBN to another book.
+        if (!tags.topics_current_ || tags.places_books_ || books.size() == shop::CatalogState::variants_max)
+            tags.others_.push_back(all_tag());
+        for (const shop::StoredBook* book : books)
+            (*this)(book->id);
+    }
+
+    void affect_all() const {
+        tags.places_books_ = true;
+        tags.others_.push_back(all_tag());
     }
 };
 
@@ -325,6 +366,7 @@ void AffectedTags::add(const shop::CatalogCommand& command) {
 }
 
 std::vector<Tag> AffectedTags::take() {
+    if (std::ranges::find(others_, all_tag()) != others_.end()) return {all_tag()};
     if (places_books_ || (!topics_current_ && !items_.empty())) others_.push_back(new_books_tag());
     // A batch sells many books of few topics: remove duplicates before building strings.
     remove_duplicates(items_);

@@ -20,7 +20,8 @@ shop::ChangeTerms& terms_of(shop::CatalogCommand& command) {
 /// Returns the refusal when the headers of the request do not fit the command.
 std::optional<http::Response> set_terms(const ChangePath& path, http::Request& request,
                                         shop::CatalogCommand& command) {
-    const bool conditional = std::holds_alternative<shop::Update>(command);
+    const bool conditional =
+        std::holds_alternative<shop::Update>(command) || std::holds_alternative<shop::EditBook>(command);
     if (!conditional) // what does not exist yet has none of the excluded versions
         std::erase_if(request.headers, [](const auto& header) {
             return http::find_header({header}, "If-None-Match").has_value();
@@ -40,11 +41,56 @@ std::optional<http::Response> set_terms(const ChangePath& path, http::Request& r
     return std::nullopt;
 }
 
+/// A change of only the stock's delta and the cost is an Update, which every feature level has.
+void use_oldest_command(shop::CatalogCommand& command) {
+    const auto* edit = std::get_if<shop::EditBook>(&command);
+    const auto is_old = [](const std::string& member) { return member == "delta" || member == "cost"; };
+    if (edit == nullptr || !std::ranges::all_of(edit->patch.members, is_old)) return;
+    shop::Update update{edit->item, edit->patch.values.delta, std::nullopt};
+    if (edit->patch.has("cost")) update.cost = edit->patch.values.cost;
+    command = std::move(update);
+}
+
+boost::asio::awaitable<http::Response> preview_import(const ChangePath& path, std::string command,
+                                                      base::TimePoint deadline) {
+    const auto bytes = co_await path.preview(std::move(command), deadline);
+    if (!bytes) co_return http::problem_from(bytes.error());
+    const auto outcome = shop::decode_catalog_outcome(*bytes);
+    co_return outcome ? change_response(*outcome, 0) : http::problem_from(outcome.error());
+}
+
+/// An outcome has only the hash of a description. The text is in the command, or else it is read. It stays
+/// out when the read fails, or when a later change has replaced it.
+boost::asio::awaitable<void> add_description(const ChangePath& path, const shop::CatalogCommand& command,
+                                             shop::Updated& updated, base::TimePoint deadline) {
+    const auto take = [&](const shop::Book& book) {
+        if (shop::description_hash(book.description) == updated.description_hash)
+            updated.book.description = book.description;
+    };
+    if (const auto* add = std::get_if<shop::AddBook>(&command)) take(add->book);
+    if (const auto* edit = std::get_if<shop::EditBook>(&command)) take(edit->patch.values);
+    if (!updated.book.description.empty() || !path.read) co_return;
+    Query query;
+    query.shape = Query::Shape::book;
+    query.item = number(updated.book.id);
+    http::Request request;
+    request.target = "/v1/books/" + std::to_string(query.item);
+    request.deadline = deadline;
+    const http::Response response = co_await path.read(std::move(query), std::move(request));
+    if (const auto read = record::parse_json<shop::Book>(response.body, record::Source::own); read.value)
+        take(*read.value);
+}
+
 } // namespace
 
 boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Request request,
                                                       record::Parsed<shop::CatalogCommand> command) {
     if (!command.value) co_return http::problem(400, command.problem);
+    const bool imports = std::holds_alternative<shop::ImportBooks>(*command.value);
+    const std::string dry_run(imports ? request.parameter("dry_run").value_or("false") : "false");
+    if (dry_run != "true" && dry_run != "false")
+        co_return http::problem(400, "The parameter \"dry_run\" must be true or false.");
+    use_oldest_command(*command.value);
     // A new frontend learns the level from its first heartbeats. Without it, the entry would lack its author.
     base::Scheduler& clock = path.context.scheduler;
     for (const auto until = clock.now() + first_heartbeat_time;
@@ -58,6 +104,7 @@ boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Req
         // A leader of an earlier release would put a command into its log that it cannot decode.
         const auto level = record::feature_level_of<shop::CatalogCommand>(bytes).value_or(1);
         if (level > 1 && level > path.feature_level()) co_return feature_level_response(level);
+        if (dry_run == "true") co_return co_await preview_import(path, std::move(bytes), request.deadline);
 
         const auto applied = co_await path.propose(std::move(bytes), request.deadline, repeat);
         if (!applied) {
@@ -65,12 +112,14 @@ boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Req
             co_return full.empty() ? change_failure(applied.error(), !terms.key.empty())
                                    : disk_full_response(full);
         }
-        const auto outcome = shop::decode_catalog_outcome(applied->outcome);
+        auto outcome = shop::decode_catalog_outcome(applied->outcome);
         if (!outcome) co_return http::problem_from(outcome.error());
         if (first && prepare_second_attempt(request, *outcome, terms)) continue;
 
+        auto* updated = std::get_if<shop::Updated>(&*outcome);
+        if (updated != nullptr && updated->description_hash != 0)
+            co_await add_description(path, *command.value, *updated, request.deadline);
         auto response = change_response(*outcome, applied->version);
-        const auto* updated = std::get_if<shop::Updated>(&*outcome);
         if (updated != nullptr && std::holds_alternative<shop::AddBook>(*command.value)) {
             response.status = 201;
             response.with("Location", "/v1/books/" + std::to_string(shop::number(updated->book.id)));

@@ -24,6 +24,12 @@ struct ChangePath {
         propose;
     std::function<std::uint64_t()> feature_level; ///< that the shop uses; 0: unknown
     std::function<std::string()> full_disks;      ///< why writes are refused; empty: they are not
+    /// Calls method::preview_import.
+    std::function<boost::asio::awaitable<base::result<std::string>>(std::string command,
+                                                                    base::TimePoint deadline)>
+        preview = {};
+    /// Answers a read of the catalogue, for the description of a changed book.
+    std::function<boost::asio::awaitable<http::Response>(ReadRequest query, http::Request request)> read = {};
 };
 
 /// Gives `command` the terms of the request, and proposes it. Without a key, a change is repeated only when
@@ -31,8 +37,8 @@ struct ChangePath {
 boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Request request,
                                                       record::Parsed<shop::CatalogCommand> command);
 
-/// The command of a request: the body has the fields of the command, or of its `book`, and the path its
-/// `item`.
+/// The command of a request: the body has the fields of the command, or of its `book` or `patch`, and the
+/// path its `item`.
 template <typename Command>
 record::Parsed<shop::CatalogCommand> parse_change(const http::Request& request) {
     Command command;
@@ -44,8 +50,11 @@ record::Parsed<shop::CatalogCommand> parse_change(const http::Request& request) 
     std::string problem;
     if constexpr (requires { command.book; })
         problem = read(command.book);
+    else if constexpr (requires { command.patch; })
+        problem = read(command.patch);
     else
         problem = read(command);
+    if (problem.empty()) problem = record::check(command).value_or("");
     if constexpr (requires { command.item; }) {
         command.item = shop::ItemId{json::parse_positive(request.captures.at(0)).value_or(0)};
         if (number(command.item) == 0) problem = "A book's id is a positive integer.";
@@ -56,7 +65,8 @@ record::Parsed<shop::CatalogCommand> parse_change(const http::Request& request) 
 
 /// `path` outlives the route.
 template <typename Command>
-http::Route change_route(http::Verb verb, std::string pattern, const ChangePath& path) {
+http::Route change_route(http::Verb verb, std::string pattern, const ChangePath& path,
+                         std::size_t body_bytes_max = 0) {
     const http::Handler propose = [&path](http::Request request) {
         auto command = parse_change<Command>(request);
         return propose_change(path, std::move(request), std::move(command));
@@ -66,7 +76,11 @@ http::Route change_route(http::Verb verb, std::string pattern, const ChangePath&
             return std::move(responder).send(std::move(*refusal));
         propose(request, std::move(responder));
     };
-    return {verb, std::move(pattern), handler, http::Access::administrator};
+    return {.verb = verb,
+            .pattern = std::move(pattern),
+            .handler = handler,
+            .access = http::Access::administrator,
+            .body_bytes_max = body_bytes_max};
 }
 
 } // namespace bookstore::roles

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include <bookstore/base/limits.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/problem.hpp>
@@ -11,8 +10,6 @@
 #include <bookstore/roles/json.hpp>
 
 namespace bookstore::roles {
-
-namespace limits = base::limits;
 
 std::optional<http::Response> refuse_unless_json(std::optional<std::string_view> content_type) {
     if (!content_type) return std::nullopt;
@@ -26,33 +23,6 @@ std::optional<http::Response> refuse_unless_json(std::optional<std::string_view>
         .with("Accept", "application/json");
 }
 
-namespace {
-
-/// Sets the limit if there is one, or returns the error.
-std::optional<http::Response> read_limit(const http::Request& request, std::size_t limit_max,
-                                         std::optional<std::uint64_t>& limit) {
-    const auto text = request.parameter("limit");
-    if (!text) return std::nullopt;
-    limit = json::parse_positive(*text);
-    if (limit && *limit <= limit_max) return std::nullopt;
-    return http::problem(400, "The parameter \"limit\" must be 1 to " + std::to_string(limit_max) + ".");
-}
-
-} // namespace
-
-std::variant<PageRequest, http::Response> parse_page(const http::Request& request, std::string_view number,
-                                                     std::size_t limit_max) {
-    PageRequest page;
-    if (const auto after = request.parameter("after"); after && *after != "0") {
-        const auto parsed = json::parse_positive(*after);
-        if (!parsed)
-            return http::problem(400, "The parameter \"after\" must be " + std::string(number) + ", or 0.");
-        page.after = *parsed;
-    }
-    if (auto refusal = read_limit(request, limit_max, page.limit)) return std::move(*refusal);
-    return page;
-}
-
 http::Response refusal_response(const shop::Refusal& refusal, std::string_view members_json) {
     auto response = http::problem(refusal.status, refusal.detail, refusal.type, members_json);
     if (refusal.status == 503) response.with("Retry-After", "1");
@@ -64,78 +34,6 @@ http::Response disk_full_response(const std::string& shortage) {
                          "Writes are refused, and nothing was changed: " + shortage + ". Reads still work.",
                          "disk-full")
         .with("Retry-After", "5");
-}
-
-namespace {
-
-/// Sets the topic from a parameter, or returns the error.
-std::optional<http::Response> read_topic(std::string_view parameter, std::string_view topic, Query& query) {
-    query.topic = json::parse_topic(topic);
-    if (!query.topic)
-        return http::problem(400, "The parameter \"" + std::string(parameter) + "\" must be text of 1 to " +
-                                      std::to_string(limits::topic_bytes_max) + " bytes in UTF-8.");
-    return std::nullopt;
-}
-
-} // namespace
-
-ReadRequest parse_search(const http::Request& request) {
-    const auto topic = request.parameter("topic");
-    if (!topic) return http::problem(400, "The parameter \"topic\" is missing: /search?topic=T.");
-    Query query;
-    query.shape = Query::Shape::search;
-    if (auto refusal = read_topic("topic", *topic, query)) return std::move(*refusal);
-    return query;
-}
-
-ReadRequest parse_lookup(const http::Request& request) {
-    const auto text = request.parameter("item");
-    if (!text) return http::problem(400, "The parameter \"item\" is missing: /lookup?item=N.");
-    const auto item = json::parse_positive(*text);
-    if (!item) return http::problem(400, "The parameter \"item\" must be a positive integer.");
-    Query query;
-    query.shape = Query::Shape::lookup;
-    query.item = *item;
-    return query;
-}
-
-ReadRequest parse_books(const http::Request& request) {
-    auto parsed = parse_page(request, "the \"next\" of the page before", limits::page_books_max);
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
-    const auto& page = std::get<PageRequest>(parsed);
-    Query query;
-    query.shape = Query::Shape::page;
-    query.after = page.after;
-    query.limit = page.limit.value_or(limits::page_books_default);
-    if (const auto topic = request.parameter("topic"))
-        if (auto refusal = read_topic("topic", *topic, query)) return std::move(*refusal);
-    if (const auto words = request.parameter("q")) {
-        if (words->empty() || words->size() > limits::query_bytes_max)
-            return http::problem(400, "The parameter \"q\" must be words of 1 to " +
-                                          std::to_string(limits::query_bytes_max) + " bytes together.");
-        query.words = *words;
-    }
-    return query;
-}
-
-ReadRequest parse_book(const http::Request& request) {
-    const auto item = json::parse_positive(request.captures.at(0));
-    if (!item) return http::problem(400, "A book's id is a positive integer.");
-    Query query;
-    query.shape = Query::Shape::book;
-    query.item = *item;
-    return query;
-}
-
-ReadRequest parse_topics(const http::Request& request) {
-    Query query;
-    query.shape = Query::Shape::topics;
-    std::optional<std::uint64_t> limit;
-    if (auto refusal = read_limit(request, limits::page_topics_max, limit)) return std::move(*refusal);
-    query.limit = limit.value_or(limits::page_topics_max);
-    if (const auto after = request.parameter("after"))
-        if (auto refusal = read_topic("after", *after, query)) return std::move(*refusal);
-    return query;
 }
 
 namespace {
@@ -245,6 +143,8 @@ http::Response response_to(const Outcome& outcome) {
     if constexpr (std::is_same_v<Outcome, shop::Updated>)
         return http::json_response(record::to_json(outcome.book))
             .with("ETag", entity_tag(outcome.book.change_number));
+    else if constexpr (std::is_same_v<Outcome, shop::StockChanged> || std::is_same_v<Outcome, shop::Imported>)
+        return http::json_response(record::to_json(outcome));
     else if constexpr (requires { outcome.refusal(); })
         return refusal_response(outcome.refusal(), record::to_members(outcome));
     else
@@ -309,8 +209,9 @@ http::Response feature_level_response(std::uint64_t level) {
 }
 
 http::Response change_response(const shop::CatalogOutcome& outcome, std::uint64_t version) {
-    return std::visit([](const auto& specific) { return response_to(specific); }, outcome)
-        .with("Bookstore-Version", std::to_string(version));
+    auto response = std::visit([](const auto& specific) { return response_to(specific); }, outcome);
+    if (version != 0) response.with("Bookstore-Version", std::to_string(version));
+    return response;
 }
 
 http::Response change_failure(boost::system::error_code failure, bool has_key) {

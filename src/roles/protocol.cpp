@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <bookstore/record/json.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles {
@@ -19,6 +20,12 @@ void append_text(std::string& key, char name, const std::optional<std::string>& 
 
 } // namespace
 
+std::uint64_t Query::feature_level() const {
+    record::Encoder encoder;
+    encoder.value(*this);
+    return std::max<std::uint64_t>(encoder.feature_level(), shape == Shape::topics ? 2 : 1);
+}
+
 std::string Query::cache_key() const {
     switch (shape) {
     case Shape::lookup:
@@ -29,6 +36,8 @@ std::string Query::cache_key() const {
         return "search/" + topic.value_or("");
     case Shape::topics:
         return "topics/" + std::to_string(limit) + "/" + topic.value_or("");
+    case Shape::books:
+        return "books/" + record::to_json(ids) + record::to_json(isbns);
     case Shape::page:
         break;
     }
@@ -47,7 +56,8 @@ std::vector<Tag> Query::tags() const {
         return {item_tag(shop::ItemId{item}), new_books_tag()};
     case Shape::search:
         return {topic_tag(topic.value_or(""))};
-    case Shape::topics: // a book that changes its topic counts as new
+    case Shape::topics:
+    case Shape::books:
         return {new_books_tag()};
     case Shape::page:
         break;

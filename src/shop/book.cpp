@@ -1,6 +1,135 @@
 #include <bookstore/shop/book.hpp>
 
+#include <algorithm>
+#include <chrono>
+#include <stdexcept>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/record/json_reader.hpp>
+
 namespace bookstore::shop {
+namespace {
+
+constexpr record::Rules author_rules{.min = 1, .max = 200};
+
+/// The members in StoredBook::details.
+struct BookDetails : Book {
+    static constexpr auto fields() {
+        static_assert(record::FieldOf<Book, 8>::name == "isbn");
+        return record::slice<9>(Book::fields());
+    }
+};
+
+bool all_digits(std::string_view text) {
+    return text.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+char isbn13_check_digit(std::string_view digits) {
+    int sum = 0;
+    for (std::size_t i = 0; i < 12; ++i)
+        sum += (digits[i] - '0') * (i % 2 == 0 ? 1 : 3);
+    return static_cast<char>('0' + (10 - sum % 10) % 10);
+}
+
+char isbn10_check_digit(std::string_view digits) {
+    int sum = 0;
+    for (std::size_t i = 0; i < 9; ++i)
+        sum += (digits[i] - '0') * static_cast<int>(i + 1);
+    return sum % 11 == 10 ? 'X' : static_cast<char>('0' + sum % 11);
+}
+
+/// YYYY, YYYY-MM or YYYY-MM-DD.
+bool is_date(std::string_view text) {
+    constexpr std::string_view form = "0000-00-00";
+    if (text.size() != 4 && text.size() != 7 && text.size() != form.size()) return false;
+    for (std::size_t i = 0; i < text.size(); ++i)
+        if (form[i] == '-' ? text[i] != '-' : !all_digits(text.substr(i, 1))) return false;
+    const auto part = [&](std::size_t at, std::size_t digits) {
+        return at < text.size() ? std::stoi(std::string(text.substr(at, digits))) : 1;
+    };
+    return (std::chrono::year(part(0, 4)) / part(5, 2) / part(8, 2)).ok();
+}
+
+bool is_web_address(std::string_view text) {
+    return (text.starts_with("https://") || text.starts_with("http://")) && !text.ends_with("://") &&
+           text.find(' ') == std::string_view::npos;
+}
+
+} // namespace
+
+std::optional<std::string> parse_isbn(std::string_view text) {
+    std::string digits;
+    for (const char c : text)
+        if (c != '-' && c != ' ') digits += c == 'x' ? 'X' : c;
+    if (digits.size() == 10 && all_digits(digits.substr(0, 9)) && digits[9] == isbn10_check_digit(digits)) {
+        digits = "978" + digits.substr(0, 9);
+        return digits + isbn13_check_digit(digits);
+    }
+    const bool valid = digits.size() == 13 && all_digits(digits) &&
+                       (digits.starts_with("978") || digits.starts_with("979")) &&
+                       digits[12] == isbn13_check_digit(digits);
+    return valid ? std::optional(digits) : std::nullopt;
+}
+
+record::Problem problem_with_isbn(const std::string& isbn) {
+    if (isbn.empty() || parse_isbn(isbn) == isbn) return std::nullopt;
+    return "isbn must be an ISBN of 10 or 13 digits with the right check digit";
+}
+
+void Book::tidy() {
+    isbn = parse_isbn(isbn).value_or(isbn);
+}
+
+record::Problem Book::problem() const {
+    std::size_t bytes = 0;
+    for (const std::string& author : authors) {
+        if (auto found = record::check(author, "a name in authors", author_rules)) return found;
+        bytes += author.size();
+    }
+    if (bytes > authors_bytes_max)
+        return "authors must not be longer than " + std::to_string(authors_bytes_max) + " bytes together";
+    if (!published.empty() && !is_date(published))
+        return "published must be a year, a month or a day: 1988, 1988-04 or 1988-04-01";
+    if (!cover.empty() && !is_web_address(cover))
+        return "cover must be an address that begins with https:// or http://";
+    return problem_with_isbn(isbn);
+}
+
+record::Problem StoredBook::problem() const {
+    return received == stock + sold ? record::Problem() : "received is not stock + sold";
+}
+
+StoredBook StoredBook::of(const Book& book) {
+    StoredBook stored{book.id, book.title, book.topic, book.cost, book.stock, 0, 0, book.change_number};
+    stored.isbn = book.isbn.empty() ? 0 : std::stoull(book.isbn);
+    stored.unlisted = !book.listed;
+    // The copy has no spare capacity.
+    if (const std::string json = record::to_json(BookDetails{book}); json != "{}")
+        stored.details = std::string(json);
+    return stored;
+}
+
+Book StoredBook::book() const {
+    Book book;
+    if (!details.empty()) {
+        auto parsed = record::parse_json<BookDetails>(details, record::Source::own);
+        if (!parsed.value) throw std::runtime_error("details is not in its format");
+        book = std::move(static_cast<Book&>(*parsed.value));
+    }
+    book.id = id;
+    book.title = title;
+    book.topic = topic;
+    book.cost = cost;
+    book.stock = stock;
+    book.change_number = change_number;
+    book.listed = !unlisted;
+    if (isbn != 0) book.isbn = std::to_string(isbn);
+    return book;
+}
+
+std::uint64_t description_hash(std::string_view description) {
+    return description.empty() ? 0 : base::hash64(description) | 1;
+}
 
 std::vector<Book> default_catalog() {
     return {

@@ -17,8 +17,10 @@ struct FormerBook {
 
     std::uint64_t version = 0;
     Book book;
+    std::uint64_t description_hash = 0;
     static constexpr auto fields() {
-        return list(field("version", &FormerBook::version), field("book", &FormerBook::book));
+        return list(field("version", &FormerBook::version), field("book", &FormerBook::book),
+                    field("description_hash", &FormerBook::description_hash, {.since = details_level}));
     }
 };
 
@@ -53,6 +55,25 @@ struct Catalog {
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
+
+inline Updated updated(const StoredBook& book) {
+    return {book.book(), book.description_hash};
+}
+
+// ---- book_rules.cpp ----
+
+// A command with ChangeTerms has a function change(). It is called once for each key, with an entry that has
+// the terms.
+
+CatalogOutcome change(Catalog& catalog, const Update& update, Entry entry);
+CatalogOutcome change(Catalog& catalog, const EditBook& edit, Entry entry);
+CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry);
+CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry);
+CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry);
+/// See CatalogState::preview.
+CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import);
+/// The outcome of the change that has just published `entry`.
+CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry);
 
 // ---- journal_rules.cpp ----
 

@@ -1,5 +1,5 @@
-// The effects of the catalog commands: a function decide() for each. Those that concern the journal are
-// in journal_rules.cpp.
+// The effects of the catalog commands: a function decide() for each. Those that concern the journal are in
+// journal_rules.cpp, and changes to books in book_rules.cpp.
 
 #include <algorithm>
 #include <set>
@@ -31,19 +31,27 @@ std::optional<std::string> remembered_form(const Catalog& catalog, const std::st
 
 /// A remembered outcome has only the numbers of its books. This adds the rest.
 CatalogOutcome with_books(const Catalog& catalog, CatalogOutcome outcome) {
-    const auto complete = [&](Book& book) {
-        const Book* current = catalog.inventory.find(book.id);
+    const auto complete = [&](const Book& numbers) {
+        const StoredBook* current = catalog.inventory.find(numbers.id);
         INVARIANT(current != nullptr);
-        const auto later = catalog.former_books.rows_from(book.change_number);
+        const auto later = catalog.former_books.rows_from(numbers.change_number);
         const auto former =
-            std::ranges::find(later, book.id, [](const FormerBook& row) { return row.book.id; });
-        book = with_numbers_of(former == later.end() ? *current : (*former).book, book);
+            current->change_number == numbers.change_number
+                ? later.end()
+                : std::ranges::find(later, numbers.id, [](const FormerBook& row) { return row.book.id; });
+        Updated whole =
+            former == later.end() ? updated(*current) : Updated{(*former).book, (*former).description_hash};
+        whole.book = with_numbers_of(std::move(whole.book), numbers);
+        return whole;
     };
-    if (auto* updated = std::get_if<Updated>(&outcome)) complete(updated->book);
-    if (auto* refused = std::get_if<UpdateRefused>(&outcome)) complete(refused->book);
+    if (auto* one = std::get_if<Updated>(&outcome)) *one = complete(one->book);
+    if (auto* several = std::get_if<StockChanged>(&outcome))
+        for (Book& book : several->books)
+            book = complete(book).book;
+    if (auto* refused = std::get_if<UpdateRefused>(&outcome)) refused->book = complete(refused->book).book;
     if (auto* changed = std::get_if<TotalChanged>(&outcome))
         for (SoldLine& line : changed->lines)
-            if (const Book* book = catalog.inventory.find(line.item)) line.title = book->title;
+            if (const StoredBook* book = catalog.inventory.find(line.item)) line.title = book->title;
     return outcome;
 }
 
@@ -126,8 +134,8 @@ CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total)
     Order sale{OrderNumber{number(catalog.shop.orders) + 1}, sell.key, sell.at, {}, 0};
     sale.lines.reserve(sell.lines.size());
     for (const Line& line : sell.lines) {
-        const Book* book = catalog.inventory.find(line.item);
-        if (book == nullptr) return refuse(catalog, sell, UnknownItem{line.item});
+        const StoredBook* book = catalog.inventory.find(line.item);
+        if (book == nullptr || book->unlisted) return refuse(catalog, sell, UnknownItem{line.item});
         if (book->stock < line.quantity) refusal.items.push_back({line.item, book->stock});
         sale.lines.push_back({line.item, book->title, line.quantity, book->cost});
     }
@@ -148,7 +156,8 @@ CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total)
 CatalogOutcome sell_again(Catalog& catalog, const Sell& sell, ExpectedTotal total, OrderNumber number) {
     if (MUTANT("takes-copies-again"))
         for (const Line& line : sell.lines)
-            if (const Book* book = catalog.inventory.find(line.item); book && book->stock >= line.quantity)
+            if (const StoredBook* book = catalog.inventory.find(line.item);
+                book && book->stock >= line.quantity)
                 catalog.inventory.move(line.item, -line.quantity, true);
     const SaleRow* row = catalog.sales.unconfirmed().find(number);
     const auto entry = catalog.journal.find_waiting(number);
@@ -202,12 +211,16 @@ CatalogOutcome decide(Catalog& catalog, const ContinueOrders& orders) {
 CatalogOutcome decide(Catalog& catalog, const LoadCatalog& load) {
     if (catalog.is_open() || load.part != catalog.shop.parts) return Done{};
     std::set<ItemId> ids;
+    std::set<std::pair<std::string_view, std::string_view>> editions;
     for (const Book& book : load.books) {
         const bool is_new = catalog.inventory.find(book.id) == nullptr && ids.insert(book.id).second;
         if (!is_new || number(book.id) == 0 || record::check(book)) return InvalidCommand{};
+        if (!book.isbn.empty() && (catalog.inventory.find(book.isbn, book.variant) != nullptr ||
+                                   !editions.emplace(book.isbn, book.variant).second))
+            return InvalidCommand{};
     }
     for (const Book& book : load.books)
-        catalog.inventory.put(book);
+        catalog.inventory.put(book, true);
     ++catalog.shop.parts;
     if (load.last)
         catalog.shop.open = load.waits_for_order_number ? ShopRow::Open::waiting : ShopRow::Open::yes;
@@ -219,51 +232,6 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
     catalog.inventory.renumber_changes(renumber.last_known, renumber.next);
     if (catalog.is_open()) catalog.shop.open = ShopRow::Open::waiting;
     return Done{};
-}
-
-// A command with ChangeTerms has a function change() instead. It is called once for each key, with an
-// entry that has the terms.
-
-CatalogOutcome change(Catalog& catalog, const Update& update, Entry entry) {
-    const Book* book = catalog.inventory.find(update.item);
-    if (book == nullptr) return UnknownItem{update.item};
-    const auto& expected = update.terms.expected;
-    if (expected && std::ranges::find(*expected, book->change_number) == expected->end())
-        return ConditionFailed{book->change_number};
-    if (!update.delta && !update.cost) return Updated{*book};
-    if (record::check(update)) return UpdateRefused{*book}; // so the sum below cannot overflow
-    Book changed = *book;
-    changed.stock += update.delta.value_or(0);
-    changed.cost = update.cost.value_or(book->cost);
-    if (record::check(changed)) return UpdateRefused{*book};
-
-    entry.type = entry_type::stock_changed;
-    if (update.delta) entry.stock = {{update.item, *update.delta}};
-    entry.changed = record::differences(*book, changed);
-    std::erase(entry.changed, "stock");
-    if (!entry.changed.empty() || !update.delta) {
-        entry.type = entry_type::book_changed;
-        entry.book = std::move(changed);
-    }
-    publish(catalog, entry);
-    return Updated{*book};
-}
-
-CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry) {
-    Book book = add.book;
-    if (number(book.id) == 0) {
-        const auto free = catalog.inventory.next_free();
-        if (!free) return IdTaken{};
-        book.id = *free;
-    }
-    if (record::check(book)) return InvalidCommand{};
-    if (catalog.inventory.find(book.id) != nullptr) return IdTaken{};
-    entry.type = entry_type::book_added;
-    entry.stock = {{book.id, book.stock}};
-    entry.book = book;
-    publish(catalog, entry);
-    const Book* added = catalog.inventory.find(book.id);
-    return Updated{*added};
 }
 
 /// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.
@@ -304,6 +272,19 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
     const bool decided =
         !std::holds_alternative<ConditionFailed>(outcome) && !std::holds_alternative<InvalidCommand>(outcome);
     if (decided) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
+    return outcome;
+}
+
+/// A frontend of a release without the journal sends no author, and cannot decode the details of a book.
+CatalogOutcome decide(Catalog& catalog, const Update& update) {
+    CatalogOutcome outcome = decide<Update>(catalog, update);
+    if (update.terms.author != Author{}) return outcome;
+    const auto original = [](const Book& book) {
+        return with_numbers_of({book.id, book.title, book.topic}, book);
+    };
+    if (const auto* made = std::get_if<Updated>(&outcome)) return Updated{original(made->book)};
+    if (const auto* refused = std::get_if<UpdateRefused>(&outcome))
+        return UpdateRefused{original(refused->book)};
     return outcome;
 }
 

@@ -66,8 +66,28 @@ std::size_t CatalogState::size() const {
     return impl_->inventory.size();
 }
 
-const Book* CatalogState::find(ItemId item) const {
+const StoredBook* CatalogState::find(ItemId item) const {
     return impl_->inventory.find(item);
+}
+
+std::vector<const StoredBook*> CatalogState::with_isbn(std::string_view isbn) const {
+    return impl_->inventory.with_isbn(isbn);
+}
+
+const std::string* CatalogState::description(ItemId item) const {
+    return impl_->inventory.descriptions().find(item);
+}
+
+CatalogOutcome CatalogState::preview(const ImportBooks& import) const {
+    return shop::preview(*impl_, import);
+}
+
+std::vector<const StoredBook*> CatalogState::unlisted(ItemId after, std::size_t limit) const {
+    return impl_->inventory.unlisted(after, limit);
+}
+
+std::vector<const StoredBook*> CatalogState::all(ItemId after, std::size_t limit) const {
+    return impl_->inventory.all(after, limit);
 }
 
 std::uint64_t CatalogState::last_change() const {
@@ -79,8 +99,8 @@ std::int64_t CatalogState::sold(ItemId item) const {
     return book == nullptr ? 0 : book->sold;
 }
 
-std::vector<const Book*> CatalogState::page(std::optional<std::string_view> topic, ItemId after,
-                                            std::size_t limit) const {
+std::vector<const StoredBook*> CatalogState::page(std::optional<std::string_view> topic, ItemId after,
+                                                  std::size_t limit) const {
     return impl_->inventory.page(topic, after, limit);
 }
 

@@ -4,6 +4,25 @@
 
 namespace bookstore::shop {
 
+record::Problem EditBook::problem() const {
+    if (patch.members.empty()) return "name at least one member of the book, or delta";
+    if (patch.has("id") || patch.has("version")) return "id and version cannot be changed";
+    if (patch.has("stock") && patch.values.delta) return "give either stock, which sets the number, or delta";
+    if (patch.has("delta") != patch.values.delta.has_value()) return "delta must be an integer";
+    return patch.problem();
+}
+
+void StockChange::tidy() {
+    isbn = parse_isbn(isbn).value_or(isbn);
+}
+
+record::Problem StockChange::problem() const {
+    if ((item == ItemId{}) == isbn.empty()) return "each change must have either item or isbn";
+    if (isbn.empty() && !variant.empty()) return "variant needs an isbn";
+    if (delta.has_value() == counted.has_value()) return "each change must have either delta or counted";
+    return problem_with_isbn(isbn);
+}
+
 std::string encode(const CatalogCommand& command) {
     return record::encode(command);
 }
@@ -30,10 +49,6 @@ base::result<OrderCommand> decode_order_command(std::string_view bytes) {
 
 std::string encode(const OrderOutcome& outcome) {
     return record::encode(outcome);
-}
-
-base::result<OrderOutcome> decode_order_outcome(std::string_view bytes) {
-    return record::decode<OrderOutcome>(bytes);
 }
 
 } // namespace bookstore::shop

@@ -1,37 +1,149 @@
 #include "shop/inventory.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <unordered_set>
 #include <utility>
 
-namespace bookstore::shop {
+#include <bookstore/base/hash.hpp>
 
-record::Problem StoredBook::problem() const {
-    if (number(id) == 0 || change_number == 0 || change_number > change_number_max)
-        return "id or version is out of range";
-    return received == stock + sold ? record::Problem() : "received is not stock + sold";
+namespace bookstore::shop {
+namespace {
+
+struct DescriptionRow {
+    ItemId id{};
+    std::string_view description;
+    static constexpr auto fields() {
+        return list(field("id", &DescriptionRow::id), field("description", &DescriptionRow::description));
+    }
+};
+
+constexpr int variant_bits = 20; ///< the 13 digits of an ISBN take the other 44
+constexpr int authors_bits = 24; ///< the hash of a title takes the other 40
+constexpr std::size_t namesakes_max = 8;
+
+/// Only ASCII letters: decisions must not depend on the version of ICU.
+std::string ascii_lower(std::string_view text) {
+    std::string lower(text);
+    for (char& c : lower)
+        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    return lower;
 }
+
+std::string authors_and_variant(const Book& book) {
+    std::string text = book.variant;
+    for (const std::string& author : book.authors)
+        (text += '\n') += author;
+    return ascii_lower(text);
+}
+
+std::uint64_t isbn_key(std::string_view isbn, std::string_view variant) {
+    std::uint64_t digits = 0;
+    std::from_chars(isbn.data(), isbn.data() + isbn.size(), digits);
+    return digits << variant_bits | base::hash64(variant) >> (64 - variant_bits);
+}
+
+std::uint64_t title_key(std::string_view title) {
+    return base::hash64(ascii_lower(title)) << authors_bits;
+}
+
+std::uint64_t name_key(const Book& book, bool has_isbn) {
+    const std::uint64_t rest = base::hash64(authors_and_variant(book)) << 1 | (has_isbn ? 1u : 0u);
+    return title_key(book.title) | rest % (std::uint64_t{1} << authors_bits);
+}
+
+} // namespace
+
+// ---- Descriptions ----
+
+Descriptions::Descriptions(record::Tables& tables)
+    : AnyTable(tables, {descriptions_table, "descriptions", details_level},
+               record::columns_of<DescriptionRow>) {
+    layout_.archived = true;
+    layout_.in_digest = false;
+}
+
+const std::string* Descriptions::find(ItemId item) const {
+    for (const auto* texts : {&changed_, &in_store_})
+        if (const auto found = texts->find(item); found != texts->end()) return &found->second;
+    return nullptr;
+}
+
+void Descriptions::take_changes(base::RowChanges& into) {
+    for (const auto& [item, text] : changed_)
+        record::write_row(into, index_, DescriptionRow{item, text});
+    in_store_ = std::exchange(changed_, {});
+}
+
+// ---- Inventory ----
 
 Inventory::Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* observer)
     : shop_(shop),
       observer_(observer),
-      books_(tables, {books_table, "books"}, [this](const StoredBook& book) {
-          shop_.changes = std::max(shop_.changes, book.change_number);
-          index(book);
-      }) {}
+      books_(tables, {books_table, "books"},
+             [this](const StoredBook& book) {
+                 index(book, book.book());
+                 shop_.changes = std::max(shop_.changes, book.change_number);
+             }),
+      descriptions_(tables) {}
 
-std::vector<const Book*> Inventory::page(std::optional<std::string_view> topic, ItemId after,
-                                         std::size_t limit) const {
-    const ById* books = &all_;
-    if (topic) {
-        const auto found = topics_.find(*topic);
-        if (found == topics_.end()) return {};
-        books = &found->second;
-    }
-    std::vector<const Book*> page;
-    for (auto it = books->upper_bound(after); it != books->end() && page.size() < limit; ++it)
+Inventory::Books Inventory::books_after(const ById& books, ItemId after, std::size_t limit) {
+    Books page;
+    for (auto it = books.upper_bound(after); it != books.end() && page.size() < limit; ++it)
         page.push_back(it->second);
     return page;
+}
+
+Inventory::Books Inventory::books_at(const ByKey& index, std::uint64_t key, int free_bits,
+                                     std::size_t limit) const {
+    Books found;
+    for (auto it = index.lower_bound({key >> free_bits << free_bits, ItemId{}});
+         it != index.end() && it->first >> free_bits == key >> free_bits && found.size() < limit; ++it)
+        found.push_back(find(it->second));
+    return found;
+}
+
+Inventory::Books Inventory::page(std::optional<std::string_view> topic, ItemId after,
+                                 std::size_t limit) const {
+    if (!topic) return books_after(listed_, after, limit);
+    const auto found = topics_.find(*topic);
+    return found == topics_.end() ? Books() : books_after(found->second, after, limit);
+}
+
+Inventory::Books Inventory::all(ItemId after, std::size_t limit) const {
+    Books both;
+    std::ranges::merge(books_after(listed_, after, limit), unlisted(after, limit), std::back_inserter(both),
+                       {}, &StoredBook::id, &StoredBook::id);
+    both.resize(std::min(both.size(), limit));
+    return both;
+}
+
+Inventory::Books Inventory::with_isbn(std::string_view isbn) const {
+    Books books = books_at(by_isbn_, isbn_key(isbn, ""), variant_bits, CatalogState::variants_max);
+    std::ranges::sort(books, {}, &StoredBook::id);
+    return books;
+}
+
+const StoredBook* Inventory::find(std::string_view isbn, std::string_view variant) const {
+    for (const StoredBook* book : books_at(by_isbn_, isbn_key(isbn, variant), 0, SIZE_MAX))
+        if (book->book().variant == variant) return book;
+    return nullptr;
+}
+
+Inventory::Books Inventory::with_title(std::string_view title) const {
+    Books books = books_at(by_name_, title_key(title), authors_bits, namesakes_max);
+    std::erase_if(books,
+                  [&](const StoredBook* found) { return ascii_lower(found->title) != ascii_lower(title); });
+    return books;
+}
+
+Inventory::Books Inventory::with_name(const Book& book, bool has_isbn) const {
+    Books books = books_at(by_name_, name_key(book, has_isbn), 0, namesakes_max);
+    std::erase_if(books, [&](const StoredBook* found) {
+        return ascii_lower(found->title) != ascii_lower(book.title) ||
+               authors_and_variant(found->book()) != authors_and_variant(book);
+    });
+    return books;
 }
 
 std::vector<std::string_view> Inventory::topics(std::string_view after, std::size_t limit) const {
@@ -42,23 +154,41 @@ std::vector<std::string_view> Inventory::topics(std::string_view after, std::siz
 }
 
 std::optional<ItemId> Inventory::next_free() const {
-    const std::uint64_t highest = all_.empty() ? 0 : number(all_.rbegin()->first);
+    std::uint64_t highest = 0;
+    for (const ById* books : {&listed_, &unlisted_})
+        if (!books->empty()) highest = std::max(highest, number(books->rbegin()->first));
     if (highest == item_number_max) return std::nullopt;
     return ItemId{highest + 1};
 }
 
-const Book& Inventory::put(Book book) {
+const StoredBook& Inventory::put(const Book& book, bool described) {
     const StoredBook* old = find(book.id);
-    const bool reindex = old == nullptr || old->title != book.title || old->topic != book.topic;
-    if (old != nullptr && reindex) leave_indexes(*old);
-    const std::int64_t sold = old == nullptr ? 0 : old->sold, received = book.stock + sold;
-    book.change_number = ++shop_.changes;
-    const Book& stored = books_.put({std::move(book), sold, received});
-    if (reindex) index(stored);
+    StoredBook next = StoredBook::of(book);
+    const auto indexed = [](const StoredBook& b) {
+        return std::tie(b.title, b.topic, b.isbn, b.details, b.unlisted);
+    };
+    const bool reindex = old == nullptr || indexed(*old) != indexed(next);
+    const std::int64_t former_cost = old == nullptr ? 0 : old->cost;
+    if (old != nullptr) {
+        if (reindex) leave_indexes(*old);
+        next.sold = old->sold;
+        next.description_hash = old->description_hash;
+    }
+    if (const auto hash = description_hash(book.description); described && hash != next.description_hash) {
+        next.description_hash = hash;
+        descriptions_.put(book.id, book.description);
+    }
+    next.received = next.stock + next.sold;
+    next.change_number = ++shop_.changes;
+    const StoredBook& stored = books_.put(std::move(next));
+    if (reindex)
+        index(stored, book);
+    else if (observer_ != nullptr && stored.cost != former_cost)
+        observer_->cost_changed(stored, former_cost);
     return stored;
 }
 
-const Book& Inventory::move(ItemId item, std::int64_t delta, bool sale) {
+const StoredBook& Inventory::move(ItemId item, std::int64_t delta, bool sale) {
     return books_.change(item, [&](StoredBook& book) {
         book.stock += delta;
         sale ? book.sold -= delta : book.received += delta;
@@ -69,47 +199,58 @@ const Book& Inventory::move(ItemId item, std::int64_t delta, bool sale) {
 
 void Inventory::renumber_changes(std::uint64_t last_known, std::uint64_t next) {
     shop_.changes = std::max(shop_.changes, next - 1);
-    std::vector<const Book*> uncertain;
-    for (const Book& book : books_.rows())
+    Books uncertain;
+    for (const StoredBook& book : books_.rows())
         if (book.change_number > last_known) uncertain.push_back(&book);
-    std::ranges::sort(uncertain, {}, &Book::change_number);
-    for (const Book* book : uncertain)
+    std::ranges::sort(uncertain, {}, &StoredBook::change_number);
+    for (const StoredBook* book : uncertain)
         move(book->id, 0, false);
 }
 
-void Inventory::index(const Book& book) {
-    // Ids usually rise, so inserting at the end is cheap.
-    all_.emplace_hint(all_.end(), book.id, &book);
-    ById& topic = topics_[book.topic];
-    topic.emplace_hint(topic.end(), book.id, &book);
-    if (observer_ != nullptr) observer_->book_added(book);
+void Inventory::index(const StoredBook& stored, const Book& book) {
+    (book.listed ? listed_ : unlisted_).emplace(book.id, &stored);
+    if (book.listed) topics_[book.topic].emplace(book.id, &stored);
+    if (!book.isbn.empty()) by_isbn_.emplace(isbn_key(book.isbn, book.variant), book.id);
+    by_name_.emplace(name_key(book, !book.isbn.empty()), book.id);
+    if (observer_ != nullptr) observer_->book_added(stored);
 }
 
-void Inventory::leave_indexes(const Book& book) {
-    const auto topic = topics_.find(book.topic);
-    topic->second.erase(book.id);
-    if (topic->second.empty()) topics_.erase(topic);
-    if (observer_ != nullptr) observer_->book_removed(book);
+void Inventory::leave_indexes(const StoredBook& stored) {
+    const Book book = stored.book();
+    (book.listed ? listed_ : unlisted_).erase(book.id);
+    if (book.listed) {
+        const auto topic = topics_.find(book.topic);
+        topic->second.erase(book.id);
+        if (topic->second.empty()) topics_.erase(topic);
+    }
+    by_isbn_.erase(std::pair(isbn_key(book.isbn, book.variant), book.id));
+    by_name_.erase(std::pair(name_key(book, !book.isbn.empty()), book.id));
+    if (observer_ != nullptr) observer_->book_removed(stored);
 }
 
 void Inventory::check_invariants() const {
-    std::size_t in_topics = 0;
+    std::size_t in_topics = 0, with_isbns = 0;
     for (const auto& [topic, books] : topics_) {
         INVARIANT(!books.empty());
         in_topics += books.size();
         for (const auto& [item, book] : books)
-            INVARIANT(book == find(item) && book->topic == topic);
+            INVARIANT(book == find(item) && book->topic == topic && !book->unlisted);
     }
-    INVARIANT(in_topics == size());
-    INVARIANT(all_.size() == size());
-    for (const auto& [item, book] : all_)
-        INVARIANT(book == find(item));
+    INVARIANT(in_topics == listed_.size());
+    INVARIANT(listed_.size() + unlisted_.size() == size() && by_name_.size() == size());
 
     std::unordered_set<std::uint64_t> change_numbers;
-    for (const StoredBook& book : books_.rows()) {
-        INVARIANT(!record::check(book) && book.change_number <= shop_.changes);
+    for (const StoredBook& stored : books_.rows()) {
+        const Book book = stored.book();
+        INVARIANT(!record::check(stored) && !record::check(book) && book.change_number <= shop_.changes);
         INVARIANT(change_numbers.insert(book.change_number).second);
+        INVARIANT((book.listed ? listed_ : unlisted_).at(book.id) == &stored);
+        INVARIANT(by_name_.contains(std::pair(name_key(book, !book.isbn.empty()), book.id)));
+        if (book.isbn.empty()) continue;
+        INVARIANT(by_isbn_.contains(std::pair(isbn_key(book.isbn, book.variant), book.id)));
+        ++with_isbns;
     }
+    INVARIANT(with_isbns == by_isbn_.size());
 }
 
 } // namespace bookstore::shop

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Books with their stock, by id and by topic.
+/// Books with their stock, by id, topic, ISBN and name.
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -9,64 +9,93 @@
 #include <unordered_map>
 #include <vector>
 
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+
 #include <bookstore/shop/catalog_state.hpp>
 
 #include "shop/rows.hpp"
 
 namespace bookstore::shop {
 
-struct StoredBook : Book {
-    std::int64_t sold = 0;     ///< copies sold ever
-    std::int64_t received = 0; ///< sum of the initial stock and all stock changes
+/// The table `descriptions`. A text stays in memory only until it is stored.
+class Descriptions final : record::AnyTable {
+public:
+    explicit Descriptions(record::Tables& tables);
 
-    static constexpr auto fields() {
-        return record::insert<5>(Book::fields(),
-                                 field("sold", &StoredBook::sold, {.min = 0, .max = INT64_MAX - amount_max}),
-                                 field("received", &StoredBook::received));
-    }
-    record::Problem problem() const;
+    void put(ItemId item, const std::string& text) { changed_[item] = text; }
+    /// See CatalogState::description.
+    const std::string* find(ItemId item) const;
+
+private:
+    void load(record::RowReader& in) override { in.reject_row("is archived, and cannot be loaded"); }
+    void take_changes(base::RowChanges& into) override;
+    std::size_t changed_rows() const override { return changed_.size(); }
+    void changes_stored() override { in_store_.clear(); }
+    std::uint64_t digest() const override { return 0; }
+
+    std::map<ItemId, std::string> changed_, in_store_;
 };
 
 /// Thread: the event loop. References to books are valid as long as the inventory. Callers validate commands;
 /// the functions here only assert.
 class Inventory {
 public:
+    using Books = std::vector<const StoredBook*>;
+
     /// `observer` may be null.
     Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* observer);
 
     InventoryObserver* observer() const { return observer_; }
     std::size_t size() const { return books_.size(); }
     const StoredBook* find(ItemId item) const { return books_.find(item); }
-    /// See CatalogState::page.
-    std::vector<const Book*> page(std::optional<std::string_view> topic, ItemId after,
-                                  std::size_t limit) const;
-    /// See CatalogState::topics.
+    const Descriptions& descriptions() const { return descriptions_; }
+
+    // See CatalogState for these.
+    Books page(std::optional<std::string_view> topic, ItemId after, std::size_t limit) const;
+    Books unlisted(ItemId after, std::size_t limit) const { return books_after(unlisted_, after, limit); }
+    Books all(ItemId after, std::size_t limit) const;
+    Books with_isbn(std::string_view isbn) const;
     std::vector<std::string_view> topics(std::string_view after, std::size_t limit) const;
+
+    const StoredBook* find(std::string_view isbn, std::string_view variant) const;
+    /// A few of the books with this title; two or more if there are that many. Ignores the case of ASCII
+    /// letters.
+    Books with_title(std::string_view title) const;
+    /// The same for the title, authors and variant of `book`, among the books with an ISBN or those without.
+    Books with_name(const Book& book, bool has_isbn) const;
     /// One more than the highest id, if there is a higher one.
     std::optional<ItemId> next_free() const;
 
     // Each of these functions gives the book the next change number.
 
-    /// Adds a valid book, or replaces the one with its id.
-    const Book& put(Book book);
+    /// Adds a valid book, or replaces the one with its id. That keeps its description unless `described`.
+    const StoredBook& put(const Book& book, bool described);
     /// Adds `delta` to the stock: copies that were sold or are not sold after all, else a delivery or a loss.
-    const Book& move(ItemId item, std::int64_t delta, bool sale);
+    const StoredBook& move(ItemId item, std::int64_t delta, bool sale);
     /// See RenumberChanges.
     void renumber_changes(std::uint64_t last_known, std::uint64_t next);
 
     void check_invariants() const;
 
 private:
-    using ById = std::map<ItemId, const Book*>;
+    using ById = absl::btree_map<ItemId, const StoredBook*>;
+    /// Keys contain hashes, so the books that they find have to be compared.
+    using ByKey = absl::btree_set<std::pair<std::uint64_t, ItemId>>;
 
-    void index(const Book& book);
-    void leave_indexes(const Book& book);
+    static Books books_after(const ById& books, ItemId after, std::size_t limit);
+    /// At most `limit` books whose keys differ from `key` only in its lowest `free_bits`.
+    Books books_at(const ByKey& index, std::uint64_t key, int free_bits, std::size_t limit) const;
+    void index(const StoredBook& stored, const Book& book);
+    void leave_indexes(const StoredBook& stored);
 
     ShopRow& shop_;
     InventoryObserver* observer_;
     record::Table<StoredBook, std::unordered_map> books_;
-    ById all_; ///< for pages
-    std::map<std::string, ById, std::less<>> topics_;
+    Descriptions descriptions_;
+    ById listed_, unlisted_;
+    std::map<std::string, ById, std::less<>> topics_; ///< listed books
+    ByKey by_isbn_, by_name_;
 };
 
 } // namespace bookstore::shop

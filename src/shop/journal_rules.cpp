@@ -13,15 +13,17 @@ constexpr std::size_t remembered_change_bytes_max = 1'024;
 // ---- Making the change of an entry ----
 
 /// Keeps what a remembered outcome lacks of the book's former version.
-const Book& put_book(Catalog& catalog, const Book& book) {
-    const Book* old = catalog.inventory.find(book.id);
-    if (old != nullptr && with_numbers_of(book, *old) != *old &&
-        catalog.outcomes.bytes(RememberedOutcomes::Kind::change) > 0) {
-        if (catalog.former_books.size() == FormerBook::count_max)
-            catalog.former_books.erase(catalog.former_books.front().version);
-        catalog.former_books.put({old->change_number, *old});
+const StoredBook& put_book(Catalog& catalog, const Book& book, bool described) {
+    const StoredBook* old = catalog.inventory.find(book.id);
+    if (old != nullptr && catalog.outcomes.bytes(RememberedOutcomes::Kind::change) > 0) {
+        Book former = old->book();
+        if (described || with_numbers_of(book, former) != former) {
+            if (catalog.former_books.size() == FormerBook::count_max)
+                catalog.former_books.erase(catalog.former_books.front().version);
+            catalog.former_books.put({old->change_number, std::move(former), old->description_hash});
+        }
     }
-    return catalog.inventory.put(book);
+    return catalog.inventory.put(book, described);
 }
 
 /// A decision fits the stock. An entry from another history may not, and is then applied as far as it does.
@@ -34,8 +36,10 @@ void move_stock(Catalog& catalog, ItemId item, std::int64_t delta, bool sale) {
 }
 
 void enact(Catalog& catalog, Entry& entry) {
+    const bool described =
+        entry.type == entry_type::book_added || std::ranges::count(entry.changed, "description") > 0;
     if (entry.book)
-        entry.book = put_book(catalog, *entry.book);
+        entry.book->change_number = put_book(catalog, *entry.book, described).change_number;
     else
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, change.delta, entry.order != OrderNumber{});
@@ -62,7 +66,7 @@ void open_all_again(ShopRow& shop) {
 }
 
 /// A book that has changed since the opening began was opened before that change.
-void open_book(Catalog& catalog, const Book& book, base::WallTime at) {
+void open_book(Catalog& catalog, const StoredBook& book, base::WallTime at) {
     const ShopRow& shop = catalog.shop;
     if (shop.opening == ItemId{} || book.id < shop.opening || book.change_number > shop.opening_change)
         return;
@@ -70,15 +74,15 @@ void open_book(Catalog& catalog, const Book& book, base::WallTime at) {
     entry.at = at;
     entry.type = entry_type::stock_opened;
     entry.stock = {{book.id, book.stock}};
-    entry.book = book;
+    entry.book = book.book();
     catalog.journal.append(entry);
 }
 
 void open_page(Catalog& catalog, base::WallTime at) {
     if (catalog.shop.opening == ItemId{}) return;
     const ItemId after{number(catalog.shop.opening) - 1};
-    const auto books = catalog.inventory.page(std::nullopt, after, books_per_opening + 1);
-    for (const Book* book : books | std::views::take(books_per_opening))
+    const auto books = catalog.inventory.all(after, books_per_opening + 1);
+    for (const StoredBook* book : books | std::views::take(books_per_opening))
         open_book(catalog, *book, at);
     catalog.shop.opening = books.size() > books_per_opening ? books.back()->id : ItemId{};
 }
@@ -123,11 +127,9 @@ void take_over(Catalog& catalog, const StoredEntry& taken) {
     if (entry.type == entry_type::stock_opened || entry.type == entry_type::shop_restored)
         open_all_again(catalog.shop);
 
-    const auto items = entry.items();
-    const Book* book = items.empty() ? nullptr : catalog.inventory.find(items.front());
-    if (entry.order != OrderNumber{} || !is_idempotency_key(entry.key) || book == nullptr) return;
+    if (entry.order != OrderNumber{} || !is_idempotency_key(entry.key)) return;
     catalog.outcomes.erase(entry.key);
-    catalog.outcomes.add_change(entry.key, entry.at, {entry.request, Updated{*book}});
+    catalog.outcomes.add_change(entry.key, entry.at, {entry.request, outcome_of(catalog, entry)});
 }
 
 } // namespace
@@ -146,7 +148,7 @@ Entry entry_of(Order order) {
 void publish(Catalog& catalog, Entry& entry) {
     if (catalog.shop.opening != ItemId{})
         for (const ItemId item : entry.items())
-            if (const Book* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
+            if (const StoredBook* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
 }

@@ -169,7 +169,11 @@ std::string to_text(const RememberedChange& change) {
     } else if (std::holds_alternative<IdTaken>(change.outcome)) {
         text += "id taken";
     } else {
-        text += "bytes " + boost::algorithm::hex_lower(encode(change.outcome));
+        CatalogOutcome kept = change.outcome;
+        if (auto* several = std::get_if<StockChanged>(&kept))
+            for (Book& book : several->books)
+                book = {book.id, "", "", book.cost, book.stock, book.change_number};
+        text += "bytes " + boost::algorithm::hex_lower(encode(kept));
     }
     return text;
 }

@@ -97,7 +97,7 @@ struct RefusedLine {
 /// Outcome of a change that had an idempotency key.
 struct RememberedChange {
     std::uint64_t request = 0; ///< hash of the request
-    CatalogOutcome outcome;    ///< of the book in Updated and UpdateRefused, only the numbers are kept
+    CatalogOutcome outcome;    ///< of its books, only the numbers are kept
 };
 
 std::string to_text(const std::vector<SoldLine>& lines);

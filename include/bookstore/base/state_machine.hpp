@@ -34,8 +34,8 @@ struct Column {
 struct Table {
     std::string_view name;
     std::span<const Column> columns;
-    /// The state machine does not keep these rows in memory. Each is added once and never changed; the key is
-    /// an integer.
+    /// The state machine does not keep these rows in memory. The key is an integer. A row that is in the
+    /// digest is added once and never changed.
     bool archived = false;
     bool in_digest = true;   ///< false: only archived rows can be
     std::uint64_t since = 0; ///< the feature level that added it

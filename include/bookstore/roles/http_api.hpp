@@ -86,7 +86,8 @@ bool prepare_second_attempt(const http::Request& request, const shop::CatalogOut
                             shop::ChangeTerms& terms);
 /// Whether a read has an If-Match that does not list this entity tag.
 bool fails_if_match(const http::Request& request, std::string_view tag);
-/// The answer to a change that was applied at `version`: the book, or why it was refused.
+/// The answer to a change that was applied at `version`: its books, or why it was refused. A preview has the
+/// version 0.
 http::Response change_response(const shop::CatalogOutcome& outcome, std::uint64_t version);
 /// The answer to a change that failed, or whose outcome is unknown.
 http::Response change_failure(boost::system::error_code failure, bool has_key);

@@ -44,6 +44,8 @@ inline constexpr std::uint64_t details_level = 7;
 /// The 13 digits of an ISBN-10 or ISBN-13, which may have hyphens and blanks. Nothing unless its check digit
 /// is right.
 std::optional<std::string> parse_isbn(std::string_view text);
+/// Nothing for an empty text, and for the result of parse_isbn().
+record::Problem problem_with_isbn(const std::string& isbn);
 
 struct Book {
     static constexpr std::size_t authors_bytes_max = 2'000; ///< all names together

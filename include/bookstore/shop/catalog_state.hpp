@@ -89,12 +89,14 @@ struct Catalog;
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
 ///       the others of the retention time, in encoded pages. For an order group that has lost them.
-///   former_books(version, book)
-///       the last books that had another title or topic, for the outcomes of repeated changes
+///   former_books(version, book, description_hash)
+///       the last books before a correction, for the outcomes of repeated changes
 class CatalogState final : public record::Machine {
 public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
     static constexpr std::size_t journal_bytes_max = 64u << 20;
+
+    static constexpr std::size_t variants_max = 10;
 
     /// `observer` may be null, and outlives the state.
     explicit CatalogState(InventoryObserver* observer = nullptr);
@@ -111,7 +113,7 @@ public:
     std::uint64_t next_part() const; ///< the LoadCatalog::part expected next
     std::size_t size() const;        ///< number of books
     const StoredBook* find(ItemId item) const;
-    /// The books with this ISBN of 13 digits, listed or not, by id.
+    /// The books with this ISBN of 13 digits, listed or not, by id; at most variants_max.
     std::vector<const StoredBook*> with_isbn(std::string_view isbn) const;
     /// The description of a book that the store perhaps does not have yet. Otherwise it is the row of the
     /// book in descriptions_table, if that matches StoredBook::description_hash.

@@ -71,7 +71,8 @@ struct ChangeTerms {
     /// The change is made once per key. Empty: no key.
     std::string key = {};
     base::WallTime at{}; ///< when the change was requested, for operators; only with a key
-    /// If set, the change is made only when the book's change number is in this list. Only Update encodes it.
+    /// If set, the change is made only when the book's change number is in this list. Update and EditBook
+    /// encode it.
     std::optional<std::vector<std::uint64_t>> expected = {};
     Author author = {};
     static constexpr auto fields() {
@@ -94,7 +95,7 @@ struct Update {
     std::optional<std::int64_t> cost;
     ChangeTerms terms = {};
     static constexpr auto fields() {
-        return list(&Update::item, field("delta", &Update::delta, {.min = -amount_max, .max = amount_max}),
+        return list(&Update::item, field("delta", &Update::delta, delta_rules),
                     field("cost", &Update::cost, amount_rules), &Update::terms);
     }
 
@@ -134,12 +135,13 @@ struct EditBook {
 
     ItemId item{};
     record::Patch<BookEdit> patch;
-    std::optional<std::vector<std::uint64_t>> expected = {}; ///< as ChangeTerms::expected
     ChangeTerms terms = {};
-    static constexpr auto fields() {
-        return list(&EditBook::item, &EditBook::patch, &EditBook::expected, &EditBook::terms);
-    }
+    static constexpr auto fields() { return list(&EditBook::item, &EditBook::patch, &EditBook::terms); }
     bool operator==(const EditBook&) const = default;
+
+    static void code(auto& codec, auto& self) {
+        codec(self.item, self.patch, self.terms.expected, self.terms);
+    }
     record::Problem problem() const;
 };
 
@@ -385,6 +387,5 @@ std::string encode(const OrderOutcome& outcome);
 base::result<CatalogCommand> decode_catalog_command(std::string_view bytes);
 base::result<CatalogOutcome> decode_catalog_outcome(std::string_view bytes);
 base::result<OrderCommand> decode_order_command(std::string_view bytes);
-base::result<OrderOutcome> decode_order_outcome(std::string_view bytes);
 
 } // namespace bookstore::shop

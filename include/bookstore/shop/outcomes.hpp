@@ -103,9 +103,9 @@ struct TotalChanged {
 /// The book after the change, without its description.
 struct Updated {
     Book book;
-    bool described = false; ///< the book has a description
+    std::uint64_t description_hash = 0; ///< see StoredBook
     static constexpr auto fields() {
-        return list(&Updated::book, field(&Updated::described, {.since = details_level}));
+        return list(&Updated::book, field(&Updated::description_hash, {.since = details_level}));
     }
 
     bool operator==(const Updated&) const = default;

@@ -60,6 +60,7 @@ private:
     // Internal protocol.
     awaitable<base::result<LeaseAnswer>> grant_lease(LeaseRequest request, base::TimePoint);
     awaitable<base::result<UnconfirmedAnswer>> list_unconfirmed(UnconfirmedRequest request, base::TimePoint);
+    awaitable<base::result<std::string>> preview_import(std::string command, base::TimePoint deadline);
 
     // HTTP.
     awaitable<http::Response> query(http::Request request);
@@ -90,12 +91,13 @@ CatalogNode::CatalogNode(const NodeContext& context, const OpenDisk& open_disk)
 }
 
 void CatalogNode::start() {
-    // The tie-breaker answers these three as well: while it leads, no other member can.
+    // The tie-breaker answers these four as well: while it leads, no other member can.
     serve<LeaseRequest>(context_.transport, method::lease, std::bind_front(&CatalogNode::grant_lease, this));
     serve<UnconfirmedRequest>(context_.transport, method::unconfirmed,
                               std::bind_front(&CatalogNode::list_unconfirmed, this));
     serve<FetchJournal>(context_.transport, method::fetch_journal,
                         std::bind_front(&catalog::JournalSource::answer, &journal_));
+    context_.transport.on_call(method::preview_import, std::bind_front(&CatalogNode::preview_import, this));
     if (serving_)
         serve<Query>(context_.transport, method::query,
                      std::bind_front(&catalog::QueryService::answer, &serving_->queries));
@@ -137,6 +139,17 @@ awaitable<base::result<UnconfirmedAnswer>> CatalogNode::list_unconfirmed(Unconfi
         answer.sales.push_back(std::move(sale));
     }
     co_return answer;
+}
+
+awaitable<base::result<std::string>> CatalogNode::preview_import(std::string command,
+                                                                 base::TimePoint deadline) {
+    if (!replica_.leading()) co_return Errc::not_leader;
+    const auto decoded = shop::decode_catalog_command(command);
+    const auto* import = decoded ? std::get_if<shop::ImportBooks>(&*decoded) : nullptr;
+    if (import == nullptr) co_return Errc::invalid_argument;
+    const auto reached = co_await replica_.read_barrier(deadline);
+    if (!reached) co_return reached.error();
+    co_return shop::encode(state_.preview(*import));
 }
 
 std::vector<http::Route> CatalogNode::routes() {
@@ -204,7 +217,9 @@ awaitable<http::Response> CatalogNode::update(http::Request request) {
     const ChangePath path{context_, propose, [this] { return replica_.feature_level(); },
                           [this] { return replica_.status().shortage; }};
     auto response = co_await propose_change(path, std::move(request), std::move(command));
-    if (response.status == 200) response.body = R"({"books":[)" + response.body + "]}";
+    if (response.status != 200) co_return response;
+    auto book = record::parse_json<shop::OriginalBook>(response.body, record::Source::own);
+    response.body = record::to_json(json::Books{{book.value.value_or(shop::OriginalBook())}});
     co_return response;
 }
 

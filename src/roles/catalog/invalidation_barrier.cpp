@@ -105,6 +105,7 @@ InvalidationBarrier::Messages InvalidationBarrier::messages(const std::vector<Ta
             bytes = tag.size() + 2;
         }
         messages.back().tags.push_back(tag);
+        if (tag == all_tag()) messages.back().has_all = true;
     }
     return messages;
 }

@@ -12,7 +12,7 @@ namespace bookstore::roles::catalog {
 namespace {
 
 using base::Errc;
-using Books = std::vector<const shop::Book*>;
+using Books = std::vector<const shop::StoredBook*>;
 namespace limits = base::limits;
 
 /// How long a query waits for its version; then the frontend asks another replica.
@@ -23,7 +23,32 @@ constexpr std::size_t body_bytes_max = limits::frame_bytes_max / 2;
 /// next one.
 constexpr std::size_t titles_examined_max = 10'000;
 
-using Page = json::BookPage;
+struct Page {
+    Books books;
+    std::optional<std::uint64_t> next;
+};
+
+template <typename Shown>
+std::vector<Shown> shown(const Books& books) {
+    std::vector<Shown> all;
+    all.reserve(books.size());
+    for (const shop::StoredBook* book : books)
+        all.push_back(Shown{book->book()});
+    return all;
+}
+
+/// In the order of the query, each once.
+Books looked_up(const Query& query, const shop::CatalogState& state) {
+    Books books;
+    const auto add = [&](const shop::StoredBook* book) {
+        if (book != nullptr && std::ranges::find(books, book) == books.end()) books.push_back(book);
+    };
+    for (const std::uint64_t id : query.ids)
+        add(state.find(shop::ItemId{id}));
+    for (const std::string& isbn : query.isbns)
+        std::ranges::for_each(state.with_isbn(isbn), add);
+    return books;
+}
 
 bool is_valid(const Query& query) {
     if (query.topic && query.topic->size() > limits::topic_bytes_max) return false;
@@ -32,7 +57,7 @@ bool is_valid(const Query& query) {
     if (query.shape == Query::Shape::page) return query.limit >= 1 && query.limit <= limits::page_books_max;
     if (query.shape == Query::Shape::topics)
         return query.limit >= 1 && query.limit <= limits::page_topics_max;
-    return query.item >= 1;
+    return query.shape == Query::Shape::books || query.item >= 1;
 }
 
 /// `books` has one more than the page holds if there is a next page.
@@ -49,9 +74,9 @@ Page page_of_words(const Query& query, const shop::CatalogState& state, const st
     const std::vector<std::uint64_t> ids = titles.find(*query.words, query.after, examined_max);
     Books books;
     for (const std::uint64_t id : ids) {
-        const shop::Book* book = state.find(shop::ItemId{id});
+        const shop::StoredBook* book = state.find(shop::ItemId{id});
         INVARIANT(book != nullptr);
-        if (!query.topic || book->topic == *query.topic) books.push_back(book);
+        if (!book->unlisted && (!query.topic || book->topic == *query.topic)) books.push_back(book);
         if (books.size() > limit) break;
     }
     Page page = cut(std::move(books), limit);
@@ -68,28 +93,35 @@ Page page_of(const Query& query, const shop::CatalogState& state, const storage:
 /// The topic's tag is not enough: a write that was proposed while a book was being added names the book only,
 /// because its topic was still unknown.
 void add_tags(QueryAnswer& answer, const Books& books) {
-    for (const shop::Book* book : books)
+    for (const shop::StoredBook* book : books)
         answer.tags.push_back(item_tag(book->id));
 }
 
-void answer_one(const Query& query, const shop::CatalogState& state, QueryAnswer& answer) {
-    const shop::Book* book = state.find(shop::ItemId{query.item});
+void answer_one(const Query& query, const shop::CatalogState& state, std::string_view description,
+                QueryAnswer& answer) {
+    const shop::StoredBook* book = state.find(shop::ItemId{query.item});
     if (book == nullptr) {
         answer.status = 404;
         answer.body = refusal_response(shop::UnknownItem{shop::ItemId{query.item}}.refusal()).body;
         answer.tags = query.tags();
         return;
     }
-    answer.body =
-        query.shape == Query::Shape::book ? record::to_json(*book) : record::to_json(json::Books{{book}});
-    if (query.shape == Query::Shape::book) answer.change_number = book->change_number;
+    if (query.shape == Query::Shape::book) {
+        shop::Book whole = book->book();
+        whole.description = description;
+        answer.body = record::to_json(whole);
+        answer.change_number = book->change_number;
+    } else {
+        answer.body = record::to_json(json::Books{shown<shop::OriginalBook>({book})});
+    }
     answer.tags = {item_tag(book->id)};
 }
 
 } // namespace
 
 base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogState& state,
-                                       const storage::TextIndex& titles, std::uint64_t version) {
+                                       const storage::TextIndex& titles, std::uint64_t version,
+                                       std::string_view description) {
     if (!is_valid(query)) return Errc::invalid_argument;
     if (!state.open() || state.may_be_outdated()) return Errc::not_ready;
     QueryAnswer answer;
@@ -97,14 +129,19 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
     if (query.shape == Query::Shape::search) {
         constexpr std::size_t book_bytes_min = 50;
         const Books books = state.page(*query.topic, shop::ItemId{0}, body_bytes_max / book_bytes_min);
-        answer.body = record::to_json(json::Books{books});
+        answer.body = record::to_json(json::Books{shown<shop::OriginalBook>(books)});
         answer.tags = query.tags();
         add_tags(answer, books);
     } else if (query.shape == Query::Shape::page) {
         const Page page = page_of(query, state, titles);
-        answer.body = record::to_json(page);
+        answer.body = record::to_json(json::BookPage{shown<shop::Book>(page.books), page.next});
         answer.tags = query.tags();
         add_tags(answer, page.books);
+    } else if (query.shape == Query::Shape::books) {
+        const Books books = looked_up(query, state);
+        answer.body = record::to_json(json::FoundBooks{shown<shop::Book>(books)});
+        answer.tags = query.tags();
+        add_tags(answer, books);
     } else if (query.shape == Query::Shape::topics) {
         json::TopicPage page{state.topics(query.topic.value_or(""), query.limit + 1)};
         if (page.topics.size() > query.limit) {
@@ -114,7 +151,7 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
         answer.body = record::to_json(page);
         if (!MUTANT("keeps-topics")) answer.tags = query.tags();
     } else {
-        answer_one(query, state, answer);
+        answer_one(query, state, description, answer);
     }
     if (answer.body.size() > body_bytes_max) return Errc::too_large;
     return answer;
@@ -158,13 +195,31 @@ boost::asio::awaitable<base::result<QueryAnswer>> QueryService::answer_in_turn(c
     const bool one_book = query.shape == Query::Shape::lookup || query.shape == Query::Shape::book;
     const bool admitted = co_await turns_.admit(one_book ? urgent : normal, deadline);
     if (!admitted) co_return Errc::overloaded;
-    co_return answer_now(query);
+    const shop::StoredBook* book = replica_.state().find(shop::ItemId{query.item});
+    if (query.shape != Query::Shape::book || book == nullptr || book->description_hash == 0)
+        co_return answer_now(query);
+    const auto description = co_await read_description(shop::ItemId{query.item}, deadline);
+    if (!description) co_return description.error();
+    // The book may have changed during the read. The frontend then asks again.
+    book = replica_.state().find(shop::ItemId{query.item});
+    if (book == nullptr || book->description_hash != shop::description_hash(*description))
+        co_return Errc::not_ready;
+    co_return answer_now(query, *description);
 }
 
-base::result<QueryAnswer> QueryService::answer_now(const Query& query) const {
+boost::asio::awaitable<base::result<std::string>> QueryService::read_description(shop::ItemId item,
+                                                                                 base::TimePoint deadline) {
+    if (const std::string* text = replica_.state().description(item)) co_return *text;
+    base::Selection selection{shop::descriptions_table, static_cast<std::int64_t>(item) - 1, 1};
+    auto rows = co_await replica_.read_stored(std::move(selection), deadline);
+    if (!rows) co_return rows.error();
+    co_return rows->empty() ? std::string() : std::get<std::string>(std::move(rows->front().back()));
+}
+
+base::result<QueryAnswer> QueryService::answer_now(const Query& query, std::string_view description) const {
     // The contents of a quarantined replica may be wrong.
     if (replica_.phase() != replication::Phase::serving) return Errc::not_ready;
-    return answer_query(query, replica_.state(), titles_, replica_.applied());
+    return answer_query(query, replica_.state(), titles_, replica_.applied(), description);
 }
 
 http::Response resync_response(const http::Request& request, const shop::CatalogState& state) {
@@ -172,7 +227,7 @@ http::Response resync_response(const http::Request& request, const shop::Catalog
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) return *refusal;
     const auto& page = std::get<PageRequest>(parsed);
     const std::size_t limit = page.limit.value_or(resync_books_max);
-    const Books books = state.page(std::nullopt, shop::ItemId{page.after}, limit + 1);
+    const Books books = state.all(shop::ItemId{page.after}, limit + 1);
     if (!page.limit && books.size() > limit)
         return http::problem(422, "There are more than " + std::to_string(limit) +
                                       " books. Read them page by page: /resync?limit=" +
@@ -180,7 +235,7 @@ http::Response resync_response(const http::Request& request, const shop::Catalog
     std::string body = "[";
     for (std::size_t i = 0; i < std::min(limit, books.size()); ++i) {
         if (i > 0) body += ',';
-        record::append_json(body, *books[i]);
+        record::append_json(body, shop::OriginalBook{books[i]->book()});
         body.pop_back(); // "sold" becomes the book's last member
         body += R"(,"sold":)" + std::to_string(state.sold(books[i]->id)) + "}";
     }

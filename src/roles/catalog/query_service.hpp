@@ -18,8 +18,10 @@ namespace bookstore::roles::catalog {
 /// Full-text index over the titles of a state. Thread: the loop.
 class TitleIndex final : public shop::InventoryObserver {
 public:
-    void book_added(const shop::Book& book) override { text_.add(shop::number(book.id), book.title); }
-    void book_removed(const shop::Book& book) override { text_.remove(shop::number(book.id), book.title); }
+    void book_added(const shop::StoredBook& book) override { text_.add(shop::number(book.id), book.title); }
+    void book_removed(const shop::StoredBook& book) override {
+        text_.remove(shop::number(book.id), book.title);
+    }
     std::shared_ptr<void> inventory_cleared() override { return text_.clear(); }
     const storage::TextIndex& text() const { return text_; }
 
@@ -29,9 +31,10 @@ private:
 
 /// The answer to `query` from `state`, read at `version`. Refused: invalid_argument for values that frontends
 /// reject, not_ready before the shop is open, too_large for a topic with more books than one message holds
-/// (clients can read them page by page).
+/// (clients can read them page by page). `description` is that of the book in a query for Shape::book.
 base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogState& state,
-                                       const storage::TextIndex& titles, std::uint64_t version);
+                                       const storage::TextIndex& titles, std::uint64_t version,
+                                       std::string_view description = {});
 
 /// Executes queries in slices of the loop's time, because a search may take milliseconds: overloaded when too
 /// many wait. Queries for a single book do not wait for searches. Thread: the loop. References outlive this.
@@ -48,7 +51,10 @@ public:
 private:
     boost::asio::awaitable<base::result<QueryAnswer>> answer_in_turn(const Query& query,
                                                                      base::TimePoint deadline);
-    base::result<QueryAnswer> answer_now(const Query& query) const;
+    /// From memory or from the disk.
+    boost::asio::awaitable<base::result<std::string>> read_description(shop::ItemId item,
+                                                                       base::TimePoint deadline);
+    base::result<QueryAnswer> answer_now(const Query& query, std::string_view description = {}) const;
 
     base::Scheduler& scheduler_;
     CatalogReplica& replica_;

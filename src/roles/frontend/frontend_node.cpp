@@ -85,9 +85,15 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       reads_(context, cache_, lease_, selector_, metrics_),
       purchases_(context, selector_, metrics_, events_),
       journal_(context, selector_),
-      changes_{context_, std::bind_front(&propose_to, std::ref(catalog_), catalog_group_methods),
-               [this] { return selector_.shop_feature_level(); }, [this] { return selector_.full_disks(); }} {
-}
+      changes_{context_,
+               std::bind_front(&propose_to, std::ref(catalog_), catalog_group_methods),
+               [this] { return selector_.shop_feature_level(); },
+               [this] { return selector_.full_disks(); },
+               [this](std::string command, base::TimePoint deadline) {
+                   return catalog_.call(method::preview_import, std::move(command), deadline,
+                                        cluster::Repeat::always);
+               },
+               std::bind_front(&frontend::ReadHandler::answer, &reads_)} {}
 
 std::vector<http::Route> FrontendNode::routes() {
     using http::Access;
@@ -119,11 +125,15 @@ std::vector<http::Route> FrontendNode::routes() {
              return http::json_response(record::to_json(json::Shop{
                  config.shop_name, config.currency, base::decimals_of(config.currency), config.locale}));
          }},
-        {Verb::get, "/v1/books?topic&q&limit&after", read(&parse_books)},
+        {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed",
+         read(&parse_books)},
         {Verb::get, "/v1/books/{id}", read(&parse_book)},
         {Verb::get, "/v1/topics?limit&after", read(&parse_topics)},
         change_route<shop::AddBook>(Verb::post, "/v1/books", changes_),
-        change_route<shop::Update>(Verb::patch, "/v1/books/{id}", changes_),
+        change_route<shop::EditBook>(Verb::patch, "/v1/books/{id}", changes_),
+        change_route<shop::ChangeStock>(Verb::post, "/v1/stock-changes", changes_),
+        change_route<shop::ImportBooks>(Verb::post, "/v1/book-batches?dry_run", changes_,
+                                        shop::ImportBooks::json_bytes_max),
         {Verb::post, "/v1/orders",
          [this](Request& r, http::Responder to) { purchases_.create_order(r, std::move(to)); }},
         {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},

@@ -73,9 +73,9 @@ awaitable<http::Response> ReadHandler::answer(ReadRequest parsed, http::Request 
                                          "This frontend has no lease from the catalog's leader, "
                                          "so it cannot know what is current.");
         }
-        if (query.feature_level() > 1 &&
-            query.feature_level() > selector_.feature_level(cluster::Role::catalog))
-            co_return feature_level_response(query.feature_level());
+        if (const auto level = query.feature_level();
+            level > 1 && level > selector_.feature_level(cluster::Role::catalog))
+            co_return feature_level_response(level);
         if (const auto* cached = cache_.find(key)) {
             auto response = to_response(*cached, cache_source);
             if (response.body.size() < http::large_body_bytes) cache_.name_target(key, request.target);
@@ -164,7 +164,8 @@ ReadHandler::FetchResult ReadHandler::finish(const InFlightFetch& fetch, unsigne
     fetched->answer.head = http::prepare_head(to_response(fetched->answer, cache_source));
     fetched->replica = replica;
     fetched->times = answer->times;
-    cache_.fill(fetch.key, fetch.ticket, fetched->answer, context_.scheduler.now());
+    if (fetch.query.is_cacheable())
+        cache_.fill(fetch.key, fetch.ticket, fetched->answer, context_.scheduler.now());
     return std::shared_ptr<const Fetched>(std::move(fetched));
 }
 
