@@ -347,8 +347,7 @@ struct AffectedTags::Visitor {
         if (MUTANT("ignores-isbn-in-tags")) return;
         const auto books = tags.state_.with_isbn(change.isbn);
         // An unapplied command may give the ISBN to another book.
-        if (!tags.topics_current_ || tags.places_books_ || books.size() == shop::CatalogState::variants_max)
-            tags.others_.push_back(all_tag());
+        if (!tags.topics_current_ || tags.places_books_) tags.others_.push_back(all_tag());
         for (const shop::StoredBook* book : books)
             (*this)(book->id);
     }

@@ -21,9 +21,10 @@ void append_text(std::string& key, char name, const std::optional<std::string>& 
 } // namespace
 
 std::uint64_t Query::feature_level() const {
+    if (shape != Shape::page && shape != Shape::books) return shape == Shape::topics ? 2 : 1;
     record::Encoder encoder;
     encoder.value(*this);
-    return std::max<std::uint64_t>(encoder.feature_level(), shape == Shape::topics ? 2 : 1);
+    return encoder.feature_level();
 }
 
 std::string Query::cache_key() const {

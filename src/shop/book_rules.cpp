@@ -9,10 +9,14 @@
 namespace bookstore::shop {
 namespace {
 
-/// The other book that has the ISBN and variant of `book`.
-const StoredBook* isbn_holder(const Catalog& catalog, const Book& book) {
-    const StoredBook* holder = book.isbn.empty() ? nullptr : catalog.inventory.find(book.isbn, book.variant);
-    return holder != nullptr && holder->id != book.id ? holder : nullptr;
+/// The refusal, unless `book` has its ISBN and variant already or may take them.
+std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book) {
+    if (book.isbn.empty()) return std::nullopt;
+    if (const StoredBook* holder = catalog.inventory.find(book.isbn, book.variant))
+        return holder->id == book.id ? std::nullopt : std::optional(IsbnTaken{holder->id});
+    auto others = catalog.inventory.with_isbn(book.isbn);
+    std::erase(others, catalog.inventory.find(book.id));
+    return others.size() < variants_max ? std::nullopt : std::optional(IsbnTaken{others.front()->id, true});
 }
 
 /// A book with some members replaced.
@@ -68,7 +72,7 @@ CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<Book
     Edited edit = edited(*book, patch);
     edit.book.stock += patch.values.delta.value_or(0);
     if (record::check(edit.book)) return UpdateRefused{book->book()};
-    if (const StoredBook* holder = isbn_holder(catalog, edit.book)) return IsbnTaken{holder->id};
+    if (const auto taken = isbn_conflict(catalog, edit.book)) return *taken;
     publish_edit(catalog, *book, std::move(edit), patch.values.delta || patch.has("stock"), std::move(entry));
     return updated(*book);
 }
@@ -139,8 +143,7 @@ RowDecision decide_new(const Catalog& catalog, const ImportBooks& import, const 
     if (book.id == ItemId{}) book.id = catalog.inventory.next_free().value_or(ItemId{});
     if (book.id == ItemId{}) return refuse_row("there is no id above the highest one; give the book an id");
     if (auto problem = record::check(book)) return refuse_row(std::move(*problem));
-    if (const StoredBook* holder = isbn_holder(catalog, book))
-        return refuse_row(IsbnTaken{holder->id}.refusal().detail);
+    if (const auto taken = isbn_conflict(catalog, book)) return refuse_row(taken->refusal().detail);
     return {{std::string(import_result::added), book.id}, {std::move(book), {}}};
 }
 
@@ -162,8 +165,8 @@ RowDecision decide_known(const Catalog& catalog, const ImportBooks& import, Impo
     }
     if (edit.changed.empty()) return {std::move(result)};
     if (auto problem = record::check(edit.book)) return refuse_row(std::move(*problem), book.id);
-    if (const StoredBook* holder = isbn_holder(catalog, edit.book))
-        return refuse_row(IsbnTaken{holder->id}.refusal().detail, book.id);
+    if (const auto taken = isbn_conflict(catalog, edit.book))
+        return refuse_row(taken->refusal().detail, book.id);
     return {{std::string(import_result::updated), book.id, edit.changed}, std::move(edit)};
 }
 
@@ -200,7 +203,7 @@ CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry) {
     }
     if (record::check(book)) return InvalidCommand{};
     if (catalog.inventory.find(book.id) != nullptr) return IdTaken{};
-    if (const StoredBook* holder = isbn_holder(catalog, book)) return IsbnTaken{holder->id};
+    if (const auto taken = isbn_conflict(catalog, book)) return *taken;
     publish_addition(catalog, book, std::move(entry));
     return updated(*catalog.inventory.find(book.id));
 }

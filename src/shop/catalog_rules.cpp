@@ -2,6 +2,7 @@
 // journal_rules.cpp, and changes to books in book_rules.cpp.
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -211,12 +212,15 @@ CatalogOutcome decide(Catalog& catalog, const ContinueOrders& orders) {
 CatalogOutcome decide(Catalog& catalog, const LoadCatalog& load) {
     if (catalog.is_open() || load.part != catalog.shop.parts) return Done{};
     std::set<ItemId> ids;
-    std::set<std::pair<std::string_view, std::string_view>> editions;
+    std::map<std::string_view, std::set<std::string_view>> editions; // variants by ISBN
     for (const Book& book : load.books) {
         const bool is_new = catalog.inventory.find(book.id) == nullptr && ids.insert(book.id).second;
         if (!is_new || number(book.id) == 0 || record::check(book)) return InvalidCommand{};
-        if (!book.isbn.empty() && (catalog.inventory.find(book.isbn, book.variant) != nullptr ||
-                                   !editions.emplace(book.isbn, book.variant).second))
+        if (book.isbn.empty()) continue;
+        const std::size_t variants =
+            catalog.inventory.with_isbn(book.isbn).size() + editions[book.isbn].size();
+        if (variants >= variants_max || catalog.inventory.find(book.isbn, book.variant) != nullptr ||
+            !editions[book.isbn].insert(book.variant).second)
             return InvalidCommand{};
     }
     for (const Book& book : load.books)

@@ -119,7 +119,7 @@ Inventory::Books Inventory::all(ItemId after, std::size_t limit) const {
 }
 
 Inventory::Books Inventory::with_isbn(std::string_view isbn) const {
-    Books books = books_at(by_isbn_, isbn_key(isbn, ""), variant_bits, CatalogState::variants_max);
+    Books books = books_at(by_isbn_, isbn_key(isbn, ""), variant_bits, SIZE_MAX);
     std::ranges::sort(books, {}, &StoredBook::id);
     return books;
 }

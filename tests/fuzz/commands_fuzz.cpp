@@ -3,6 +3,7 @@
 #include <type_traits>
 
 #include <bookstore/base/bytes.hpp>
+#include <bookstore/record/codec.hpp>
 #include <bookstore/shop/book.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
@@ -52,6 +53,6 @@ void fuzz_one(std::string_view input) {
     case 4:
         return canonical(shop::decode_order_command, input);
     default:
-        return canonical(shop::decode_order_outcome, input);
+        return canonical(record::decode<shop::OrderOutcome>, input);
     }
 }

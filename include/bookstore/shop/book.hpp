@@ -41,6 +41,9 @@ inline constexpr record::Rules topic_rules{.min = 1, .max = base::limits::topic_
 /// The feature level of the members after `version`, and of the commands that correct and import books.
 inline constexpr std::uint64_t details_level = 7;
 
+/// Books with one ISBN.
+inline constexpr std::size_t variants_max = 10;
+
 /// The 13 digits of an ISBN-10 or ISBN-13, which may have hyphens and blanks. Nothing unless its check digit
 /// is right.
 std::optional<std::string> parse_isbn(std::string_view text);

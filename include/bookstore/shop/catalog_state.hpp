@@ -96,8 +96,6 @@ public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
     static constexpr std::size_t journal_bytes_max = 64u << 20;
 
-    static constexpr std::size_t variants_max = 10;
-
     /// `observer` may be null, and outlives the state.
     explicit CatalogState(InventoryObserver* observer = nullptr);
     ~CatalogState() override;
@@ -113,7 +111,7 @@ public:
     std::uint64_t next_part() const; ///< the LoadCatalog::part expected next
     std::size_t size() const;        ///< number of books
     const StoredBook* find(ItemId item) const;
-    /// The books with this ISBN of 13 digits, listed or not, by id; at most variants_max.
+    /// The books with this ISBN of 13 digits, listed or not, by id.
     std::vector<const StoredBook*> with_isbn(std::string_view isbn) const;
     /// The description of a book that the store perhaps does not have yet. Otherwise it is the row of the
     /// book in descriptions_table, if that matches StoredBook::description_hash.

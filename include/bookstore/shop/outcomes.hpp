@@ -158,12 +158,16 @@ struct ConditionFailed {
                     ", which If-Match or If-None-Match rules out; nothing was changed. Read the book again."};
     }
 };
-/// Another book has this ISBN and variant.
+/// Another book has this ISBN and variant, or the ISBN has variants_max books.
 struct IsbnTaken {
     ItemId item{};
-    static constexpr auto fields() { return list(field("item", &IsbnTaken::item)); }
+    bool full = false;
+    static constexpr auto fields() { return list(field("item", &IsbnTaken::item), &IsbnTaken::full); }
     bool operator==(const IsbnTaken&) const = default;
     Refusal refusal() const {
+        if (full)
+            return {409, "isbn-taken",
+                    std::to_string(variants_max) + " books have this ISBN already, which is the limit."};
         return {
             409, "isbn-taken",
             "Item " + std::to_string(number(item)) +

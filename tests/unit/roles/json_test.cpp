@@ -17,7 +17,7 @@ const shop::Book odd{shop::ItemId{9}, "\"Back\\slash\" \xe2\x82\xac\x7f", "a\tb"
 
 std::string escaped(std::string_view text) {
     std::string out;
-    json::append_string(out, text);
+    record::append_string(out, text);
     return out;
 }
 

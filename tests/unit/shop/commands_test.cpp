@@ -1,3 +1,4 @@
+#include <bookstore/record/codec.hpp>
 #include <bookstore/shop/commands.hpp>
 
 #include <limits>
@@ -86,7 +87,7 @@ TEST_CASE("commands and outcomes can be encoded and decoded", "[shop][codec]") {
     check_round_trip(catalog_commands, decode_catalog_command);
     check_round_trip(catalog_outcomes, decode_catalog_outcome);
     check_round_trip(order_commands, decode_order_command);
-    check_round_trip(order_outcomes, decode_order_outcome);
+    check_round_trip(order_outcomes, record::decode<OrderOutcome>);
 }
 
 TEST_CASE("the encoding in existing logs does not change", "[shop][codec]") {
@@ -122,7 +123,7 @@ TEST_CASE("damaged bytes are refused or decode to a valid value", "[shop][codec]
     check_damage(catalog_commands, decode_catalog_command);
     check_damage(catalog_outcomes, decode_catalog_outcome);
     check_damage(order_commands, decode_order_command);
-    check_damage(order_outcomes, decode_order_outcome);
+    check_damage(order_outcomes, record::decode<OrderOutcome>);
 }
 
 TEST_CASE("unknown kinds are refused", "[shop][codec]") {
@@ -131,7 +132,7 @@ TEST_CASE("unknown kinds are refused", "[shop][codec]") {
     CHECK_FALSE(decode_catalog_outcome(std::string(1, '\0')).has_value());
     CHECK_FALSE(decode_catalog_outcome("\x0f").has_value());
     CHECK_FALSE(decode_order_command("\x02").has_value());
-    CHECK_FALSE(decode_order_outcome("\x03").has_value());
+    CHECK_FALSE(record::decode<OrderOutcome>("\x03").has_value());
 }
 
 TEST_CASE("a length that exceeds the input is refused before memory is allocated", "[shop][codec]") {

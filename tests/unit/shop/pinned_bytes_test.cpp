@@ -74,8 +74,8 @@ TEST_CASE("commands and outcomes of the order group keep their bytes", "[shop][p
     const OrderCommand record = RecordOrder{{OrderNumber{200}, "key", pinned_time, pinned_lines(), 2500}};
     test::check_pinned(record, decode_order_command,
                        "01c801036b6579f6c1e285e36802ac02074772c3b6c39f6504c41301015206008827");
-    test::check_pinned(OrderOutcome{Done{}}, decode_order_outcome, "01");
-    test::check_pinned(OrderOutcome{InvalidCommand{}}, decode_order_outcome, "02");
+    test::check_pinned(OrderOutcome{Done{}}, record::decode<OrderOutcome>, "01");
+    test::check_pinned(OrderOutcome{InvalidCommand{}}, record::decode<OrderOutcome>, "02");
 }
 
 TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
