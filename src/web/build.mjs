@@ -8,7 +8,7 @@ import {mkdir, readFile, readdir, rm, writeFile} from 'node:fs/promises';
 import path from 'node:path';
 import {fileURLToPath} from 'node:url';
 
-const programs = {bookstored: ['shop', 'console'], bookstorectl: ['lab']};
+const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab']};
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
 const option = process.argv.find(argument => argument.startsWith('--out='));

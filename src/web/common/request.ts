@@ -26,7 +26,7 @@ async function problem_in(response: Response) {
 export interface Options {
     method?: string;
     headers?: Record<string, string>;
-    body?: unknown;
+    body?: unknown; ///< a Blob is sent as it is, anything else as JSON
     signal?: AbortSignal | null;
     timeout_ms?: number;
 }
@@ -37,11 +37,12 @@ export async function request<T>(path: string, {method = 'GET', headers = {}, bo
     const end = () => ended.abort();
     const timer = setTimeout(end, timeout_ms);
     signal?.addEventListener('abort', end);
+    const is_file = body instanceof Blob;
     try {
         const response = await fetch(path, {
             method,
-            headers: body === undefined ? headers : {'Content-Type': 'application/json', ...headers},
-            body: body === undefined ? undefined : JSON.stringify(body),
+            headers: body === undefined ? headers : {'Content-Type': is_file ? 'application/octet-stream' : 'application/json', ...headers},
+            body: body === undefined || is_file ? body : JSON.stringify(body),
             signal: ended.signal,
         });
         if (response.ok) return await response.json() as T;

@@ -12,6 +12,8 @@ function known(tag: string) {
 
 export const name = dataset['name']!;
 export const locale = known(lang);
+/** The texts in the language of the locale, or else in English. */
+export const in_language = <T>(languages: Record<string, T> & {en: T}) => languages[locale.split('-')[0]!] ?? languages.en;
 /** For how long the shop knows a purchase or a change by its key. */
 export const retention_ms = Number(dataset['retentionHours']) * 3_600_000;
 

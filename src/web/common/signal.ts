@@ -30,10 +30,12 @@ export function signal<T>(initial: T): Signal<T> {
     };
 }
 
-/** The JSON under this name in localStorage; undefined if there is none, or if the browser allows no storage. */
-export function read_storage(name: string): unknown {
+type Area = 'localStorage' | 'sessionStorage';
+
+/** The JSON under this name; undefined if there is none, or if the browser allows no storage. */
+export function read_storage(name: string, area: Area = 'localStorage'): unknown {
     try {
-        return JSON.parse(localStorage.getItem(name) ?? '');
+        return JSON.parse(window[area].getItem(name) ?? '');
     } catch {
         return undefined;
     }
@@ -44,23 +46,23 @@ export const prefix = new URL('.', location.href).pathname;
 /** Other programs and other shops may share the origin, and thus its localStorage. */
 export const storage_name = (name: string) => `bookstored:${prefix}${name}`;
 
-/** A value in localStorage, the same in all tabs of the browser. In memory only where the browser allows no storage.
- *  A stored value that is not `valid` counts as `initial`. */
-export function stored<T>(short_name: string, initial: T, valid: (value: unknown) => value is T): Signal<T> {
+/** A value in localStorage, the same in all tabs of the browser, or in the sessionStorage of this tab. In memory only where
+ *  the browser allows no storage. A stored value that is not `valid` counts as `initial`. */
+export function stored<T>(short_name: string, initial: T, valid: (value: unknown) => value is T, area: Area = 'localStorage'): Signal<T> {
     const name = storage_name(short_name);
     const read = () => {
-        const value = read_storage(name);
+        const value = read_storage(name, area);
         return valid(value) ? value : initial;
     };
     const state = signal(read());
     addEventListener('storage', event => { if (event.key === name || event.key === null) state.value = read(); });
     // A page in the browser's back-forward cache gets no events.
-    addEventListener('pageshow', event => { if (event.persisted && read_storage(name) !== undefined) state.value = read(); });
+    addEventListener('pageshow', event => { if (event.persisted && read_storage(name, area) !== undefined) state.value = read(); });
     return {
         get value() { return state.value; },
         set value(next) {
             try {
-                localStorage.setItem(name, JSON.stringify(next));
+                window[area].setItem(name, JSON.stringify(next));
             } catch { /* full or forbidden */ }
             state.value = next;
         },

@@ -3,9 +3,9 @@ import './console.css';
 import {render} from 'preact';
 import {Plot} from '../common/plot';
 import {name} from '../common/settings';
-import {Administration} from './administration';
 import {Assessment, assess} from './assessment';
 import {Events, duration} from './events';
+import {Orders} from './orders';
 import {Processes} from './processes';
 import type {Status} from '../common/api';
 import {Sample, history_s, samples, silent_since, status, watch} from './status';
@@ -78,7 +78,7 @@ function Overview({status: now}: {status: Status}) {
             <Summary now={silent === null ? assess(now) : silence(silent)} />
             <Measures />
             <div class="details"><Processes status={now} /><Events /></div>
-            <Administration />
+            <Orders />
         </>
     );
 }
@@ -90,7 +90,7 @@ function Console() {
         <>
             <header class="top">
                 <p><strong>{name}</strong> <span class="soft">Console{now && ` of frontend-${now.frontend.id}, ${now.frontend.address}`}</span></p>
-                <a href="./">Shop</a>
+                <nav><a href="office">Back office: books, prices and stock</a> <a href="./">Shop</a></nav>
             </header>
             <main>{now ? <Overview status={now} /> : silent !== null && <Summary now={silence(silent)} />}</main>
         </>

@@ -1,22 +1,19 @@
 /** The catalogue and the page of a book. */
-import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useRef} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
-import {Cover} from './cover';
-import {Heading, Stepper, Trouble} from './parts';
-import {Options, request} from '../common/request';
-import {keep, kept, link, route, useKept} from './route';
+import {Cover} from '../common/cover';
+import {List, read_list, useList} from '../common/list';
+import {Heading, Notice} from '../common/parts';
+import {Stepper, Trouble} from './parts';
+import {Options, Refusal} from '../common/request';
+import {go, kept, link, route, useKept} from '../common/route';
 import {price} from '../common/settings';
 import {add_to_cart, cart, set_quantity} from './stored';
 import {t} from './texts';
 
-/** The beginning of a list. */
-interface List<T> { items: T[]; has_more: boolean }
-
 const page_books = 48;
 const page_topics = 200;
-/** The shop refuses a larger `limit`. */
-const limit_max = 1000;
 /** Below this, the page tells how many copies are left. */
 const few = 6;
 
@@ -52,6 +49,21 @@ function AddButton({book, main = false}: {book: Book; main?: boolean}) {
     );
 }
 
+function Byline({book: {authors = [], variant}}: {book: Book}) {
+    const text = [authors.join(', '), variant].filter(Boolean).join(' · ');
+    return text ? <p class="byline soft">{text}</p> : null;
+}
+
+function Details({book}: {book: Book}) {
+    const given = (['publisher', 'published', 'isbn'] as const).filter(name => book[name]);
+    return (
+        <>
+            {book.description && <p class="description">{book.description}</p>}
+            {given.length > 0 && <dl class="details small">{given.map(name => <div key={name}><dt class="soft">{t[name]}</dt><dd>{book[name]}</dd></div>)}</dl>}
+        </>
+    );
+}
+
 function Books({books}: {books: Book[]}) {
     return (
         <ul class="books">
@@ -61,6 +73,7 @@ function Books({books}: {books: Book[]}) {
                         <Cover {...book} />
                         <h2 class="book-title">{book.title}</h2>
                     </a>
+                    <Byline book={book} />
                     <p class="book-facts"><span class="number">{price(book.cost)}</span><Stock stock={book.stock} /></p>
                     <AddButton book={book} />
                 </li>
@@ -69,31 +82,42 @@ function Books({books}: {books: Book[]}) {
     );
 }
 
-/** Reads as many items as the `limit` in `path` says, in several requests if necessary. */
-async function read_list<T>(name: string, path: string, options: Options): Promise<List<T>> {
-    const address = new URL(path, location.href);
-    const wanted = Number(address.searchParams.get('limit'));
-    const items: T[] = [];
-    for (;;) {
-        address.searchParams.set('limit', String(Math.min(wanted - items.length, limit_max)));
-        const page = await request<Record<string, unknown>>(address.href, options);
-        items.push(...page[name] as T[]);
-        if (page['next'] === null || items.length >= wanted) return {items, has_more: page['next'] !== null};
-        address.searchParams.set('after', String(page['next']));
+/** Below feature level 7 the shop answers 503 to `sort` and `in_stock`, and a frontend of an earlier release answers 400.
+ *  The page then shows the plain list. */
+async function read_books(path: string, options: Options): Promise<List<Book>> {
+    const plain = new URL(path, location.href);
+    const [sort, in_stock] = ['sort', 'in_stock'].map(name => plain.searchParams.get(name));
+    try {
+        return await read_list('books', path, options);
+    } catch (failure) {
+        if (!(sort || in_stock) || !(failure instanceof Refusal) || ![400, 503].includes(failure.status)) throw failure;
     }
+    plain.searchParams.delete('sort');
+    plain.searchParams.delete('in_stock');
+    const list = await read_list<Book>('books', plain.href, options);
+    return {...list, items: list.items.filter(book => !in_stock || book.stock > 0), unsorted: true};
 }
 
-/** A list that grows by `step` items on request. The browser's history keeps its length. */
-function useList<T>(name: 'books' | 'topics', step: number, filter: Record<string, string> = {}) {
-    const [, redraw] = useState({});
-    const wanted = kept<number>(`${name} wanted`) ?? step;
-    const answer = useAnswer(`v1/${name}?${new URLSearchParams({limit: String(wanted), ...filter})}`, (path, options) => read_list<T>(name, path, options));
-    const list = useKept(name, answer);
-    const show_more = () => {
-        keep(`${name} wanted`, list!.items.length + step);
-        redraw({});
-    };
-    return {...answer, list, show_more};
+/** The address of a list. It keeps the present order and "in stock only". Empty values are left out. */
+export function list_link(parameters: Record<string, string | null>) {
+    const all = {sort: route.value.get('sort'), in_stock: route.value.get('in_stock'), ...parameters};
+    const given = Object.entries(all).filter((entry): entry is [string, string] => Boolean(entry[1]));
+    return given.length > 0 ? link(Object.fromEntries(given)) : location.pathname;
+}
+
+const sorts = ['title', 'price', 'newest'] as const;
+
+function Choices({query}: {query: URLSearchParams}) {
+    const choose = (choice: Record<string, string>) => go(list_link({topic: query.get('topic'), q: query.get('q'), ...choice}), {replace: true});
+    return (
+        <div class="choices">
+            <label><input type="checkbox" checked={query.has('in_stock')} onChange={event => choose({in_stock: event.currentTarget.checked ? 'true' : ''})} />{t.in_stock_only}</label>
+            <select class="field" aria-label={t.sort} value={sorts.find(sort => sort === query.get('sort')) ?? ''} onChange={event => choose({sort: event.currentTarget.value})}>
+                <option value="">{query.get('q') ? t.sorts.relevance : t.sorts.id}</option>
+                {sorts.map(sort => <option key={sort} value={sort}>{t.sorts[sort]}</option>)}
+            </select>
+        </div>
+    );
 }
 
 /** As listed last, so that the list is there at once on the next page. */
@@ -116,16 +140,20 @@ function Topics({chosen, all}: {chosen: string | null; all: boolean}) {
     return (
         <nav aria-label={t.topics}>
             <ul ref={box} class="topics">
-                {chip(t.all_books, location.pathname, all)}
-                {topics.map(topic => chip(topic, link({topic}), topic === chosen))}
+                {chip(t.all_books, list_link({}), all)}
+                {topics.map(topic => chip(topic, list_link({topic}), topic === chosen))}
                 {list?.has_more && <li key="more"><button type="button" class="button" onClick={show_more}>{t.more_topics}</button></li>}
             </ul>
         </nav>
     );
 }
 
-export function Catalogue({topic, words}: {topic: string | null; words: string | null}) {
-    const {list, show_more, refused, trouble} = useList<Book>('books', page_books, {...topic && {topic}, ...words && {q: words}});
+export function Catalogue({query}: {query: URLSearchParams}) {
+    const topic = query.get('topic'), words = query.get('q');
+    const chosen_sort = sorts.find(sort => sort === query.get('sort'));
+    const sort = chosen_sort ?? (words && 'relevance');
+    const filter = {...topic && {topic}, ...words && {q: words}, ...sort && {sort}, ...query.has('in_stock') && {in_stock: 'true'}};
+    const {list, show_more, refused, trouble} = useList('books', page_books, filter, read_books);
     useLayoutEffect(() => {
         // After Back, the keyboard continues at the book that was opened.
         const followed = [...document.querySelectorAll<HTMLAnchorElement>('.book-link')].find(anchor => anchor.search === kept('followed'));
@@ -135,11 +163,16 @@ export function Catalogue({topic, words}: {topic: string | null; words: string |
     return (
         <>
             <Topics chosen={topic} all={!topic && !words} />
-            <Heading unseen={!words}>{words ? t.found(words) : topic ?? t.all_books}</Heading>
+            <div class="list-head">
+                <Heading>{words ? t.found(list?.corrected ?? words) : topic ?? t.all_books}</Heading>
+                <Choices query={query} />
+            </div>
+            {words && list?.corrected && <p class="corrected soft" role="status">{t.corrected(words)}</p>}
+            {chosen_sort && list?.unsorted && <Notice kind="warn">{t.unsorted}</Notice>}
             <Trouble shown={trouble} />
             {refused && <p role="alert">{refused.detail}</p>}
             <Books books={list?.items ?? []} />
-            {list?.items.length === 0 && <p class="empty">{words ? t.nothing_found : t.no_books}</p>}
+            {list?.items.length === 0 && !list.has_more && <p class="empty">{words ? t.nothing_found : t.no_books}</p>}
             {list?.has_more && <p class="more"><button type="button" class="button" onClick={show_more}>{t.more}</button></p>}
             <Trouble shown={trouble && is_long} />
         </>
@@ -161,12 +194,18 @@ export function BookPage({id}: {id: string}) {
                 <div>
                     <p><a href={link({topic: book.topic})}>{book.topic}</a></p>
                     <Heading>{book.title}</Heading>
-                    <p class="price number">{price(book.cost)}</p>
-                    <p><Stock stock={book.stock} /></p>
-                    <div class="actions">
-                        <AddButton book={book} main />
-                        <ToCart />
-                    </div>
+                    <Byline book={book} />
+                    {book.listed === false ? <Notice kind="info">{t.not_for_sale}</Notice> : (
+                        <>
+                            <p class="price number">{price(book.cost)}</p>
+                            <p><Stock stock={book.stock} /></p>
+                            <div class="actions">
+                                <AddButton book={book} main />
+                                <ToCart />
+                            </div>
+                        </>
+                    )}
+                    <Details book={book} />
                     <Trouble shown={trouble} />
                 </div>
             </article>

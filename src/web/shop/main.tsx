@@ -2,11 +2,11 @@ import '../common/style.css';
 import './shop.css';
 import {render} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
-import {BookPage, Catalogue} from './books';
+import {BookPage, Catalogue, list_link} from './books';
 import {progress, resume} from './checkout';
-import {Notice} from './parts';
+import {Notice} from '../common/parts';
 import {CartPage, OrderPage, OrdersPage} from './purchases';
-import {go, link, route} from './route';
+import {go, link, route} from '../common/route';
 import {name} from '../common/settings';
 import {adopt_bare_names, cart, copies, unanswered} from './stored';
 import {t} from './texts';
@@ -19,7 +19,7 @@ function Search({words}: {words: string}) {
     useEffect(() => {
         if (typed.trim() === words) return;
         // The first letter leads to a new page; the others change its address.
-        const timer = setTimeout(() => go(typed.trim() ? link({q: typed.trim()}) : location.pathname, {replace: words !== ''}), search_pause_ms);
+        const timer = setTimeout(() => go(list_link({q: typed.trim()}), {replace: words !== ''}), search_pause_ms);
         return () => clearTimeout(timer);
     }, [typed]);
     return (
@@ -36,7 +36,7 @@ function Page({query}: {query: URLSearchParams}) {
     if (query.has('cart')) return <CartPage />;
     if (query.has('orders')) return <OrdersPage />;
     if (query.has('order')) return <OrderPage key={query.get('order')!} number={Number(query.get('order'))} />;
-    return <Catalogue topic={query.get('topic')} words={query.get('q')} />;
+    return <Catalogue query={query} />;
 }
 
 function Unanswered() {

@@ -3,9 +3,10 @@ import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Order} from '../common/api';
 import {buy, progress} from './checkout';
-import {Cover} from './cover';
-import {Heading, Notice, Stepper, Trouble} from './parts';
-import {link} from './route';
+import {Cover} from '../common/cover';
+import {Heading, Notice} from '../common/parts';
+import {Stepper, Trouble} from './parts';
+import {link} from '../common/route';
 import {request} from '../common/request';
 import {date, price} from '../common/settings';
 import {Line, cart, orders, purchase, set_cost, set_quantity, total} from './stored';
@@ -16,15 +17,16 @@ function CartLine({line}: {line: Line}) {
     // Only when the book was read: a refused purchase or another tab may know a newer price.
     useEffect(() => { if (book && book.cost !== line.cost) set_cost(line.item, book.cost); }, [book]);
     const [first_cost] = useState(line.cost);
-    const stock = book?.stock ?? Infinity;
+    const is_unlisted = book?.listed === false;
+    const stock = is_unlisted ? 0 : book?.stock ?? Infinity;
     return (
         <li class="line">
-            <a href={link({book: line.item})} tabIndex={-1} aria-hidden="true"><Cover id={line.item} title={line.title} /></a>
+            <a href={link({book: line.item})} tabIndex={-1} aria-hidden="true"><Cover id={line.item} title={line.title} cover={book?.cover} /></a>
             <div>
                 <h2 class="line-title"><a href={link({book: line.item})}>{line.title}</a></h2>
                 <p class="soft number">{price(line.cost)}</p>
                 {line.cost !== first_cost && <p class="stock low number">{t.former_price(price(first_cost))}</p>}
-                {stock < line.quantity && <p class="stock none">{stock === 0 ? t.sold_out : t.few_left(stock)}</p>}
+                {stock < line.quantity && <p class="stock none">{is_unlisted ? t.not_for_sale : stock === 0 ? t.sold_out : t.few_left(stock)}</p>}
             </div>
             <Stepper title={line.title} quantity={line.quantity} most={stock} change={quantity => set_quantity(line.item, quantity)} />
             <p class="line-total number">{price(line.cost * line.quantity)}</p>
@@ -40,7 +42,8 @@ function Outcome() {
     if (now.state === 'repriced' && now.problem.total === total(lines))
         return <Notice kind="warn"><p><strong>{t.refused}</strong></p><p>{t.new_total(price(total(lines)), price(now.before))}</p></Notice>;
     if (now.state !== 'refused') return null;
-    const reason = now.problem.type === 'urn:bookstored:key-reused' ? t.try_again : now.problem.detail;
+    const reasons: Record<string, string> = {'urn:bookstored:key-reused': t.try_again, 'urn:bookstored:unknown-item': t.remove_unlisted};
+    const reason = reasons[now.problem.type] ?? now.problem.detail;
     const title = (item: number) => lines.find(line => line.item === item)?.title ?? String(item);
     return (
         <Notice kind="bad">

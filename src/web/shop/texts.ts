@@ -1,15 +1,25 @@
 /** Everything that the shop says, in the language of [shop] locale, or else in English. A language must have every text. */
-import {locale} from '../common/settings';
+import {in_language} from '../common/settings';
 
 const english = {
-    search: 'Search titles',
+    search: 'Title, author or ISBN',
     cart: 'Cart',
     orders: 'My orders',
     all_books: 'All books',
     topics: 'Topics',
     more_topics: 'More topics',
-    found: (words: string) => `Titles with “${words}”`,
-    nothing_found: 'No title has these words.',
+    found: (words: string) => `Books for “${words}”`,
+    nothing_found: 'No book matches these words.',
+    corrected: (typed: string) => `Nothing was found for “${typed}”, so the spelling was corrected.`,
+    sort: 'Sort by',
+    sorts: {id: 'Shop’s order', relevance: 'Best match', title: 'Title, A to Z', price: 'Lowest price', newest: 'Newest first'},
+    unsorted: 'The shop cannot sort the books at the moment.',
+    in_stock_only: 'In stock only',
+    not_for_sale: 'This book is not for sale.',
+    remove_unlisted: 'A book in your cart is no longer for sale. Please remove it.',
+    publisher: 'Publisher',
+    published: 'Published',
+    isbn: 'ISBN',
     no_books: 'There are no books here yet.',
     more: 'Show more',
     more_of: (topic: string) => `More in ${topic}`,
@@ -47,14 +57,24 @@ const english = {
 type Texts = typeof english;
 
 const german: Texts = {
-    search: 'Titel suchen',
+    search: 'Titel, Autor oder ISBN',
     cart: 'Warenkorb',
     orders: 'Meine Bestellungen',
     all_books: 'Alle Bücher',
     topics: 'Themen',
     more_topics: 'Mehr Themen',
-    found: words => `Titel mit „${words}“`,
-    nothing_found: 'Kein Titel enthält diese Wörter.',
+    found: words => `Bücher zu „${words}“`,
+    nothing_found: 'Kein Buch passt zu diesen Wörtern.',
+    corrected: typed => `Zu „${typed}“ gab es nichts, darum wurde die Schreibweise korrigiert.`,
+    sort: 'Sortieren nach',
+    sorts: {id: 'Standardfolge', relevance: 'Beste Treffer', title: 'Titel, A bis Z', price: 'Niedrigster Preis', newest: 'Neueste zuerst'},
+    unsorted: 'Der Shop kann die Bücher gerade nicht sortieren.',
+    in_stock_only: 'Nur auf Lager',
+    not_for_sale: 'Dieses Buch ist nicht im Verkauf.',
+    remove_unlisted: 'Ein Buch in Ihrem Warenkorb ist nicht mehr im Verkauf. Bitte entfernen Sie es.',
+    publisher: 'Verlag',
+    published: 'Erschienen',
+    isbn: 'ISBN',
     no_books: 'Hier gibt es noch keine Bücher.',
     more: 'Mehr zeigen',
     more_of: topic => `Mehr aus ${topic}`,
@@ -90,14 +110,24 @@ const german: Texts = {
 };
 
 const french: Texts = {
-    search: 'Chercher un titre',
+    search: 'Titre, auteur ou ISBN',
     cart: 'Panier',
     orders: 'Mes commandes',
     all_books: 'Tous les livres',
     topics: 'Thèmes',
     more_topics: 'Plus de thèmes',
-    found: words => `Titres avec « ${words} »`,
-    nothing_found: 'Aucun titre ne contient ces mots.',
+    found: words => `Livres pour « ${words} »`,
+    nothing_found: 'Aucun livre ne correspond à ces mots.',
+    corrected: typed => `Aucun résultat pour « ${typed} » : l’orthographe a été corrigée.`,
+    sort: 'Trier par',
+    sorts: {id: 'Ordre par défaut', relevance: 'Pertinence', title: 'Titre, de A à Z', price: 'Prix croissant', newest: 'Nouveautés'},
+    unsorted: 'La boutique ne peut pas trier les livres pour le moment.',
+    in_stock_only: 'En stock seulement',
+    not_for_sale: 'Ce livre n’est pas en vente.',
+    remove_unlisted: 'Un livre de votre panier n’est plus en vente. Veuillez le retirer.',
+    publisher: 'Éditeur',
+    published: 'Parution',
+    isbn: 'ISBN',
     no_books: 'Il n’y a pas encore de livres ici.',
     more: 'Afficher plus',
     more_of: topic => `Autres livres : ${topic}`,
@@ -132,6 +162,4 @@ const french: Texts = {
     trouble: 'La boutique ne répond pas. Nouvel essai…',
 };
 
-const languages: Record<string, Texts> = {en: english, de: german, fr: french};
-
-export const t = languages[locale.split('-')[0]!.toLowerCase()] ?? english;
+export const t = in_language({en: english, de: german, fr: french});

@@ -1,5 +1,9 @@
-/** Covers for books that have none: a colour scheme and a pattern that follow from the id. */
+/** The cover of a book: its picture, or a drawing whose colour scheme and pattern follow from the id. */
+import './cover.css';
 import {JSX} from 'preact';
+import {useState} from 'preact/hooks';
+import {request} from './request';
+import {signal} from './signal';
 
 interface Scheme { paper: string; ink: string; shapes: string[] }
 
@@ -66,8 +70,32 @@ const patterns: Pattern[] = [
     },
 ];
 
+const origins = signal<string[]>([]);
+let has_asked = false;
+
+/** Whether the configuration allows pictures from this address. False until the shop has said so. */
+export function useAllowed(address: string) {
+    if (!has_asked) {
+        has_asked = true;
+        request<{cover_origins?: string[]}>('v1/shop').then(shop => { origins.value = shop.cover_origins ?? []; }, () => { has_asked = false; });
+    }
+    const allowed = origins.use();
+    try {
+        return allowed.some(origin => new URL(origin).origin === new URL(address).origin);
+    } catch {
+        return false;
+    }
+}
+
+/** Lies over the drawing, which therefore shows while the picture loads and when it fails. */
+function Picture({address}: {address: string}) {
+    const [failed, setFailed] = useState(false);
+    if (!useAllowed(address) || failed) return null;
+    return <img src={address} alt="" loading="lazy" referrerpolicy="no-referrer" onError={() => setFailed(true)} />;
+}
+
 /** Decoration: the title is text beside it. */
-export function Cover({id, title, topic}: {id: number; title: string; topic?: string}) {
+export function Cover({id, title, topic, cover}: {id: number; title: string; topic?: string; cover?: string}) {
     const next = random(id * 7919);
     next();
     const {paper, ink, shapes} = schemes[id % schemes.length]!;
@@ -78,6 +106,7 @@ export function Cover({id, title, topic}: {id: number; title: string; topic?: st
             <span class="cover-topic">{topic}</span>
             <span class="cover-title">{title}</span>
             <svg viewBox="0 0 200 180" preserveAspectRatio="xMidYMax slice">{pattern(shapes, next)}</svg>
+            {cover && <Picture key={cover} address={cover} />}
         </div>
     );
 }

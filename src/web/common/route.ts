@@ -1,8 +1,8 @@
 /** The address bar: what is shown is in the query, as in /?book=3, so that every page has an address and the browser's
  *  buttons work. */
 import {useLayoutEffect} from 'preact/hooks';
-import {Answer} from '../common/answer';
-import {signal} from '../common/signal';
+import {Answer} from './answer';
+import {signal} from './signal';
 
 const parse = () => new URLSearchParams(location.search);
 
@@ -35,7 +35,7 @@ export function useKept<T>(name: string, {value, current}: Answer<T>) {
 
 addEventListener('popstate', () => { route.value = parse(); });
 
-/** Links within the shop do not load the page again. */
+/** Links within the page do not load it again. */
 addEventListener('click', event => {
     const anchor = event.target instanceof Element ? event.target.closest('a') : null;
     if (!anchor || anchor.origin !== location.origin || anchor.pathname !== location.pathname || anchor.hash) return;

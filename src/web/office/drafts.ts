@@ -1,0 +1,127 @@
+/** Changes to one book. Typed texts and a change without an answer stay in the tab, also over a reload or a new sign-in. */
+import type {Book, Problem} from '../common/api';
+import {signal, stored} from '../common/signal';
+import {FieldName, Texts, field_names, parse_field, text_of} from './fields';
+import {parse_copies} from './numbers';
+import {Change, Key, make, new_key, persist, staff_request} from './session';
+import {t} from './texts';
+
+/** The id of a book, or 'new'. */
+export type DraftId = number | 'new';
+type Action = 'save' | 'list' | 'stock';
+
+export interface Draft {
+    typed: Texts;  ///< only the fields that were touched
+    base?: Book;   ///< the book that the typed texts correct
+    copies?: string;
+    reason?: string;
+    key?: Key;
+    sent?: Change & {action: Action}; ///< has no answer yet; the form is locked meanwhile
+}
+
+/** The result of the latest action. */
+export interface Report {
+    action?: Action;
+    book?: Book;
+    done?: boolean;
+    problem?: Problem;
+    invalid?: Texts & {copies?: string};
+    conflicts?: FieldName[]; ///< somebody else has changed these fields, too
+}
+
+/** Every sale changes the version of a book. A correction is sent again so often while its own fields are untouched. */
+const versions_max = 5;
+
+const drafts = stored<Record<string, Draft>>('office-drafts', {}, (value): value is Record<string, Draft> => value instanceof Object, 'sessionStorage');
+const reports = signal<Record<string, Report>>({});
+
+const draft_of = (id: DraftId) => drafts.value[id] ?? {typed: {}};
+export const useDraft = (id: DraftId) => ({draft: drafts.use()[id] ?? {typed: {}}, report: reports.use()[id] ?? {}});
+
+export function change_draft(id: DraftId, change: Partial<Draft>) {
+    const {[id]: before = {typed: {}}, ...others} = drafts.value;
+    const draft = {...before, ...change};
+    const is_empty = Object.keys(draft.typed).length === 0 && !draft.copies && !draft.reason && !draft.key;
+    drafts.value = is_empty ? others : {...others, [id]: draft};
+}
+
+export function set_report(id: DraftId, report: Report) {
+    reports.value = {...reports.value, [id]: {book: reports.value[id]?.book, ...report}};
+}
+
+export function type_into(id: DraftId, book: Book | undefined, name: FieldName, text: string) {
+    const {typed, base = book} = draft_of(id);
+    change_draft(id, {typed: {...typed, [name]: text}, base});
+    if (reports.value[id]?.done) set_report(id, {});
+}
+
+export function discard(id: DraftId) {
+    change_draft(id, {typed: {}, base: undefined});
+    set_report(id, {});
+}
+
+export const edited_fields = ({typed, base}: Draft) => field_names.filter(name => name in typed && typed[name] !== text_of(base, name));
+
+/** Adds the new book, or sends the fields that were edited. */
+export function save(id: DraftId) {
+    const draft = draft_of(id);
+    const body: Record<string, unknown> = id === 'new' ? {stock: 0} : {};
+    const invalid: Texts = {};
+    for (const name of id === 'new' ? field_names : edited_fields(draft)) {
+        const {value, problem} = parse_field(name, draft.typed[name] ?? '');
+        if (problem) invalid[name] = problem;
+        else if (value !== null || id !== 'new') body[name] = value;
+    }
+    if (Object.keys(invalid).length > 0) return set_report(id, {action: 'save', invalid});
+    if (id === 'new') send(id, 'save', {method: 'POST', path: 'v1/books', body});
+    else if (Object.keys(body).length > 0) send(id, 'save', {method: 'PATCH', path: `v1/books/${id}`, body, version: draft.base!.version});
+}
+
+export function set_listed(id: number, listed: boolean) {
+    send(id, 'list', {method: 'PATCH', path: `v1/books/${id}`, body: {listed}});
+}
+
+export function change_stock(id: number, sign: 1 | -1) {
+    const {copies = '', reason = ''} = draft_of(id);
+    const count = parse_copies(copies);
+    if (!count) return set_report(id, {action: 'stock', invalid: {copies: copies.trim() ? t.bad_copies(copies.trim()) : t.required}});
+    send(id, 'stock', {method: 'POST', path: 'v1/stock-changes', body: {reason: reason.trim(), changes: [{item: id, delta: sign * count}]}});
+}
+
+function send(id: DraftId, action: Action, change: Change) {
+    const {sent, key} = draft_of(id);
+    if (sent) return;
+    change_draft(id, {sent: {...change, action}, key: key ?? new_key()});
+    set_report(id, {action});
+    void finish(id, key !== undefined);
+}
+
+/** Continues the changes that had no answer before a reload. */
+export function resume_drafts() {
+    for (const [id, {sent}] of Object.entries(drafts.value)) if (sent) void finish(id === 'new' ? id : Number(id), true);
+}
+
+const read_book = (id: DraftId) => persist(() => staff_request<Book>(`v1/books/${id}`)).catch(() => undefined);
+
+async function finish(id: DraftId, sent_before: boolean, versions = 1): Promise<void> {
+    const draft = draft_of(id), sent = draft.sent!, {action} = sent;
+    const outcome = await make<Book & {books: Book[]}>(sent, draft.key!, action === 'stock' ? 'books' : 'version', sent_before);
+    const book = id !== 'new' ? await read_book(id) : outcome.problem ? undefined : outcome.answer;
+    const ended = {sent: undefined, key: outcome.problem && outcome.open_key};
+    if (!outcome.problem) {
+        change_draft(id, {...ended, ...action === 'save' && {typed: {}, base: undefined}, ...action === 'stock' && {copies: '', reason: ''}});
+        return set_report(id, {action, book, done: true});
+    }
+    if (outcome.problem.status !== 412 || !book) {
+        change_draft(id, ended);
+        return set_report(id, {action, book, problem: outcome.problem});
+    }
+    const edited = edited_fields(draft);
+    const conflicts = edited.filter(name => ![text_of(draft.base, name), draft.typed[name]].includes(text_of(book, name)));
+    if (conflicts.length === 0 && versions < versions_max) {
+        change_draft(id, {sent: {...sent, version: book.version}, key: new_key()});
+        return finish(id, false, versions + 1);
+    }
+    change_draft(id, {...ended, base: book, typed: Object.fromEntries(edited.map(name => [name, draft.typed[name]]))});
+    set_report(id, {action, book, conflicts});
+}

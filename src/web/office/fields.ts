@@ -1,0 +1,49 @@
+/** The members of a book as texts in a form, and back. */
+import type {Book} from '../common/api';
+import {price} from '../common/settings';
+import {parse_copies, parse_isbn, parse_price, price_text} from './numbers';
+import {t} from './texts';
+
+export const field_names = ['title', 'authors', 'topic', 'cost', 'stock', 'isbn', 'variant', 'publisher', 'published', 'description', 'cover', 'tax_class'] as const;
+export type FieldName = typeof field_names[number];
+export type Texts = Partial<Record<FieldName, string>>;
+
+/** The shop's limits, in bytes of UTF-8. */
+const bytes_max: Partial<Record<FieldName, number>> =
+    {title: 500, authors: 2000, topic: 100, variant: 100, publisher: 200, description: 20_000, cover: 500, tax_class: 50};
+const required: FieldName[] = ['title', 'topic', 'cost'];
+
+export const byte_count = (text: string) => new TextEncoder().encode(text).length;
+
+/** Semicolons separate the authors, because a name may have a comma. */
+export function text_of(book: Partial<Book> | undefined, name: FieldName): string {
+    if (name === 'cost') return book?.cost === undefined ? '' : price_text(book.cost);
+    return name === 'authors' ? book?.authors?.join('; ') ?? '' : String(book?.[name] ?? '');
+}
+
+export const label_of = (member: string) => (t.fields as Record<string, string>)[member] ?? member;
+
+/** A member for reading, e.g. in a comparison. */
+export function shown_value(book: Partial<Book>, member: string) {
+    if (member === 'listed') return book.listed === false ? t.no : t.yes;
+    if (member === 'cost' && book.cost !== undefined) return price(book.cost);
+    const text = text_of(book, member as FieldName);
+    return text.length > 120 ? `${text.slice(0, 120)}…` : text || '–';
+}
+
+/** The value for the shop, where null removes the member; or a sentence that says what is wrong. */
+export function parse_field(name: FieldName, typed: string): {value?: unknown; problem?: string} {
+    const text = typed.trim();
+    const checked = (value: unknown, problem: string) => value === undefined ? {problem} : {value};
+    if (text === '') return required.includes(name) ? {problem: t.required} : {value: null};
+    if (byte_count(text) > (bytes_max[name] ?? Infinity)) return {problem: t.too_long};
+    switch (name) {
+        case 'cost': return checked(parse_price(text), t.bad_price(text, price_text(1250)));
+        case 'stock': return checked(parse_copies(text), t.bad_copies(text));
+        case 'isbn': return checked(parse_isbn(text), t.bad_isbn);
+        case 'published': return checked(/^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.exec(text)?.[0], t.bad_date);
+        case 'cover': return checked(/^https?:\/\/\S+$/.exec(text)?.[0], t.bad_address);
+        case 'authors': return {value: text.split(';').map(author => author.trim()).filter(Boolean)};
+        default: return {value: text};
+    }
+}

@@ -1,0 +1,115 @@
+/** The frame of the back office: signing in, the menu, and the page that the address names. */
+import '../common/style.css';
+import './office.css';
+import {render} from 'preact';
+import {useEffect, useState} from 'preact/hooks';
+import {Heading, Notice} from '../common/parts';
+import {Refusal} from '../common/request';
+import {route} from '../common/route';
+import {name} from '../common/settings';
+import {BookPage, NewBookPage} from './book';
+import {BooksPage, RunningOutPage} from './books';
+import {resume_drafts} from './drafts';
+import {ScanPage} from './scanning';
+import {scan_lists} from './scans';
+import {repeating, sign_in, token} from './session';
+import {t} from './texts';
+import {UploadPage} from './uploading';
+
+/** `parameter` names the page in the address. The icons are paths in a square of 24. */
+const menu = [
+    {parameter: '', label: t.books, icon: 'M5 19V6a2 2 0 0 1 2-2h12v13H7a2 2 0 0 0 0 4h12M9 8h6'},
+    {parameter: 'delivery', label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
+    {parameter: 'count', label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
+    {parameter: 'low', label: t.running_out, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'},
+    {parameter: 'upload', label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
+];
+
+function sign_in_problem(failure: unknown) {
+    const status = failure instanceof Refusal ? failure.status : 0;
+    return status === 401 || status === 403 ? t.wrong_token : status === 429 ? t.problems[429]! : t.not_ready;
+}
+
+function SignIn() {
+    const [is_needed, setNeeded] = useState(false);
+    const [problem, setProblem] = useState('');
+    // A shop on one computer may have no tokens.
+    useEffect(() => { sign_in('').catch(() => setNeeded(true)); }, []);
+    const submit = (event: SubmitEvent) => {
+        event.preventDefault();
+        // The line in admin-secret-file is "NAME: TOKEN", and people paste all of it.
+        const secret = (event.currentTarget as HTMLFormElement).querySelector('input')!.value.trim().split(/\s/).at(-1)!;
+        setProblem('');
+        if (/[^!-~]/.test(secret)) setProblem(t.wrong_token); // no header could carry it
+        else sign_in(secret).catch(failure => setProblem(sign_in_problem(failure)));
+    };
+    return is_needed && (
+        <main class="sign-in">
+            <form class="card padded" onSubmit={submit}>
+                <div><p class="name">{name}</p><Heading>{t.sign_in_title}</Heading></div>
+                <div class="labelled">
+                    <label for="token">{t.token}</label>
+                    <input id="token" class="field" type="password" autocomplete="current-password" aria-describedby="token-hint" />
+                    <p id="token-hint" class="soft small">{t.token_hint}</p>
+                </div>
+                {problem && <Notice kind="bad">{problem}</Notice>}
+                <button class="button main">{t.sign_in}</button>
+            </form>
+        </main>
+    );
+}
+
+function Page({query}: {query: URLSearchParams}) {
+    const kinds = ['delivery', 'count'] as const;
+    const kind = kinds.find(parameter => query.has(parameter)), book = query.get('book');
+    if (book !== null) return <BookPage key={book} id={Number(book)} />;
+    if (query.has('new')) return <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />;
+    if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
+    if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
+    if (query.has('upload')) return <UploadPage />;
+    return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')} />;
+}
+
+function Office() {
+    const query = route.use(), secret = token.use(), is_repeating = repeating.use() > 0;
+    if (secret === null) return <SignIn />;
+    const current = menu.find(({parameter}) => parameter && query.has(parameter)) ?? menu[0];
+    return (
+        <div class="office">
+            <header>
+                <p><span class="name">{name}</span><span class="soft small">{t.office}</span></p>
+                <nav aria-label={t.office}>
+                    {menu.map(entry => (
+                        <a key={entry.parameter} href={entry.parameter ? `?${entry.parameter}` : location.pathname} aria-current={entry === current ? 'page' : undefined}>
+                            <svg viewBox="0 0 24 24" aria-hidden="true"><path d={entry.icon} /></svg>{entry.label}
+                        </a>
+                    ))}
+                </nav>
+                <div class="leave small">
+                    <a href="./">{t.to_shop}</a>
+                    {secret && <button type="button" onClick={() => { token.value = null; }}>{t.sign_out}</button>}
+                </div>
+            </header>
+            <main><Page query={query} /></main>
+            <div class="toast" role="status">{is_repeating && <p>{t.still_asking}</p>}</div>
+        </div>
+    );
+}
+
+// The second click of a double click could hit the button's next meaning, such as "Sell again" after "Stop selling".
+addEventListener('click', event => {
+    if (event.detail < 2 || !(event.target instanceof Element) || !event.target.closest('.button, .remove')) return;
+    event.preventDefault();
+    event.stopPropagation();
+}, {capture: true});
+
+// A scanner types wherever the focus is. Outside a field its digits would be lost, and its Enter would press a button.
+addEventListener('keydown', event => {
+    if (!/^\d$/.test(event.key) || event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches('input, textarea')) return;
+    const field = document.querySelector<HTMLInputElement>('[data-scanner]');
+    field?.focus();
+    field?.select();
+});
+
+resume_drafts();
+render(<Office />, document.getElementById('page')!);

@@ -1,0 +1,90 @@
+/** Parts that several pages of the back office use. */
+import {ComponentChildren} from 'preact';
+import {useId} from 'preact/hooks';
+import {useAnswer} from '../common/answer';
+import type {Book, Problem} from '../common/api';
+import {Cover} from '../common/cover';
+import {Heading, Notice} from '../common/parts';
+import {link} from '../common/route';
+import {forgotten} from './session';
+import {t} from './texts';
+
+export function PageHead({title, hint, children}: {title: string; hint?: string; children?: ComponentChildren}) {
+    return (
+        <div class="page-head">
+            <div><Heading>{title}</Heading>{hint && <p class="soft">{hint}</p>}</div>
+            {children && <div class="buttons">{children}</div>}
+        </div>
+    );
+}
+
+export function Card({title, children}: {title?: string; children: ComponentChildren}) {
+    return <section class="card padded">{title && <h2>{title}</h2>}{children}</section>;
+}
+
+interface FieldProps {
+    name: string;
+    label: string;
+    value: string;
+    change: (text: string) => void;
+    hint?: string;
+    problem?: string;
+    locked?: boolean;
+    lines?: number;
+    list?: string;
+    inputMode?: 'numeric' | 'decimal' | 'url';
+    onKeyDown?: (event: KeyboardEvent) => void;
+}
+
+export function Field({label, change, hint, problem, locked, lines, list, ...rest}: FieldProps) {
+    const id = useId();
+    const shared = {
+        ...rest, id, class: 'field', autocomplete: 'off', readOnly: locked, 'aria-invalid': Boolean(problem), 'aria-describedby': `${id}-note`,
+        onInput: (event: Event) => change((event.currentTarget as HTMLInputElement).value),
+    };
+    return (
+        <div class="labelled">
+            <label for={id}>{label}</label>
+            {lines ? <textarea {...shared} rows={lines} /> : <input {...shared} type="text" list={list} />}
+            <p id={`${id}-note`} class={problem ? 'small invalid' : 'small soft'} role={problem ? 'alert' : undefined}>{problem ?? hint}</p>
+        </div>
+    );
+}
+
+/** Suggestions for a field with list="topics". */
+export function TopicList() {
+    const {value} = useAnswer<{topics: string[]}>('v1/topics?limit=1000');
+    return <datalist id="topics">{value?.topics.map(topic => <option key={topic} value={topic} />)}</datalist>;
+}
+
+/** Cover, title and the details that tell a book from similar ones. */
+export function BookName({book}: {book: Book}) {
+    return (
+        <div class="book-name">
+            <Cover {...book} />
+            <div>
+                <a href={link({book: book.id})}>{book.title}</a>
+                {book.variant && <> <span class="pill">{book.variant}</span></>}
+                {book.listed === false && <> <span class="pill warn">{t.unlisted}</span></>}
+                <p class="soft small">{[book.authors?.join(', '), book.isbn].filter(Boolean).join(' · ')}</p>
+            </div>
+        </div>
+    );
+}
+
+/** A refusal of the shop as a sentence for a bookseller. The shop's own English text follows only when there is none. */
+export function Explained({problem}: {problem?: Problem & {item?: number}}) {
+    if (!problem) return null;
+    const type = problem.type.replace('urn:bookstored:', '');
+    const sentence = type === forgotten.type ? t.forgotten : t.problems[type] ?? t.problems[problem.status];
+    return (
+        <Notice kind="bad">
+            <p>{sentence ?? t.refused} {type === 'isbn-taken' && problem.item && <a href={link({book: problem.item})}>{t.open_other}</a>}</p>
+            {!sentence && <p lang="en">{problem.detail}</p>}
+        </Notice>
+    );
+}
+
+export function More({shown, more}: {shown: boolean | undefined; more: () => void}) {
+    return shown ? <p class="more"><button type="button" class="button" onClick={more}>{t.more}</button></p> : null;
+}

@@ -1,0 +1,133 @@
+/** The list of a delivery or of a shelf count. A scan enters the list at once, and its book is looked up afterwards. The
+ *  list is in localStorage, so it outlives a reload and its tab. */
+import type {Book, Problem} from '../common/api';
+import {Refusal, random_key} from '../common/request';
+import {signal, stored} from '../common/signal';
+import {parse_isbn} from './numbers';
+import {Key, make, new_key, persist, staff_request} from './session';
+import {t} from './texts';
+
+export type Kind = 'delivery' | 'count';
+
+export interface Line {
+    id: string;
+    code: string;   ///< as scanned, or the 13 digits of an ISBN; empty when the book was chosen by hand
+    copies: number;
+    books?: Book[]; ///< those with this code; undefined until the shop has answered
+}
+
+interface State {
+    lines: Line[]; ///< the latest first
+    note: string;
+    key?: Key;
+    /** These lines were sent and have no answer yet. Further scans go to `lines`. */
+    sent?: {lines: Line[]; note: string};
+}
+
+/** The shop's limits for one request. */
+const lookups_max = 100, changes_max = 500;
+
+export const book_of = (line: Line) => line.books?.length === 1 ? line.books[0] : undefined;
+export const copies_in = (lines: Line[]) => lines.reduce((sum, line) => sum + line.copies, 0);
+/** The lines of the next booking. The others stay in the list. */
+export const ready_lines = (lines: Line[]) => lines.filter(book_of).slice(-changes_max);
+
+/** Joins the lines of one book, and those of one code, at the place of the first. */
+function joined(lines: Line[]) {
+    const result = new Map<number | string, Line>();
+    for (const line of lines) {
+        const name = book_of(line)?.id ?? line.code, first = result.get(name);
+        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies} : line);
+    }
+    return [...result.values()];
+}
+
+const is_state = (value: unknown): value is State => value instanceof Object && Array.isArray((value as State).lines);
+
+export class ScanList {
+    readonly state;
+    /** The result of the latest booking. */
+    readonly report = signal<{booked?: Line[]; problem?: Problem}>({});
+    private is_looking_up = false;
+    private followed_key = '';
+
+    constructor(readonly kind: Kind) {
+        this.state = stored<State>(`office-${kind}`, {lines: [], note: ''}, is_state);
+    }
+
+    private get lines() { return this.state.value.lines; }
+    private set lines(lines: Line[]) { this.change({lines: joined(lines)}); }
+
+    change(change: Partial<State>) { this.state.value = {...this.state.value, ...change}; }
+
+    scan(text: string) {
+        const isbn = parse_isbn(text), code = isbn ?? text;
+        const books = isbn ? this.lines.find(line => line.code === isbn)?.books : [];
+        this.add({code, books});
+        void this.look_up();
+    }
+
+    add(line: Pick<Line, 'code' | 'books'>) {
+        this.lines = [{...line, id: random_key(), copies: 1}, ...this.lines];
+        if (this.report.value.booked) this.report.value = {};
+    }
+
+    edit(id: string, change: Partial<Line>) { this.lines = this.lines.map(line => line.id === id ? {...line, ...change} : line); }
+
+    /** The line loses its code, so that the next scan of this ISBN asks for the variant again. */
+    choose(id: string, book: Book) { this.edit(id, {code: '', books: [book]}); }
+
+    remove(id: string) { this.lines = this.lines.filter(line => line.id !== id); }
+
+    /** Continues after a reload, and asks again for unknown ISBNs: their books may have been added. */
+    resume() {
+        this.lines = this.lines.map(line => line.books?.length === 0 && parse_isbn(line.code) ? {...line, books: undefined} : line);
+        void this.look_up();
+        if (this.state.value.sent) void this.finish(true);
+    }
+
+    private async look_up() {
+        if (this.is_looking_up) return;
+        this.is_looking_up = true;
+        for (;;) {
+            const codes = this.lines.filter(line => !line.books).map(line => line.code).slice(-lookups_max);
+            if (codes.length === 0) break;
+            const found = await persist(async () => [...(await staff_request<{books: Book[]}>(`v1/books?isbn=${codes.join()}`)).books])
+                .catch(({problem}: Refusal) => { this.report.value = {problem}; });
+            if (!found) break;
+            this.lines = this.lines.map(line => codes.includes(line.code) ? {...line, books: found.filter(book => book.isbn === line.code)} : line);
+        }
+        this.is_looking_up = false;
+    }
+
+    /** Books the lines whose book is known. Does nothing while a booking or a look-up is under way. */
+    book() {
+        const {lines, note, sent, key} = this.state.value;
+        const ready = ready_lines(lines);
+        if (sent || ready.length === 0 || lines.some(line => !line.books)) return;
+        const rest = lines.filter(line => !ready.includes(line));
+        this.change({lines: rest, note: rest.length > 0 ? note : '', sent: {lines: ready, note}, key: key ?? new_key()});
+        this.report.value = {};
+        void this.finish(key !== undefined);
+    }
+
+    private async finish(sent_before: boolean) {
+        const sent = this.state.value.sent!, key = this.state.value.key!;
+        if (this.followed_key === key.key) return;
+        this.followed_key = key.key;
+        const member = this.kind === 'delivery' ? 'delta' : 'counted';
+        const body = {
+            reason: [t[this.kind].reason, sent.note.trim()].filter(Boolean).join(' '),
+            changes: sent.lines.map(line => ({item: book_of(line)!.id, [member]: line.copies})),
+        };
+        const outcome = await make<{books: Book[]}>({method: 'POST', path: 'v1/stock-changes', body}, key, 'books', sent_before);
+        this.followed_key = '';
+        if (this.state.value.sent && this.state.value.key?.key === key.key) { // else another tab has had the answer
+            const returned = outcome.problem && {lines: joined([...this.lines, ...sent.lines]), note: sent.note};
+            this.change({...returned, sent: undefined, key: outcome.problem && outcome.open_key});
+        }
+        this.report.value = outcome.problem ? {problem: outcome.problem} : {booked: sent.lines};
+    }
+}
+
+export const scan_lists = {delivery: new ScanList('delivery'), count: new ScanList('count')};

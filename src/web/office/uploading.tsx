@@ -1,0 +1,218 @@
+/** The page that imports a file: choose it, answer what it lacks, see the preview, confirm. */
+import {ComponentChildren} from 'preact';
+import {useState} from 'preact/hooks';
+import {useAnswer} from '../common/answer';
+import type {Book} from '../common/api';
+import {Notice} from '../common/parts';
+import {link} from '../common/route';
+import {FieldName, label_of, parse_field, shown_value} from './fields';
+import {count_text} from './numbers';
+import {Card, Explained, Field, More, PageHead, TopicList} from './parts';
+import {t} from './texts';
+import {Answers, Choice, Preview, Refused, Row, Step, Unreadable, examine, file_bytes_max, is_taken, rows_to_save, save_upload, upload} from './upload';
+
+/** At most the 100 ids that one look-up takes. */
+const page_rows = 20;
+
+function Chooser() {
+    const choose = (files?: FileList | null) => { if (files?.[0]) void examine(files[0]); };
+    return (
+        <label class="card drop" onDragOver={event => event.preventDefault()} onDrop={event => { event.preventDefault(); choose(event.dataTransfer?.files); }}>
+            <input type="file" class="unseen" onChange={event => choose(event.currentTarget.files)} />
+            <span class="button main">{t.choose_file}</span>
+            <span class="soft">{t.file_kinds}</span>
+        </label>
+    );
+}
+
+/** Asks for the topic and the price if `missing` has them, and for the encoding if the shop has a `likely` one. */
+function Questions({missing, likely}: {missing: string[]; likely?: string}) {
+    const {file, answers: given} = upload.value!;
+    const [answers, setAnswers] = useState<Answers>({encoding: likely, ...given});
+    const [invalid, setInvalid] = useState<Answers>({});
+    const asked = (['topic', 'price'] as const).filter(name => missing.includes(name));
+    const member = (name: 'topic' | 'price'): FieldName => name === 'price' ? 'cost' : name;
+    const submit = (event: SubmitEvent) => {
+        event.preventDefault();
+        const problems = asked.map(name => [name, parse_field(member(name), answers[name] ?? '').problem]).filter(([, problem]) => problem);
+        setInvalid(Object.fromEntries(problems));
+        if (problems.length === 0) void examine(file, answers);
+    };
+    return (
+        <form class="stack questions" onSubmit={submit}>
+            {asked.map(name => (
+                <Field key={name} name={name} label={t.asks[name]} hint={t.asks.hint} value={answers[name] ?? ''} problem={invalid[name]}
+                    list={name === 'topic' ? 'topics' : undefined} inputMode={name === 'price' ? 'decimal' : undefined}
+                    change={text => setAnswers({...answers, [name]: text})} />
+            ))}
+            {likely && (
+                <div class="labelled">
+                    <label for="encoding">{t.asks.encoding}</label>
+                    <select id="encoding" class="field" value={answers.encoding} onChange={event => setAnswers({...answers, encoding: event.currentTarget.value})}>
+                        {Object.entries({[likely]: likely, ...t.encodings}).map(([name, text]) => <option key={name} value={name}>{text}</option>)}
+                    </select>
+                    <p class="small soft">{t.asks.encoding_hint}</p>
+                </div>
+            )}
+            <TopicList />
+            <div class="buttons"><button class="button main">{t.go_on}</button></div>
+        </form>
+    );
+}
+
+function NotRead({problem}: {problem?: Unreadable}) {
+    const {file, answers} = upload.value!;
+    const missing = problem?.missing ?? [];
+    const can_answer = problem?.encoding !== undefined || (missing.length > 0 && missing.every(name => name === 'topic' || name === 'price'));
+    const is_unreadable = problem?.type.endsWith(':unreadable-file');
+    if (!is_unreadable) {
+        return (
+            <Card>
+                {problem && problem.status < 500 && problem.status !== 401 ? <Explained problem={problem} /> : <Notice kind="warn">{t.upload_failed}</Notice>}
+                {problem?.status !== 413 && <div class="buttons"><button type="button" class="button" onClick={() => void examine(file, {...answers})}>{t.try_again}</button></div>}
+            </Card>
+        );
+    }
+    return (
+        <>
+            {can_answer
+                ? <Card title={t.asks.title}><Questions missing={missing} likely={problem!.encoding} /></Card>
+                : <Notice kind="bad"><p>{missing.includes('title') ? t.no_titles : t.unreadable}</p>{!missing.includes('title') && <p lang="en">{problem!.detail}</p>}</Notice>}
+            {missing.length > 0 && !answers.partial && (
+                <Card title={t.partial_title}>
+                    <p class="soft">{t.partial_hint}</p>
+                    <div class="buttons"><button type="button" class="button" onClick={() => void examine(file, {...answers, partial: true})}>{t.partial}</button></div>
+                </Card>
+            )}
+        </>
+    );
+}
+
+/** A table of a long list, which grows page by page. `draw` makes the rows of one page. */
+function Paged<T>({title, kind, all, heads, draw}: {title: string; kind: string; all: T[]; heads: string[]; draw: (page: T[]) => ComponentChildren}) {
+    const [pages, setPages] = useState(1);
+    if (all.length === 0) return null;
+    return (
+        <section class={`card rows ${kind}`}>
+            <h2>{title}</h2>
+            <table>
+                <thead><tr>{heads.map(head => <th key={head}>{head}</th>)}</tr></thead>
+                {Array.from({length: pages}, (_, page) => <tbody key={page}>{draw(all.slice(page * page_rows, (page + 1) * page_rows))}</tbody>)}
+            </table>
+            <More shown={all.length > pages * page_rows} more={() => setPages(pages + 1)} />
+        </section>
+    );
+}
+
+function Differences({rows, choice}: {rows: Row[]; choice: Choice}) {
+    const {value} = useAnswer<{books: Book[]}>(`v1/books?ids=${rows.map(row => row.item).join()}`);
+    return rows.map(({line, item, book, changed = []}) => {
+        const old = value?.books.find(({id}) => id === item);
+        // Lists leave the description out, so the old one is not shown.
+        return (
+            <tr key={line}>
+                <td><a href={link({book: item!})}>{old?.title ?? book.title}</a> {old?.variant && <span class="pill">{old.variant}</span>}</td>
+                <td>
+                    {changed.map(member => (
+                        <p key={member} class={is_taken(member, choice) ? 'difference' : 'difference kept'}>
+                            <span class="soft">{label_of(member)}</span>{' '}
+                            <span class="old">{old && member !== 'description' ? shown_value(old, member) : '…'}</span> → <span class="new">{shown_value(book, member)}</span>
+                            {!is_taken(member, choice) && <> <span class="pill">{t.not_taken}</span></>}
+                        </p>
+                    ))}
+                </td>
+            </tr>
+        );
+    });
+}
+
+function RefusedRows({rows}: {rows: Refused[]}) {
+    return (
+        <Paged title={t.refused_rows} kind="refused" all={rows} heads={[t.row, t.why]}
+            draw={page => page.map(({line, title, reason}, index) => <tr key={index}><td class="number">{line}</td><td>{title && <strong>{title}<br /></strong>}{reason}</td></tr>)} />
+    );
+}
+
+function Previewed({preview}: {preview: Preview}) {
+    const [choice, setChoice] = useState<Choice>({update: true, update_stock: false});
+    const {added, differing, same, refused, refused_count, contents: {defaults, notes = [], ignored_columns = []}} = preview;
+    const count = rows_to_save(preview, choice).length;
+    const counts = {added: added.length, differing: differing.length, same, refused: refused_count};
+    const option = (name: keyof Choice) => {
+        const books = differing.filter(row => row.changed?.some(member => (member === 'stock') === (name === 'update_stock'))).length;
+        return books > 0 && (
+            <label class="option">
+                <input type="checkbox" name={name} checked={choice[name]} onChange={event => setChoice({...choice, [name]: event.currentTarget.checked})} />
+                <span>{t.choices[name]} ({count_text(books)})<br /><span class="soft small">{t.choices[`${name}_hint`]}</span></span>
+            </label>
+        );
+    };
+    const new_row = ({line, book}: Row) => (
+        <tr key={line}>
+            <td>{book.title} {book.variant && <span class="pill">{book.variant}</span>}<p class="soft small">{[book.authors?.join(', '), book.topic ?? defaults?.topic].filter(Boolean).join(' · ')}</p></td>
+            {['cost', 'stock'].map(member => <td key={member} class="amount">{shown_value({stock: 0, ...defaults, ...book}, member)}</td>)}
+        </tr>
+    );
+    return (
+        <>
+            <ul class="counts">
+                {Object.entries(counts).map(([name, number]) => (
+                    <li key={name} class={number > 0 ? `card ${name}` : 'card'}><p class="figure number">{count_text(number)}</p><p class="soft">{t.counts[name as keyof typeof counts]}</p></li>
+                ))}
+            </ul>
+            <Card>
+                {option('update')}
+                {option('update_stock')}
+                <div class="buttons confirm">
+                    <span class="soft">{count > 0 ? t.nothing_saved_yet : t.nothing_to_save}</span>
+                    {count > 0 && <button type="button" class="button main" onClick={() => void save_upload(choice)}>{t.save_books(count, count_text(count))}</button>}
+                </div>
+            </Card>
+            {notes.length + ignored_columns.length > 0 && (
+                <Card title={t.notes}>
+                    <ul class="notes soft">
+                        {notes.map(note => <li key={note} lang="en">{note}</li>)}
+                        {ignored_columns.length > 0 && <li>{t.ignored_columns(ignored_columns.join(', '))}</li>}
+                    </ul>
+                </Card>
+            )}
+            <RefusedRows rows={refused} />
+            <Paged title={t.differing_rows} kind="differing" all={differing} heads={[t.book, t.shop_to_file]} draw={page => <Differences rows={page} choice={choice} />} />
+            <Paged title={t.new_rows} kind="added" all={added} heads={[t.book, t.fields.cost, t.fields.stock]} draw={page => page.map(new_row)} />
+        </>
+    );
+}
+
+function StepView({step}: {step: Step}) {
+    switch (step.name) {
+        case 'reading': return <Card><p role="status">{t.reading}</p><progress aria-label={t.reading} /></Card>;
+        case 'too large': return <Notice kind="bad">{t.too_large(Math.floor(file_bytes_max / 2 ** 20))}</Notice>;
+        case 'unreadable': return <NotRead problem={step.problem} />;
+        case 'preview': return <Previewed preview={step.preview} />;
+        case 'comparing':
+        case 'saving': {
+            const text = t.progress[step.name](count_text(step.done), count_text(step.total));
+            return <Card><p>{text}</p><progress aria-label={text} value={step.done} max={step.total} /></Card>;
+        }
+        case 'saved': return (
+            <>
+                <Notice kind={step.problem ? 'warn' : 'info'}>{step.problem ? t.import_stopped : t.imported} {t.import_counts(count_text(step.added), count_text(step.updated))}</Notice>
+                <Explained problem={step.problem} />
+                <div class="buttons"><a class="button main" href={location.pathname}>{t.to_books}</a></div>
+                <RefusedRows rows={step.refused} />
+            </>
+        );
+    }
+}
+
+export function UploadPage() {
+    const now = upload.use();
+    return (
+        <div class="narrow">
+            <PageHead title={t.upload} hint={now ? now.file.name : t.upload_hint}>
+                {now && now.step.name !== 'saving' && <button type="button" class="button" onClick={() => { upload.value = null; }}>{t.other_file}</button>}
+            </PageHead>
+            <div class="stack">{now ? <StepView step={now.step} /> : <Chooser />}</div>
+        </div>
+    );
+}
