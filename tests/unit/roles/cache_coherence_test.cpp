@@ -109,7 +109,7 @@ private:
         log_.push_back(command);
         truth_.apply(command);
         Costs costs;
-        for (const Book* book : truth_.page(std::nullopt, ItemId{0}, 1000))
+        for (const shop::StoredBook* book : truth_.page(std::nullopt, ItemId{0}, 1000))
             costs[number(book->id)] = {book->topic, book->cost};
         history_.push_back(std::move(costs));
     }

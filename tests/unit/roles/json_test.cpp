@@ -35,11 +35,11 @@ TEST_CASE("books are written in the API's shapes", "[roles][json]") {
     CHECK(record::to_json(odd) ==
           "{\"id\":9,\"title\":\"\\\"Back\\\\slash\\\" \xe2\x82\xac\x7f\",\"topic\":\"a\\u0009b\","
           "\"cost\":0,\"stock\":0,\"version\":0}");
-    CHECK(record::to_json(json::Books{{}}) == R"({"books":[]})");
-    CHECK(record::to_json(json::Books{{&rpcs, &rpcs}}) ==
+    CHECK(record::to_json(json::Books{}) == R"({"books":[]})");
+    CHECK(record::to_json(json::Books{{{rpcs}, {rpcs}}}) ==
           R"({"books":[)" + record::to_json(rpcs) + "," + record::to_json(rpcs) + "]}");
     CHECK(record::to_json(json::BookPage{{}, std::nullopt}) == R"({"books":[],"next":null})");
-    CHECK(record::to_json(json::BookPage{{&rpcs}, 2}) ==
+    CHECK(record::to_json(json::BookPage{{rpcs}, 2}) ==
           R"({"books":[)" + record::to_json(rpcs) + R"(],"next":2})");
 }
 

@@ -364,7 +364,7 @@ public:
             copies_[book.id] += book.stock;
     }
     void check(const CatalogState& state) const {
-        for (const Book* book : state.page(std::nullopt, ItemId{0}, 1000)) {
+        for (const StoredBook* book : state.page(std::nullopt, ItemId{0}, 1000)) {
             CHECK(copies_.at(book->id) == book->stock);
             CHECK((sold_.contains(book->id) ? sold_.at(book->id) : 0) == state.sold(book->id));
         }

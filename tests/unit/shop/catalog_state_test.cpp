@@ -70,7 +70,7 @@ TEST_CASE("the last part of the first catalogue opens the shop", "[shop][catalog
 TEST_CASE("an update changes stock, cost, both or nothing", "[shop][catalog]") {
     CatalogState shop;
     open(shop);
-    Book book = *shop.find(ItemId{3});
+    Book book = shop.find(ItemId{3})->book();
     const auto update = [&](std::optional<std::int64_t> delta, std::optional<std::int64_t> cost) {
         return shop.apply(Update{ItemId{3}, delta, cost});
     };
@@ -89,7 +89,7 @@ TEST_CASE("an update changes stock, cost, both or nothing", "[shop][catalog]") {
     CHECK(update(5, amount_max + 1) == refused);
     CHECK(update(std::numeric_limits<std::int64_t>::max(), std::nullopt) == refused);
     CHECK(update(std::numeric_limits<std::int64_t>::min(), std::nullopt) == refused);
-    CHECK(*shop.find(ItemId{3}) == book);
+    CHECK(shop.find(ItemId{3})->book() == book);
 
     book.stock = amount_max, book.change_number = 11;
     CHECK(update(amount_max, std::nullopt) == CatalogOutcome{Updated{book}});
@@ -128,7 +128,7 @@ TEST_CASE("pages are ordered by id and begin after any id", "[shop][catalog]") {
     shop.apply(AddBook{{ItemId{10}, "T", "ds", 1, 1}}); // between existing ids
     const auto ids = [&](std::optional<std::string_view> topic, std::uint64_t after, std::size_t limit) {
         std::vector<std::uint64_t> found;
-        for (const Book* book : shop.page(topic, ItemId{after}, limit))
+        for (const StoredBook* book : shop.page(topic, ItemId{after}, limit))
             found.push_back(number(book->id));
         return found;
     };
@@ -147,8 +147,8 @@ TEST_CASE("the observer is called for every new book", "[shop][catalog]") {
     struct Listener : InventoryObserver {
         std::vector<std::uint64_t> heard;
         std::shared_ptr<int> kept = std::make_shared<int>();
-        void book_added(const Book& book) override { heard.push_back(number(book.id)); }
-        void book_removed(const Book&) override { FAIL("no book has changed"); }
+        void book_added(const StoredBook& book) override { heard.push_back(number(book.id)); }
+        void book_removed(const StoredBook&) override { FAIL("no book has changed"); }
         std::shared_ptr<void> inventory_cleared() override { return std::exchange(kept, nullptr); }
     } listener;
     CatalogState shop(&listener);

@@ -56,7 +56,7 @@ struct Groups {
         for (const StoredEntry& stored : entries())
             for (const auto& [item, delta] : stored.entry.stock)
                 sums[item] += delta;
-        for (const Book* book : of.page(std::nullopt, {}, SIZE_MAX))
+        for (const StoredBook* book : of.page(std::nullopt, {}, SIZE_MAX))
             stock[book->id] = book->stock;
         CHECK(sums == stock);
         of.check_invariants();
@@ -109,14 +109,14 @@ TEST_CASE_METHOD(Groups, "each decision is one entry, and a refusal or a repetit
     const std::string at = R"(,"at":"2023-11-14T22:13:20.000Z","type":)";
     CHECK(shown(6) ==
           Texts{R"({"number":7)" + at + R"("stock.opened","stock":[{"item":7,"delta":5}],"book":)" +
-                    record::to_json(*catalog.find(ItemId{7})) + "}",
+                    record::to_json(catalog.find(ItemId{7})->book()) + "}",
                 R"({"number":8)" + at +
                     R"("order.placed","order":1,"total":600,"stock":[{"item":2,"delta":-3}]})",
                 R"({"number":9)" + at + R"("stock.changed","by":"alice","stock":[{"item":2,"delta":20}]})",
                 R"({"number":10)" + at + R"("book.changed","stock":[],"book":)" +
-                    record::to_json(*catalog.find(ItemId{2})) + R"(,"changed":["cost"]})",
+                    record::to_json(catalog.find(ItemId{2})->book()) + R"(,"changed":["cost"]})",
                 R"({"number":11)" + at + R"("book.added","stock":[{"item":8,"delta":6}],"book":)" +
-                    record::to_json(*catalog.find(ItemId{8})) + "}"});
+                    record::to_json(catalog.find(ItemId{8})->book()) + "}"});
     CHECK(orders.is_recorded(OrderNumber{1}));
     CHECK(is<AlreadySold>(catalog.apply(buy("sale", 2, 3))));
     CHECK(orders.not_stored(OrderState::select_movements(EntryNumber{2}, 99, ItemId{2})).size() == 3);
@@ -318,8 +318,8 @@ TEST_CASE_METHOD(Groups, "after a gap the opened stock makes up for the lost ent
 
 TEST_CASE("a book that gets another title and topic leaves its old ones everywhere", "[shop][journal]") {
     struct Titles final : InventoryObserver {
-        void book_added(const Book& book) override { all.insert(book.title); }
-        void book_removed(const Book& book) override { all.erase(book.title); }
+        void book_added(const StoredBook& book) override { all.insert(book.title); }
+        void book_removed(const StoredBook& book) override { all.erase(book.title); }
         std::shared_ptr<void> inventory_cleared() override { return {}; }
         std::set<std::string> all;
     } titles;

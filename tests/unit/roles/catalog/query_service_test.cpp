@@ -44,9 +44,9 @@ protected:
         return query;
     }
     std::string page_json(const std::vector<std::uint64_t>& ids, std::optional<std::uint64_t> next) const {
-        std::vector<const shop::Book*> books;
+        std::vector<shop::Book> books;
         for (const std::uint64_t id : ids)
-            books.push_back(state_.find(shop::ItemId{id}));
+            books.push_back(state_.find(shop::ItemId{id})->book());
         return record::to_json(json::BookPage{books, next});
     }
 
@@ -62,11 +62,11 @@ TEST_CASE_METHOD(QueryTest, "before the shop is open nothing is answered", "[rol
 
 TEST_CASE_METHOD(QueryTest, "a book is shown in the shape of each surface", "[roles][query]") {
     open();
-    const shop::Book& book = *state_.find(shop::ItemId{2});
+    const shop::Book book = state_.find(shop::ItemId{2})->book();
     const auto lookup = one(Shape::lookup, 2);
     REQUIRE(lookup);
     CHECK(lookup->status == 200);
-    CHECK(lookup->body == record::to_json(json::Books{{&book}}));
+    CHECK(lookup->body == record::to_json(json::FoundBooks{{book}}));
     CHECK(lookup->version == 42);
     CHECK(lookup->tags == Tags{"item/2"});
     CHECK(one(Shape::book, 2)->body == record::to_json(book));
@@ -85,9 +85,9 @@ TEST_CASE_METHOD(QueryTest, "a search returns the whole topic in id order", "[ro
     open();
     const auto found = search("ds");
     REQUIRE(found);
-    CHECK(found->body ==
-          record::to_json(json::Books{
-              {state_.find(shop::ItemId{1}), state_.find(shop::ItemId{2}), state_.find(shop::ItemId{5})}}));
+    CHECK(found->body == record::to_json(json::FoundBooks{{state_.find(shop::ItemId{1})->book(),
+                                                           state_.find(shop::ItemId{2})->book(),
+                                                           state_.find(shop::ItemId{5})->book()}}));
     CHECK(found->tags == Tags{"topic/ds", "item/1", "item/2", "item/5"});
     CHECK(search("none")->body == R"({"books":[]})");
     CHECK(search("none")->tags == Tags{"topic/none"});
