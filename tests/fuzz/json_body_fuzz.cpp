@@ -34,17 +34,29 @@ void change(std::string_view body) {
     if (parsed.value) INVARIANT(parsed.value->delta || parsed.value->cost);
 }
 
+/// Its command survives the log.
+template <typename Command>
+void command(std::string_view body) {
+    const auto parsed = record::parse_json<Command>(body);
+    INVARIANT(parsed.value.has_value() != !parsed.problem.empty());
+    if (parsed.value)
+        INVARIANT(record::decode<Command>(record::encode(*parsed.value)).value() == *parsed.value);
+}
+
 } // namespace
 
 void fuzz_one(std::string_view input) {
     switch (fuzz::take_choice(input) % 5) {
     case 0:
+        command<shop::ImportBooks>(input);
         return book(input);
     case 1:
         return order(input);
     case 2:
         return change<json::ForwardedUpdate>(input);
     case 3:
+        command<record::Patch<shop::BookEdit>>(input);
+        command<shop::ChangeStock>(input);
         return change<shop::Update>(input);
     default:
         static_cast<void>(parse_heartbeat(input));

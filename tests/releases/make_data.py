@@ -173,6 +173,20 @@ class Story:
                 archive.add(process.data, process.name)
 
 
+def use_details(story: Story) -> None:
+    details = {'authors': ['Günter Grass'], 'isbn': '0-13-110362-8', 'variant': 'signed', 'publisher': 'A "press"',
+               'published': '1959-09', 'description': 'Two\nlines.', 'cover': 'https://covers.example/2.jpg',
+               'tax_class': 'books'}
+    story.change('PATCH', '/v1/books/3', {'listed': False, 'title': 'Corrected'}, 200)
+    story.change('PATCH', '/v1/books/3', {'listed': True}, 200)
+    story.change('PATCH', '/v1/books/70000', details, 200)
+    story.change('PATCH', '/v1/books/3', {'isbn': '9780131103627', 'variant': 'signed'}, 409)
+    delivery = [{'isbn': '9780131103627', 'delta': 2}, {'item': 3, 'counted': 4}]
+    story.change('POST', '/v1/stock-changes', {'reason': 'delivery 4711', 'changes': delivery}, 200)
+    story.change('POST', '/v1/stock-changes', {'changes': [{'item': 3, 'delta': -5}]}, 409)
+    story.change('POST', '/v1/book-batches', {'books': [{'id': 4, 'publisher': 'Imported'}], 'update': True}, 200)
+
+
 def use_every_command(story: Story) -> None:
     if story.has_journal:
         story.environment[LEVEL_MAX] = '5'
@@ -200,6 +214,8 @@ def use_every_command(story: Story) -> None:
     story.change('POST', '/v1/books', {'title': 'Added later', 'topic': 'gs', 'cost': 5, 'stock': 7}, 201)
     story.change('POST', '/v1/books', {'id': 4, 'title': 'With an id', 'topic': 'gs', 'cost': 6, 'stock': 8}, 201)
     story.change('POST', '/v1/books', {'id': 4, 'title': 'Id taken', 'topic': 'gs', 'cost': 6, 'stock': 8}, 409)
+    if 21 in releases.COMMANDS[story.folder.name]['catalog']:
+        use_details(story)
     story.buy('new-price', (1, 1), (70001, 2))
 
 

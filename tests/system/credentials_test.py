@@ -54,6 +54,9 @@ ACCESS = {
                  'GET /v1/topics': 'public',
                  'GET /v1/shop': 'public',
                  'PATCH /v1/books/{id}': 'administrator',
+                 'POST /v1/stock-changes': 'administrator',
+                 'POST /v1/book-batches': 'administrator',
+                 'POST /v1/book-files': 'administrator',
                  'POST /v1/orders': 'public',
                  'GET /v1/orders/{number}': 'public',   # for who knows its key
                  'GET /v1/journal': 'administrator',
@@ -61,13 +64,15 @@ ACCESS = {
                  'GET /v1/events': 'internal',
                  'GET /': 'public',
                  'GET /ui': 'internal',
+                 'GET /office': 'internal',
                  'GET /web/{file}': 'public',
                  'GET /openapi.json': 'public'},
 }
 QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0',
            **dict.fromkeys(('/lookup', '/buy', '/query', '/update', '/invalidate'), 'item=1')}
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
-          'POST /v1/members': {'slot': 0}}
+          'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
+          'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n'}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404]}

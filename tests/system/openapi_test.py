@@ -16,10 +16,12 @@ BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_
 NODE = '0123456789abcdef'       # nobody's
 
 # Further parameters of a successful call, beside the parameters' examples.
-BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0}}
+BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0},
+          'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n'}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
-            'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*'}
+            'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*', 'sort': 'title', 'in_stock': 'true', 'stock_max': 1, 'listed': 'true', 'ids': '2,1',
+            'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true'}
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
 NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], 'getOrder': ['Idempotency-Key']}
@@ -54,6 +56,20 @@ REFUSALS = [
     ('changeBook', 413, dict(body=LARGE)),
     ('changeBook', 415, dict(body='delta=1', headers=FORM)),
     ('changeBook', 422, {'body': {'delta': 2}, 'Idempotency-Key': 'key-of-changeBook'}),
+    ('listBooks', 401, dict(listed='false')),
+    ('listBooks', 403, dict(listed='false', headers={'Authorization': 'Bearer guess'})),
+    ('getOffice', 304, {'If-None-Match': '*'}),
+    ('getOffice', 431, dict(headers={'Cookie': 'a' * 40_000})),
+    ('changeStock', 404, dict(body={'changes': [{'isbn': '9780131103627', 'delta': 1}]})),
+    ('changeStock', 409, dict(body={'changes': [{'item': 2, 'delta': -1}]})),
+    ('changeStock', 413, dict(body=LARGE)),
+    ('changeStock', 415, dict(body='item=1', headers=FORM)),
+    ('changeStock', 422, {'body': {'changes': [{'item': 1, 'delta': 2}]}, 'Idempotency-Key': 'key-of-changeStock'}),
+    ('importBooks', 413, dict(body=LARGE * 8)),
+    ('importBooks', 415, dict(body='title=Knots', headers=FORM)),
+    ('importBooks', 422, {'body': {'books': [{'id': 1}]}, 'Idempotency-Key': 'key-of-importBooks'}),
+    ('readBookFile', 413, dict(body=LARGE * 16)),
+    ('readBookFile', 422, dict(body='title\nKnots\n')),
     ('createOrder', 404, dict(body={'lines': [{'item': 99_999}]})),
     ('createOrder', 409, dict(body={'lines': [{'item': 2}]})),
     ('createOrder', 413, dict(body=LARGE)),
@@ -74,9 +90,9 @@ REFUSALS = [
     ('removeMember', 404, {}),
 ]
 # Documented, and not tried here: they need a replica that joins (member_test.py), one whose disk is full or damaged, or more than
-# 25,000 books (tests/unit/roles/catalog/query_service_test.cpp).
+# 25,000 books (tests/unit/roles/catalog/query_service_test.cpp), or uploads that wait (tests/unit/roles/frontend).
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
-           ('reportBackupBegun', 503), ('reportBackupStored', 503)}
+           ('reportBackupBegun', 503), ('reportBackupStored', 503), ('readBookFile', 503)}
 
 
 def resolved(thing):
@@ -186,17 +202,17 @@ class OpenApi(unittest.TestCase):
     def wrong_values(self, parameter):
         """That its schema does not allow."""
         schema = parameter['schema']
-        if schema['type'] == 'integer':
+        if 'integer' in schema['type']:
             yield from ('x', '1.5')
             yield from (schema[bound] + step for bound, step in (('minimum', -1), ('maximum', 1)) if bound in schema)
         if 'maxLength' in schema:
             yield 'x' * (schema['maxLength'] + 1)
-        if 'pattern' in schema:
+        if 'pattern' in schema or 'enum' in schema or schema['type'] == 'boolean':
             yield 'two words'
 
     def test_the_document_and_the_programs_agree(self):
         self.seen = set()
-        with Shop(catalogs=2, orders=2, frontends=1, settings=STEADY, books=BOOKS, credentials=True) as self.shop:
+        with Shop(catalogs=2, orders=2, frontends=1, settings=STEADY + '[frontend]\nupload-mb = 1\n', books=BOOKS, credentials=True) as self.shop:
             self.shop.start()
             wait_until(lambda: self.shop.get('/v1/topics').status == 200, what='the newest feature level')
             self.shop.bought((1, 1), key='the-first')
@@ -221,7 +237,7 @@ class OpenApi(unittest.TestCase):
     def try_operation(self, operation, role):
         refused = {status for name, status, _ in REFUSALS if name == operation.name} if operation.name in ('getBackup', 'readBackup', 'addMember', 'removeMember') else set()
         self.assertTrue((status := self.ask(operation.name, role).status) < 300 or status in refused)
-        is_page = operation.name in ('getShop', 'getConsole', 'getWebFile')
+        is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile')
         self.assertEqual(200 if is_page else 400, self.ask(operation.name, role, more='%zz').status)
         parameters = [p for p in operation.parameters if is_at(role, p)]
         if operation.path.startswith('/v1/'):
@@ -276,7 +292,7 @@ class OpenApi(unittest.TestCase):
                 return False
         wait_until(listens, what='the frontend listening')
         for operation in OPERATIONS.values():
-            if 'frontend' in operation.roles and '503' in operation.document['responses']:
+            if 'frontend' in operation.roles and '503' in operation.document['responses'] and (operation.name, 503) not in UNTRIED:
                 wait_until(lambda o=operation: refuses(o.name, 'frontend'), what=f'{operation.name} refusing')
 
     def test_every_405_names_the_documented_methods(self):

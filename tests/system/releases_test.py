@@ -147,6 +147,11 @@ class Level6(Ce5ceac):
     opening = []
 
 
+class Level7(Level6):
+    """Its books have details and descriptions."""
+    release = 'level7'
+
+
 class C3dabca(ReleaseTest):
     """`bookstorectl upgrade` converts its data."""
 

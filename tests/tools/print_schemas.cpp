@@ -37,10 +37,26 @@ Rules rules_of() {
 template <record::Record R>
 object record_schema(Source source);
 
+/// No member is required or has a default, and an optional one may be null.
+template <record::Record R>
+object patch_schema() {
+    object schema = record_schema<R>(Source::request);
+    schema.erase("required");
+    record::for_each_field<R>([&]<typename F>(F) {
+        if (F::rules.read_only) return;
+        object& member = schema.at("properties").at(F::name).as_object();
+        member.erase("default");
+        if (F::rules.since > 0) member["type"] = array{member.at("type"), "null"};
+    });
+    return schema;
+}
+
 /// What record::parse_json() accepts in a request, or what record::append_json() writes.
 template <typename T>
 object schema_of(Source source, const Rules& rules = {}) {
-    if constexpr (record::Record<T>) {
+    if constexpr (record::is_patch<T>) {
+        return patch_schema<decltype(T::values)>();
+    } else if constexpr (record::Record<T>) {
         return record_schema<T>(source);
     } else if constexpr (record::is_list<T>) {
         object schema = limited("array", "minItems", "maxItems", rules);
@@ -78,7 +94,8 @@ object record_schema(Source source) {
             }
             object schema = schema_of<Type>(source, rules_of<R, F>());
             if (F::rules.read_only) schema["readOnly"] = true;
-            if constexpr (F::rules.optional && std::is_integral_v<Type>)
+            // Code generators treat a member with a default as always present, which a flag is not.
+            if constexpr (F::rules.optional && std::is_integral_v<Type> && !std::is_same_v<Type, bool>)
                 if (const Type initial = R().*F::member; !record::check(initial, F::name, F::rules))
                     schema["default"] = initial;
             const bool optional = F::rules.optional || (request && record::is_optional<Type>);
@@ -99,14 +116,14 @@ struct Places {
     object schemas;
 
     template <typename T>
-    void request(const std::string& operation) {
-        schemas["paths " + operation + " requestBody content application/json schema"] =
-            schema_of<T>(Source::request);
+    object& request(const std::string& operation) {
+        return schemas["paths " + operation + " requestBody content application/json schema"]
+                   .emplace_object() = schema_of<T>(Source::request);
     }
     template <typename T>
-    void response(const std::string& operation) {
-        schemas["paths " + operation + " responses 200 content application/json schema"] =
-            schema_of<T>(Source::own);
+    object& response(const std::string& operation) {
+        return schemas["paths " + operation + " responses 200 content application/json schema"]
+                   .emplace_object() = schema_of<T>(Source::own);
     }
     /// The fields of a refusal are members of its problem document.
     template <typename T>
@@ -123,16 +140,28 @@ int main() try {
     namespace json = roles::json;
     Places places;
     places.request<shop::Book>("/v1/books post");
-    places.request<shop::Update>("/v1/books/{id} patch");
+    places.request<record::Patch<shop::BookEdit>>("/v1/books/{id} patch")
+        .at("properties")
+        .as_object()
+        .erase("id");
+    places.request<shop::ChangeStock>("/v1/stock-changes post");
+    places.response<shop::StockChanged>("/v1/stock-changes post");
+    places.request<shop::ImportBooks>("/v1/book-batches post");
+    places.response<shop::Imported>("/v1/book-batches post");
     places.request<json::ForwardedUpdate>("/update post");
     places.request<roles::Purchase>("/v1/orders post");
     for (const char* operation : {"/search get", "/lookup get", "/query get", "/update post"})
-        places.response<json::Books>(operation);
-    places.response<json::BookPage>("/v1/books get");
+        places.response<json::FoundBooks>(operation); // they share the schema Book
+    // One route has three shapes: SortedPage, BookPage and FoundBooks.
+    object& page = places.response<json::SortedPage>("/v1/books get");
+    page["required"] = array{"books"};
+    page.at("properties").at("next").at("type") = array{"integer", "string", "null"};
     places.response<json::TopicPage>("/v1/topics get");
     places.response<json::OrderPage>("/v1/orders get");
     places.response<json::Shop>("/v1/shop get");
-    places.refusal<shop::OutOfStock>();
+    places.refusal<shop::StockShort>(); // also OutOfStock
+    places.refusal<shop::IsbnTaken>();
+    places.refusal<shop::UnknownIsbn>();
     places.refusal<shop::TotalChanged>();
     places.schemas["components schemas JournalEntry"] = schema_of<shop::Entry>(Source::own);
     std::cout << boost::json::serialize(places.schemas) << '\n';

@@ -11,9 +11,10 @@ RELEASES = TOP / 'tests' / 'releases'
 # The first byte of each kind of command.
 COMMANDS = {'c3dabca': {'catalog': {1, 2, 3, 4, 5, 7}, 'order': {1, 2}},
             'ce5ceac': {'catalog': set(range(1, 12)), 'order': {1}},
-            'level6': {'catalog': set(range(1, 19)) - {15}, 'order': {1, 2}}}      # OpenStock needs over 500 books
+            'level6': {'catalog': set(range(1, 19)) - {15}, 'order': {1, 2}},      # OpenStock needs over 500 books
+            'level7': {'catalog': set(range(1, 22)) - {15}, 'order': {1, 2}}}
 # The log has a command that limits the memory only if that limit is not the default.
-SETTINGS = {'c3dabca': '', 'ce5ceac': '[shop]\nremembered-mb = 64\n', 'level6': '[shop]\nremembered-mb = 64\n'}
+SETTINGS = {release: '' if release == 'c3dabca' else '[shop]\nremembered-mb = 64\n' for release in COMMANDS}
 
 
 def unpack(release, name, folder):
@@ -84,7 +85,8 @@ def commands(group_folder):
 
 
 def books_of(shop):
-    return shop.get('/v1/books').json()['books']
+    """With their descriptions, which lists leave out."""
+    return [shop.get(f'/v1/books/{book["id"]}').json() for book in shop.get('/v1/books').json()['books']]
 
 
 def orders_of(replica):

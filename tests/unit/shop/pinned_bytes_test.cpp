@@ -9,7 +9,7 @@
 namespace bookstore::shop {
 namespace {
 
-static_assert(std::variant_size_v<CatalogCommand> == 18 && std::variant_size_v<CatalogOutcome> == 14 &&
+static_assert(std::variant_size_v<CatalogCommand> == 21 && std::variant_size_v<CatalogOutcome> == 19 &&
                   std::variant_size_v<OrderCommand> == 2 && std::variant_size_v<OrderOutcome> == 2,
               "pin the bytes of the new command or outcome here");
 
@@ -90,7 +90,9 @@ TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
                        EntryNumber{9},
                        "key",
                        77,
-                       pinned_lines()},
+                       pinned_lines(),
+                       "",
+                       false},
                       EntryNumber{12},
                       pinned_time,
                       "type",
@@ -119,6 +121,36 @@ TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
         R"({"total":2500,"by":"alice","stock":[{"item":300,"delta":-2}],"book":{"id":300,"title":"Größe","topic":"ds",)"
         R"("cost":1250,"stock":7,"version":41},"changed":["cost"],"kept":9,"key":"key","request":77,"lines":[)"
         R"({"item":300,"title":"Größe","quantity":2,"cost":1250},{"item":1,"title":"R","quantity":3,"cost":0}]})");
+}
+
+TEST_CASE("the details of books keep their bytes", "[shop][pinned]") {
+    const auto pin = [](const CatalogCommand& command, std::string_view hex) {
+        test::check_pinned(command, decode_catalog_command, hex);
+    };
+    const auto pin_outcome = [](const CatalogOutcome& outcome, std::string_view hex) {
+        test::check_pinned(outcome, decode_catalog_outcome, hex);
+    };
+    const Book book{ItemId{3}, "T", "t", 1, 2, 4, false, "d", "i", {"a", "b"}, "v", "p", "y", "c", "x"};
+    const ChangeTerms terms{"key", pinned_time, std::vector<std::uint64_t>{41}};
+    pin(AddBook{book},
+        "0403015401740204040000060100000702016400080201690009050201610162000a020176000b020170000c02"
+        "0179000d020163000e020178");
+    pin(EditBook{ItemId{300}, {{pinned_book(), -2}, {"title"}}, terms},
+        "13ac020103ac02074772c3b6c39f65026473c4130e2901057469746c65010129036b6579f6c1e285e368");
+    pin(ChangeStock{"why", {{ItemId{300}, "i", "v", -2, 3}}}, "140377687901ac02016901760103010600");
+    pin(ImportBooks{{{{pinned_book(), ItemId{9}}, {"cost"}}}, {{}, {"topic"}}, true, false},
+        "150109ac02074772c3b6c39f65026473c4130e290104636f73740000000000000105746f706963010000");
+    pin_outcome(Updated{{}, 77}, "070000000000000101014d");
+    pin_outcome(IsbnTaken{ItemId{300}, true}, "0fac0201");
+    pin_outcome(UnknownIsbn{"i", true}, "10016901");
+    pin_outcome(StockChanged{{pinned_book()}}, "1101ac02074772c3b6c39f65026473c4130e29");
+    pin_outcome(StockShort{{{ItemId{300}, 1}}}, "1201ac0202");
+    pin_outcome(Imported{{{"same", ItemId{300}, {"cost"}, "p"}}}, "13010473616d65ac020104636f73740170");
+    Book stored = book;
+    stored.isbn.clear();
+    CHECK(
+        StoredBook::of(stored).details ==
+        R"({"authors":["a","b"],"variant":"v","publisher":"p","published":"y","cover":"c","tax_class":"x"})");
 }
 
 } // namespace
