@@ -3,7 +3,7 @@
 find_package(Boost 1.81 REQUIRED CONFIG COMPONENTS json program_options url)
 find_package(OpenSSL 3 REQUIRED)
 find_package(SQLite3 3.40 REQUIRED)
-find_package(ICU 72 REQUIRED COMPONENTS uc)
+find_package(ICU 72 REQUIRED COMPONENTS uc i18n)
 find_package(EXPAT 2.5 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED CONFIG)

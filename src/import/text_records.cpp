@@ -4,9 +4,14 @@
 #include <array>
 #include <stdexcept>
 
+#include <unicode/ucsdet.h>
 #include <unicode/unistr.h>
 
-namespace bookstore::shop {
+#include <bookstore/base/text.hpp>
+
+#include "import/cells.hpp"
+
+namespace bookstore::shop::files {
 namespace {
 
 constexpr std::size_t buffer_bytes = 64u << 10;
@@ -25,8 +30,8 @@ constexpr std::array byte_order_marks{
 };
 
 constexpr std::array binary_formats{
-    Signature{"PK\x03\x04"sv, "a workbook (Excel, OpenDocument) or another ZIP archive"},
-    Signature{"\xd0\xcf\x11\xe0"sv, "an Excel 97 workbook"},
+    Signature{"%PDF-"sv, "a PDF document"},
+    Signature{"\xd0\xcf\x11\xe0"sv, "an Excel 97 workbook or a workbook with a password"},
     Signature{"\x1f\x8b"sv, "compressed with gzip"},
 };
 
@@ -51,7 +56,87 @@ bool is_blank(int c) {
     return c == ' ' || c == '\t';
 }
 
+/// The encoding in <?xml ... ?>. Empty for UTF-8, and for UTF-16, which text with such bytes cannot be.
+std::string declared_encoding(std::string_view bytes) {
+    if (!bytes.starts_with("<?xml")) return {};
+    bytes = bytes.substr(0, bytes.find('>'));
+    const auto parts = split(bytes.substr(std::min(bytes.find("encoding"), bytes.size())), "\"'");
+    const std::string name = parts.size() < 2 ? "" : lower_ascii(parts[1].substr(0, 40));
+    if (name.starts_with("utf")) return {};
+    return name == "iso-8859-1" ? "windows-1252"
+                                : name; // Windows programs declare the one and write the other
+}
+
+/// The words of `text` that are not ASCII, with blanks between them.
+std::string foreign_words(std::string_view text) {
+    std::string words;
+    for (const std::string_view word : split(text, " ,;\t\r\n\"<>"))
+        if (!base::is_ascii(word)) (words += word) += ' ';
+    return words;
+}
+
+/// Empty if the bytes do not tell.
+std::string likely_encoding(const std::string& words) {
+    const auto beyond_ascii = std::ranges::count_if(words, [](char c) { return (c & 0x80) != 0; });
+    const bool is_latin = 2 * beyond_ascii <= std::ssize(words);
+    UErrorCode failure = U_ZERO_ERROR;
+    const icu::LocalUCharsetDetectorPointer detector(ucsdet_open(&failure));
+    ucsdet_setText(detector.getAlias(), words.data(), static_cast<std::int32_t>(words.size()), &failure);
+    const UCharsetMatch* match = ucsdet_detect(detector.getAlias(), &failure);
+    constexpr int confidence_min_percent = 30;
+    if (match != nullptr && ucsdet_getConfidence(match, &failure) >= confidence_min_percent) {
+        std::string name = lower_ascii(ucsdet_getName(match, &failure));
+        if (name == "iso-8859-1") return "windows-1252";
+        if (name == "iso-8859-2") return "windows-1250";
+        if (!name.starts_with("utf") && !name.starts_with("ibm")) return name;
+    }
+    return is_latin ? "windows-1252" : "";
+}
+
+/// Splits a line without its quotes; good enough to compare separators.
+std::vector<Cell> rough_cells(std::string_view line, char separator) {
+    std::vector<Cell> cells(1);
+    bool quoted = false;
+    for (const char c : line) {
+        if (c == '"')
+            quoted = !quoted;
+        else if (c != separator || quoted)
+            cells.back().text += c;
+        else if (cells.size() < columns_max)
+            cells.emplace_back();
+    }
+    return cells;
+}
+
+/// Leaves out the empty cells beyond columns_max, which spreadsheets write for formatted columns.
+void add_cell(TextRecord& record, std::string text) {
+    if (record.cells.size() < columns_max)
+        record.cells.push_back({std::move(text)});
+    else if (!text.empty())
+        record.problem = "has more than " + std::to_string(columns_max) + " columns";
+}
+
 } // namespace
+
+CatalogFileError not_utf8_error(const std::string& subject, std::string_view text, std::string_view sample) {
+    const std::string words = foreign_words(text) + foreign_words(sample);
+    const auto all = split(words, " ");
+    const auto utf8_words = std::ranges::count_if(
+        all, [](std::string_view word) { return !word.empty() && base::normalise(word).has_value(); });
+    if (2 * utf8_words >= std::ssize(all) - 1)
+        return CatalogFileError(subject + " is not UTF-8, but other lines are; type its text again");
+    const std::string encoding = likely_encoding(words);
+    std::string advice = "name its encoding, e.g. --encoding=windows-1251, gb18030, shift_jis or euc-kr";
+    if (!encoding.empty()) {
+        std::string read;
+        icu::UnicodeString(text.data(), static_cast<std::int32_t>(text.size()), encoding.c_str())
+            .toUTF8String(read);
+        advice = "use --encoding=" + encoding + " if " + shown(read) + " is the right text";
+    }
+    CatalogFileError error(subject + " is not UTF-8; save the file as UTF-8, or " + advice);
+    error.encoding = encoding;
+    return error;
+}
 
 TextReader::TextReader(ByteSource source, const std::string& encoding) : source_(std::move(source)) {
     if (!encoding.empty()) converter_.adoptInstead(open_converter(encoding));
@@ -60,6 +145,13 @@ TextReader::TextReader(ByteSource source, const std::string& encoding) : source_
 void TextReader::skip_line() {
     for (int c = get(); c != '\n' && c != end;)
         c = get();
+}
+
+std::size_t TextReader::read(char* buffer, std::size_t size) {
+    if (at_ == text_.size() && !fill()) return 0;
+    const std::size_t count = text_.copy(buffer, size, at_);
+    at_ += count;
+    return count;
 }
 
 bool TextReader::fill() {
@@ -86,9 +178,14 @@ bool TextReader::fill() {
 }
 
 std::string_view TextReader::without_mark(std::string_view bytes) {
+    zip_ = bytes.starts_with("PK\x03\x04");
+    if (zip_) {
+        converter_.adoptInstead(nullptr);
+        return bytes;
+    }
     if (const Signature* other = find_signature(binary_formats, bytes))
         throw CatalogFileError("is not text but " + std::string(other->meaning) +
-                               "; save it as \"CSV UTF-8\" (or unpack it) first");
+                               "; save it as xlsx or \"CSV UTF-8\" (or unpack it) first");
     if (const Signature* mark = find_signature(byte_order_marks, bytes)) {
         converter_.adoptInstead(*mark->meaning == '\0' ? nullptr : open_converter(mark->meaning));
         return bytes.substr(mark->bytes.size());
@@ -96,6 +193,16 @@ std::string_view TextReader::without_mark(std::string_view bytes) {
     // Without a byte order mark, every other byte of ASCII text in UTF-16 is 0.
     if (!converter_.isValid() && bytes.size() >= 2 && (bytes[0] == '\0') != (bytes[1] == '\0'))
         converter_.adoptInstead(open_converter(bytes[0] == '\0' ? "UTF-16BE" : "UTF-16LE"));
+    if (const std::string declared = declared_encoding(bytes); !converter_.isValid() && !declared.empty()) {
+        try {
+            converter_.adoptInstead(open_converter(declared));
+        } catch (const std::invalid_argument&) {
+            throw CatalogFileError("line 1: the encoding " + shown(declared) +
+                                   " is unknown; save the file as UTF-8");
+        }
+    }
+    const std::string_view whole_lines = bytes.substr(0, ended_ ? bytes.size() : bytes.rfind('\n'));
+    looks_like_utf8_ = converter_.isValid() && !base::is_ascii(whole_lines) && base::normalise(whole_lines);
     return bytes;
 }
 
@@ -117,7 +224,9 @@ void TextReader::decode(std::string_view bytes) {
         .toUTF8String(text_);
 }
 
-CsvReader::CsvReader(TextReader& text) : text_(text) {
+CsvReader::CsvReader(TextReader& text,
+                     const std::function<std::size_t(const std::vector<Cell>&)>& known_names)
+    : text_(text) {
     while (text_.peek() == '\n')
         text_.get();
     std::string_view header = text_.ahead();
@@ -127,20 +236,24 @@ CsvReader::CsvReader(TextReader& text) : text_(text) {
         text_.skip(header.size());
         return;
     }
-    std::ptrdiff_t most = 0;
-    for (const char candidate : {',', ';', '\t', '|'}) {
-        bool quoted = false;
-        const auto count = std::ranges::count_if(header, [&](char c) {
-            if (c == '"') quoted = !quoted;
-            return !quoted && c == candidate;
-        });
-        if (count > most) separator_ = candidate;
-        most = std::max(most, count);
+    std::pair<std::size_t, std::size_t> best; // known names, and cells
+    const std::vector<std::string_view> lines = split(text_.ahead(), "\r\n");
+    std::size_t seen = 0;
+    for (auto line = lines.begin(); line != lines.end() && seen < header_rows_max; ++line) {
+        if (line->find_first_not_of(",;\t| ") == std::string_view::npos) continue;
+        ++seen;
+        for (const char candidate : {',', ';', '\t', '|'}) {
+            const std::vector<Cell> cells = rough_cells(*line, candidate);
+            const std::pair found(known_names(cells), cells.size());
+            if (seen == 1 ? found <= best : found.first <= best.first) continue;
+            best = found;
+            separator_ = candidate;
+        }
     }
 }
 
 std::optional<TextRecord> CsvReader::next() {
-    const auto blank = [](const std::string& cell) { return std::ranges::all_of(cell, is_blank); };
+    const auto blank = [](const Cell& cell) { return std::ranges::all_of(cell.text, is_blank); };
     while (!quote_unclosed_ && text_.peek() != TextReader::end) {
         TextRecord record = read();
         if (!record.problem.empty() || !std::ranges::all_of(record.cells, blank)) return record;
@@ -155,7 +268,8 @@ TextRecord CsvReader::read() {
     std::string cell;
     std::size_t bytes = 0;
     int c = text_.get();
-    for (; c != TextReader::end && bytes <= record_bytes_max; c = text_.get(), ++bytes) {
+    for (; c != TextReader::end && bytes <= record_bytes_max;
+         c = place == quoted ? text_.get_verbatim() : text_.get(), ++bytes) {
         if (place == quoted) {
             if (c != '"') {
                 cell += static_cast<char>(c);
@@ -167,7 +281,7 @@ TextRecord CsvReader::read() {
         } else if (c == '\n') {
             break;
         } else if (c == separator_) {
-            record.cells.push_back(std::move(cell));
+            add_cell(record, std::move(cell));
             cell.clear();
             place = before;
         } else if (c == '"' && place == before) {
@@ -180,37 +294,53 @@ TextRecord CsvReader::read() {
             record.problem = "text follows a closing quote; within quotes, a quote is written twice";
         }
     }
-    record.cells.push_back(std::move(cell));
+    add_cell(record, std::move(cell));
+    record.last_line = text_.line() - (c == '\n' ? 1 : 0);
     if (place == quoted) {
         quote_unclosed_ = true;
         record.problem = "a quote is opened and not closed; nothing from here on was read";
     } else if (bytes > record_bytes_max) {
         record.problem = "is longer than " + std::to_string(record_bytes_max) + " bytes";
         if (c != '\n') text_.skip_line();
+    } else if (!record.problem.empty() && record.last_line > record.line) {
+        record.problem += "; the row ends in line " + std::to_string(record.last_line);
     }
     return record;
 }
 
 std::optional<TextRecord> JsonReader::next() {
     constexpr std::string_view between = " \t\n,[]\x1e"; // \x1e separates records in RFC 7464
-    int c = text_.peek();
-    for (; c != TextReader::end && between.find(static_cast<char>(c)) != std::string_view::npos;
-         c = text_.peek()) {
-        if (c == ']' && in_response_) return std::nullopt;
-        text_.get();
+    for (int c = text_.peek(); c != TextReader::end; c = text_.peek()) {
+        if (between.find(static_cast<char>(c)) != std::string_view::npos) {
+            if (text_.get() == ']' && in_response_) skip_rest_of_response();
+            continue;
+        }
+        TextRecord record;
+        record.line = text_.line();
+        if (c == '{') {
+            record.problem = read_object(record.json);
+            if (record.problem.empty() && record.json.empty()) continue; // only the frame of a response
+            if (!record.problem.empty()) skip_to_object();
+        } else {
+            record.problem = "is not a JSON object";
+            text_.skip_line();
+        }
+        return record;
     }
-    if (c == TextReader::end) return std::nullopt;
-    TextRecord record;
-    record.line = text_.line();
-    if (c == '{') {
-        record.problem = read_object(record.json);
-        if (record.problem.empty() && record.json.empty()) return next(); // only the frame of a response
-        if (!record.problem.empty()) skip_to_object();
-    } else {
-        record.problem = "is not a JSON object";
-        text_.skip_line();
+    return std::nullopt;
+}
+
+/// Skips the members after "books". The next page of a list may follow.
+void JsonReader::skip_rest_of_response() {
+    bool in_string = false;
+    std::size_t depth = 1;
+    for (int c = text_.get(); c != TextReader::end; c = text_.get()) {
+        if (c == '\\') text_.get();
+        if (c == '"') in_string = !in_string;
+        if (!in_string && c == '{') ++depth;
+        if (!in_string && c == '}' && --depth == 0) break;
     }
-    return record;
+    in_response_ = false;
 }
 
 /// Returns the problem, or nothing. `object` is then empty if only the frame {"books":[ was read.
@@ -256,4 +386,4 @@ void JsonReader::skip_to_object() {
     }
 }
 
-} // namespace bookstore::shop
+} // namespace bookstore::shop::files

@@ -13,9 +13,16 @@
 
 #include <bookstore/import/catalog_file.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::shop::files {
 
 inline constexpr std::size_t record_bytes_max = 1u << 20;
+inline constexpr std::size_t columns_max = 1'024;
+/// The names of the columns are within this many rows from the top.
+inline constexpr std::size_t header_rows_max = 20;
+
+/// The error for `text`, which is not UTF-8. `subject` is e.g. "line 2: title". `sample` is more of the file,
+/// from which the encoding is guessed.
+CatalogFileError not_utf8_error(const std::string& subject, std::string_view text, std::string_view sample);
 
 /// Converts a file to UTF-8. Invalid bytes of a UTF-8 file pass through, so that the caller can report the
 /// field that contains them.
@@ -23,8 +30,9 @@ class TextReader {
 public:
     static constexpr int end = -1;
 
-    /// `encoding` applies to files without a byte order mark; empty: UTF-8. Throws std::invalid_argument for
-    /// an unknown encoding. Reading throws CatalogFileError when the file is not text.
+    /// `encoding` applies to files without a byte order mark; empty: UTF-8, or the one that XML declares.
+    /// Throws std::invalid_argument for an unknown encoding. Reading throws CatalogFileError when the file is
+    /// not text.
     TextReader(ByteSource source, const std::string& encoding);
 
     /// Returns the next byte, or `end`; '\n' for CRLF, LF and CR. Throws CatalogFileError when the text does
@@ -35,6 +43,14 @@ public:
         after_return_ = text_[at_++] == '\r';
         if (next == '\n') ++line_;
         return next;
+    }
+    /// As get(), but returns the bytes of line ends as they are.
+    int get_verbatim() {
+        if (at_ == text_.size() && !fill()) return end;
+        const char next = text_[at_++];
+        if (next == '\r' || (next == '\n' && !after_return_)) ++line_;
+        after_return_ = next == '\r';
+        return static_cast<unsigned char>(next);
     }
     int peek() {
         if (at_ == text_.size() && !fill()) return end;
@@ -50,6 +66,15 @@ public:
     void skip(std::size_t bytes) { at_ += bytes; } ///< within ahead() and the current line
 
     void skip_line();
+    /// Copies at most `size` bytes and returns their number; 0 at the end. Does not count lines.
+    std::size_t read(char* buffer, std::size_t size);
+
+    /// The latest part of the file.
+    std::string_view sample() const { return text_; }
+    /// Whether the file is a zip archive, whose bytes pass unchanged. Valid after the first ahead().
+    bool is_zip() const { return zip_; }
+    /// Whether the file is read in another encoding although its beginning is UTF-8 beyond ASCII.
+    bool looks_like_utf8() const { return looks_like_utf8_; }
 
     std::uint64_t line() const { return line_; } ///< line of the next byte, from 1
     std::uint64_t bytes_read() const { return bytes_read_; }
@@ -64,21 +89,34 @@ private:
     std::string raw_, text_;
     std::size_t at_ = 0; ///< offset in text_
     std::uint64_t line_ = 1, bytes_read_ = 0;
-    bool started_ = false, ended_ = false, after_return_ = false;
+    bool started_ = false, ended_ = false, after_return_ = false, zip_ = false, looks_like_utf8_ = false;
+};
+
+struct Cell {
+    /// Only workbooks and JSON have other kinds than text. A number has a decimal point and no thousands
+    /// separator; a date is YYYY-MM or YYYY-MM-DD.
+    enum class Kind { text, number, date, error };
+
+    std::string text;
+    Kind kind = Kind::text;
 };
 
 struct TextRecord {
-    std::uint64_t line = 0;         ///< first line
-    std::vector<std::string> cells; ///< for CSV
-    std::string json;               ///< for JSON: one object
-    std::string problem;            ///< why the record is unreadable; empty if it is not
+    std::uint64_t line = 0;      ///< first line
+    std::uint64_t last_line = 0; ///< for CSV
+    std::vector<Cell> cells;     ///< for CSV and workbooks
+    std::string json;            ///< for JSON: one object
+    std::string problem;         ///< why the record is unreadable; empty if it is not
 };
 
 /// RFC 4180 with the extensions of spreadsheets: the separator is a comma, semicolon, tab or vertical bar,
-/// guessed from the first line or named there ("sep=;"). Skips empty records.
+/// guessed from the first lines or named there ("sep=;"). Skips empty records.
 class CsvReader {
 public:
-    explicit CsvReader(TextReader& text);
+    /// `known_names` counts the names of columns among the cells of a line.
+    CsvReader(TextReader& text, const std::function<std::size_t(const std::vector<Cell>&)>& known_names);
+
+    char separator() const { return separator_; }
 
     /// Returns nothing at the end, and after an unclosed quote: what follows it is ambiguous.
     std::optional<TextRecord> next();
@@ -102,9 +140,10 @@ public:
 private:
     std::string read_object(std::string& object);
     void skip_to_object();
+    void skip_rest_of_response();
 
     TextReader& text_;
     bool in_response_ = false; ///< within {"books":[
 };
 
-} // namespace bookstore::shop
+} // namespace bookstore::shop::files

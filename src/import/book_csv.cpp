@@ -1,0 +1,65 @@
+// Writes books as CSV. The reader recognises such a file by its columns: see System::own.
+#include <bookstore/import/catalog_file.hpp>
+
+#include "import/cells.hpp"
+#include "import/raw_book.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+/// Also quotes semicolons and tabs: a spreadsheet that takes them for separators must not find a formula.
+std::string csv_text(std::string text) {
+    if (files::needs_apostrophe(text)) text.insert(0, 1, '\'');
+    if (text.find_first_of(",;\t\"\r\n") == std::string::npos) return text;
+    return '"' + files::replaced(text, "\"", "\"\"") + '"';
+}
+
+std::string csv_price(std::int64_t cost, int decimals) {
+    std::string digits = std::to_string(cost);
+    const auto fraction = static_cast<std::size_t>(decimals);
+    if (digits.size() <= fraction) digits.insert(0, fraction + 1 - digits.size(), '0');
+    if (fraction > 0) digits.insert(digits.size() - fraction, 1, '.');
+    return digits;
+}
+
+template <typename F>
+std::string csv_cell(const Book& book, int decimals) {
+    const auto& value = F::of(book);
+    if constexpr (F::name == "cost")
+        return csv_price(value, decimals);
+    else if constexpr (F::name == "id")
+        return number(value) == 0 ? "" : std::to_string(number(value));
+    else if constexpr (F::name == "isbn") // with a hyphen it is no number, which a spreadsheet would round
+        return value.size() > 3 ? value.substr(0, 3) + '-' + value.substr(3) : value;
+    else if constexpr (F::name == "published") // a year may be a number
+        return value.size() == 4 && !value.starts_with('0') ? value : csv_text(value);
+    else if constexpr (F::name == "authors")
+        return csv_text(files::join_exported_authors(value));
+    else if constexpr (std::is_same_v<typename F::Type, bool>)
+        return value ? "true" : "false";
+    else if constexpr (record::Number<typename F::Type>)
+        return std::to_string(value);
+    else
+        return csv_text(value);
+}
+
+std::string ended_line(std::string cells) {
+    cells.pop_back();
+    return cells += "\r\n";
+}
+
+} // namespace
+
+std::string book_csv_header() {
+    std::string line = "\xef\xbb\xbf";
+    files::for_each_column([&]<typename F>(F) { (line += F::name == "cost" ? "price" : F::name) += ','; });
+    return ended_line(std::move(line));
+}
+
+std::string book_csv_line(const Book& book, int decimals) {
+    std::string line;
+    files::for_each_column([&]<typename F>(F) { (line += csv_cell<F>(book, decimals)) += ','; });
+    return ended_line(std::move(line));
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,289 @@
+#include "import/book_values.hpp"
+
+#include <algorithm>
+
+#include <bookstore/base/money.hpp>
+
+#include "import/cells.hpp"
+#include "import/columns.hpp"
+
+namespace bookstore::shop::files {
+namespace {
+
+std::nullopt_t refuse_value(BookRow& row, Field field, const std::string& reason) {
+    row.problems.push_back({row.line, std::string(field), reason});
+    return std::nullopt;
+}
+
+std::nullopt_t refuse_text(BookRow& row, Field field, std::string_view text, const std::string& reason) {
+    return refuse_value(row, field, std::string(field) + " " + shown(text) + reason);
+}
+
+/// Whether a whole number is written like a price. Only 1500.0 is not: pandas writes integers that way.
+bool looks_like_price(std::string_view whole_number) {
+    const std::size_t point = whole_number.find_first_of(".,");
+    return point != std::string_view::npos && whole_number.substr(point) != ".0";
+}
+
+/// "an amount such as 12.50 or 12,50"
+std::string allowed_price(int decimals) {
+    if (decimals == 0) return "a whole amount such as 1250";
+    const std::string fraction = "5" + std::string(static_cast<std::size_t>(decimals - 1), '0');
+    return "an amount such as 12." + fraction + " or 12," + fraction;
+}
+
+/// Whether a text has U+FFFD, or an "Ã" with the second byte of a letter: UTF-8 that was read as
+/// Windows-1252.
+bool looks_garbled(std::string_view text) {
+    return text.find("\xc3\x83\xc2") != std::string_view::npos ||
+           text.find("\xef\xbf\xbd") != std::string_view::npos;
+}
+
+record::Problem problem_with_detail(std::string Book::* member, const std::string& text) {
+    Book book;
+    book.*member = text;
+    return book.problem();
+}
+
+} // namespace
+
+BookValues::BookValues(const CatalogFileOptions& options, Notes& notes) : options_(options), notes_(notes) {
+    RawBook raw;
+    for (const auto& [name, value] : options_.defaults) {
+        try {
+            if (name != "authors") raw.put(field_named(name), {value});
+            for (const std::string& author : split_authors(name == "authors" ? value : "", false))
+                raw.add_author(author);
+        } catch (const NotUtf8&) {
+            throw std::invalid_argument("the default of " + name + " is not UTF-8");
+        }
+    }
+    BookRow row;
+    take_values(raw, row);
+    if (!row.problems.empty()) throw std::invalid_argument("invalid default: " + row.problems.front().reason);
+    defaults_ = {std::move(row.book), std::move(row.members)};
+    for (const Field field : {"published", "cover"})
+        if (raw.has(field) && !defaults_.has(field))
+            throw std::invalid_argument("invalid default: " + std::string(field) + " " +
+                                        shown(raw.text(field)));
+    has_decimal_points_ = has_decimal_commas_ = false;
+}
+
+BookRow BookValues::row_of(const RawBook& raw) {
+    BookRow row;
+    row.line = raw.line;
+    row.problems = raw.problems;
+    if (!row.problems.empty()) return row;
+    defaults_.apply_to(row.book);
+    take_values(raw, row);
+    require_values(raw, row);
+    if (const auto problem = row.book.problem(); problem && row.problems.empty())
+        refuse_value(row, "", *problem);
+    if (!row.problems.empty()) return row;
+    if (looks_garbled(row.book.title) || std::ranges::any_of(row.book.authors, looks_garbled))
+        notes_.count(row.line, "letters look damaged by an earlier conversion of the file", row.book.title);
+    if (std::string key = folded(row.book.topic);
+        topics_.size() < topics_compared_max || topics_.contains(key)) {
+        auto& spellings = topics_[std::move(key)];
+        if (spellings.size() < 10) spellings.insert(row.book.topic);
+    }
+    return row;
+}
+
+/// Nothing if the row has no such value, or an unusable one.
+template <typename F>
+std::optional<typename F::Type> BookValues::value_of(const RawBook& raw, BookRow& row) {
+    if constexpr (F::name == "isbn") {
+        return isbn_of(raw, row);
+    } else if constexpr (F::name == "authors") {
+        return raw.authors.empty() ? std::nullopt : std::optional(raw.authors);
+    } else if constexpr (std::is_same_v<typename F::Type, std::string>) {
+        return text_of(raw, F::name, static_cast<std::size_t>(F::rules.max));
+    } else if constexpr (std::is_same_v<typename F::Type, bool>) {
+        const auto truth = parse_truth(raw.text(F::name));
+        return truth || !raw.has(F::name)
+                   ? truth
+                   : refuse_text(row, F::name, raw.text(F::name), ": allowed are true and false");
+    } else {
+        const auto value =
+            F::name == "cost" && raw.has("price") ? price_of(raw, row) : whole_number_of(raw, F::name, row);
+        if (F::name == "id" && value.value_or(1) < 1)
+            return refuse_value(row, "id", "id must be a positive number");
+        return value ? std::optional(static_cast<F::Type>(*value)) : std::nullopt;
+    }
+}
+
+void BookValues::take_values(const RawBook& raw, BookRow& row) {
+    for_each_column([&]<typename F>(F) {
+        auto value = value_of<F>(raw, row);
+        if (!value) return;
+        const bool is_price = F::name == "cost" && raw.has("price");
+        if (const auto problem =
+                record::check(*value, is_price ? "price, in the smallest unit," : F::name, F::rules)) {
+            refuse_value(row, is_price ? "price" : F::name, *problem);
+            return;
+        }
+        F::of(row.book) = std::move(*value);
+        row.members.emplace_back(F::name);
+    });
+}
+
+void BookValues::require_values(const RawBook& raw, BookRow& row) {
+    const bool has_price = raw.has("price") || raw.has("cost");
+    if (!has_price && !raw.why_no_price.empty())
+        notes_.count(row.line, "no price is taken: " + raw.why_no_price);
+    if (options_.partial) {
+        if (row.problems.empty() && !raw.has("id") && !raw.has("title") && row.book.isbn.empty())
+            refuse_value(row, "", "has no id, ISBN or title, so it names no book");
+        return;
+    }
+    const auto lacks = [&](const std::string& field, const std::string& reason) {
+        refuse_value(row, field, reason);
+        notes_.count(row.line,
+                     "there is no " + field + "; " + defaults_option({field}) + " gives such books one");
+    };
+    if (!has_price && !defaults_.has("cost"))
+        lacks("price", join({"price is missing", raw.why_no_price}, ": "));
+    if (!raw.has("topic") && !defaults_.has("topic")) lacks("topic", "topic must not be blank");
+    if (!raw.has("title")) refuse_value(row, "title", "title must not be blank");
+    std::ranges::stable_sort(row.problems, {}, [](const RowProblem& problem) {
+        return problem.field == "title" ? 0 : problem.field == "topic" ? 1 : 2;
+    });
+}
+
+char BookValues::decimal_sign() const {
+    return has_decimal_points_ == has_decimal_commas_ ? '\0' : has_decimal_points_ ? '.' : ',';
+}
+
+std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& row) {
+    const Cell& cell = raw.cells.at("price");
+    const auto [digits, mark] = split_quantity(unwrapped(cell.text));
+    const auto refuse = [&](const std::string& reason) {
+        return refuse_text(row, "price", cell.text, reason);
+    };
+    if (!mark.empty() && !is_currency_mark(mark))
+        return refuse(": allowed is " + allowed_price(options_.decimals));
+    if (!mark.empty() && options_.currency.empty())
+        return refuse(" has a currency, and the shop's is not known");
+    for (const std::string& named : {mark, raw.currency})
+        if (!named.empty() && !options_.currency.empty() && !marks_currency(named, options_.currency))
+            return refuse(" is in " + shown(named) + ", but the shop's currency is " + options_.currency);
+    char sign = cell.kind == Cell::Kind::number ? '.' : decimal_sign();
+    if (cell.kind == Cell::Kind::text && options_.decimals == 0 && sign == 0) // 1,000 yen are not 1 yen
+        sign = digits.find(',') == std::string::npos ? ',' : '.';
+    const auto value = parse_grouped(digits, options_.decimals, sign);
+    if (!value) {
+        const bool is_ambiguous =
+            sign == 0 && parse_grouped(digits, 0, digits.find(',') == std::string::npos ? ',' : '.');
+        return refuse(std::string(is_ambiguous ? " may have thousands or a fraction" : "") + ": allowed is " +
+                      allowed_price(options_.decimals));
+    }
+    if (cell.kind == Cell::Kind::text) {
+        has_decimal_points_ = has_decimal_points_ || decimal_sign_of(digits) == '.';
+        has_decimal_commas_ = has_decimal_commas_ || decimal_sign_of(digits) == ',';
+    }
+    return value;
+}
+
+std::optional<std::int64_t> BookValues::whole_number_of(const RawBook& raw, Field field, BookRow& row) const {
+    if (!raw.has(field)) return std::nullopt;
+    const Cell& cell = raw.cells.at(field);
+    const std::string_view written = unwrapped(cell.text);
+    const bool may_be_price = field == "cost" && options_.decimals > 0;
+    const auto value = field == "stock" && cell.kind == Cell::Kind::text
+                           ? parse_count(written, decimal_sign())
+                           : base::parse_amount(written, 0);
+    if (value && !(may_be_price && looks_like_price(written))) return value;
+    return refuse_text(
+        row, field, cell.text,
+        std::string(": allowed is a whole number, without thousands separator") +
+            (may_be_price ? ", of the smallest currency unit; amounts such as 12.50 need a column named price"
+                          : ""));
+}
+
+/// The first valid candidate. Without one, a candidate that was meant to be an ISBN refuses the row: without
+/// its ISBN the book would not be recognised once the file is corrected.
+std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row) {
+    std::string problem;
+    std::string_view other;
+    for (const auto& [kind, text] : raw.codes) {
+        auto [isbn, destroyed] = parse_isbn_cell(text, kind == "isbn");
+        // A spreadsheet that opens 9.78123E+12 shows and saves 9781230000000, whose check digit may be right.
+        destroyed = destroyed || (raw.from_spreadsheet && text.size() == 13 && text.ends_with("0000000"));
+        const bool is_bookland = text.starts_with("978") || text.starts_with("979") ||
+                                 text.starts_with("9.7") || text.starts_with("9,7");
+        if (isbn && !destroyed && (kind != "sku" || (is_bookland && text.size() >= 13))) {
+            if (text.size() < 10)
+                notes_.count(row.line, "the ISBN has lost its leading zeros, which are put back", text);
+            return isbn;
+        }
+        if (kind == "isbn" && is_among(lower_ascii(text), "- n/a na none nan null keine 0")) continue;
+        if (kind == "sku" || !problem.empty()) continue;
+        if (kind == "barcode" && !is_bookland)
+            other = text;
+        else
+            problem = "isbn " + shown(text) +
+                      (destroyed ? " was destroyed by a spreadsheet, which took it for a number; format the "
+                                   "column as text "
+                                   "and enter the ISBN again"
+                                 : " is no ISBN: its length or its check digit is wrong");
+    }
+    if (!problem.empty()) return refuse_value(row, "isbn", problem);
+    if (!other.empty()) notes_.count(row.line, "the barcode is no ISBN and is left out", other);
+    return std::nullopt;
+}
+
+/// A book can be sold without its date, its cover and the end of its description, so these only give notes.
+std::optional<std::string> BookValues::text_of(const RawBook& raw, Field field, std::size_t bytes_max) {
+    if (!raw.has(field)) return std::nullopt;
+    std::string text(raw.text(field));
+    const auto leave_out = [&](const std::string& why) {
+        notes_.count(raw.line, why + " and is left out", raw.text(field));
+        return std::nullopt;
+    };
+    if (field == "published") {
+        const auto [date, ambiguous] = parse_date_cell(unwrapped(text));
+        if (date.empty()) return leave_out("the date of publication is not like 1988, 1988-04 or 1988-04-30");
+        if (ambiguous)
+            notes_.count(raw.line, "day and month cannot be told apart, so only the year is taken", text);
+        return date;
+    }
+    if (field == "cover" && (text.size() > bytes_max || problem_with_detail(&Book::cover, text)))
+        return leave_out("the cover is no http or https address of at most " + std::to_string(bytes_max) +
+                         " bytes");
+    if (field == "description" && text.size() > bytes_max) {
+        notes_.count(raw.line, "the description is cut to " + std::to_string(bytes_max) + " bytes");
+        while ((text[bytes_max] & 0xc0) == 0x80) // within a character
+            --bytes_max;
+        return std::string(trimmed(std::string_view(text).substr(0, bytes_max)));
+    }
+    return text;
+}
+
+std::string BookValues::defaults_option(const std::vector<std::string>& fields) const {
+    const std::string price = options_.decimals == 0
+                                  ? "990"
+                                  : "9.9" + std::string(static_cast<std::size_t>(options_.decimals - 1), '0');
+    std::vector<std::string> parts;
+    for (const auto& [field, value] : options_.defaults)
+        if (!value.empty()) parts.push_back(join({field, value}, "="));
+    for (const std::string& field : fields)
+        parts.push_back(field == "topic" ? "topic=books" : "price=" + price);
+    const std::string option = "--defaults=" + join(parts, ",");
+    return option.find(' ') == std::string::npos ? option : '"' + option + '"';
+}
+
+std::vector<std::string> BookValues::topic_warnings() const {
+    constexpr std::size_t warnings_max = 20;
+    std::vector<std::string> warnings;
+    for (const auto& [key, spellings] : topics_) {
+        if (spellings.size() < 2 || warnings.size() == warnings_max) continue;
+        std::vector<std::string> names;
+        std::ranges::transform(spellings, std::back_inserter(names), shown);
+        warnings.push_back(std::to_string(names.size()) + " topics differ only in case: " +
+                           join(names, ", ") + ". The shop keeps them apart.");
+    }
+    return warnings;
+}
+
+} // namespace bookstore::shop::files

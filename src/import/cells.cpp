@@ -1,0 +1,325 @@
+#include "import/cells.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include <bookstore/base/money.hpp>
+#include <bookstore/base/text.hpp>
+#include <bookstore/shop/book.hpp>
+
+namespace bookstore::shop::files {
+namespace {
+
+/// Signs in lower case, and the currencies that use them.
+constexpr auto currency_signs = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"$", "USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP UYU"},
+    {"us$", "USD"},
+    {"c$ ca$", "CAD"},
+    {"a$ au$", "AUD"},
+    {"nz$", "NZD"},
+    {"hk$", "HKD"},
+    {"r$", "BRL"},
+    {"€ euro euros", "EUR"},
+    {"£", "GBP EGP"},
+    {"¥ ￥", "JPY CNY"},
+    {"円", "JPY"},
+    {"元", "CNY TWD"},
+    {"₩ 원", "KRW"},
+    {"₹ rs", "INR"},
+    {"₽ руб", "RUB"},
+    {"₴", "UAH"},
+    {"₺", "TRY"},
+    {"₪", "ILS"},
+    {"fr sfr", "CHF"},
+    {"kr", "SEK NOK DKK ISK"},
+    {"zł", "PLN"},
+    {"kč", "CZK"},
+    {"ft", "HUF"},
+    {"r", "ZAR"},
+});
+
+/// The beginnings of the months' English and German names.
+constexpr std::array<std::string_view, 12> month_names{
+    "jan", "feb", "mar mär mrz", "apr", "may mai", "jun", "jul", "aug", "sep", "oct okt", "nov", "dec dez"};
+
+/// From 1; 0 if `word` is no month.
+int month_named(std::string_view word) {
+    const std::string name = lower_ascii(word);
+    for (std::size_t i = 0; i < month_names.size(); ++i)
+        for (const std::string_view beginning : split(month_names[i], " "))
+            if (name.starts_with(beginning)) return static_cast<int>(i) + 1;
+    return 0;
+}
+
+bool all_digits(std::string_view text) {
+    return !text.empty() && std::ranges::all_of(text, is_digit);
+}
+
+/// The currencies that `mark` can stand for.
+std::string currencies_marked(std::string_view mark) {
+    if (mark.ends_with('.')) mark.remove_suffix(1);
+    std::string name = lower_ascii(mark);
+    for (const auto& [signs, codes] : currency_signs)
+        if (is_among(name, signs)) return std::string(codes);
+    for (char& c : name)
+        if (is_ascii_letter(c)) c = static_cast<char>(c - 'a' + 'A');
+    return base::is_currency(name) ? name : "";
+}
+
+/// "1,299,000" without its separators. Nothing unless they stand between thousands.
+std::optional<std::string> without_thousands(std::string_view whole, std::string_view separator) {
+    const auto groups = split(whole, separator);
+    if (groups.size() > 1 && (groups[0].empty() || groups[0].size() > 3 || groups[0].starts_with('0')))
+        return std::nullopt;
+    std::string digits(groups[0]);
+    for (std::size_t i = 1; i < groups.size(); ++i) {
+        if (groups[i].size() != 3) return std::nullopt;
+        digits += groups[i];
+    }
+    return digits;
+}
+
+std::string padded(int number, std::size_t digits) {
+    const std::string text = std::to_string(number);
+    return std::string(digits - std::min(digits, text.size()), '0') + text;
+}
+
+/// Empty if there is no such date.
+std::string iso_date(int year, std::optional<int> month = {}, std::optional<int> day = {}) {
+    if (year < 1 || month.value_or(1) > 12 || day.value_or(1) > 31) return {};
+    if (!(std::chrono::year(year) / month.value_or(1) / day.value_or(1)).ok()) return {};
+    return padded(year, 4) + (month ? "-" + padded(*month, 2) : "") + (day ? "-" + padded(*day, 2) : "");
+}
+
+/// A date of three parts with the year last. `month_first`: the first part is a month's name.
+DateCell date_before_year(int first, int second, int year, bool day_first, bool month_first) {
+    if (month_first || (!day_first && second > 12)) return {iso_date(year, first, second)};
+    if (day_first || first > 12 || first == second) return {iso_date(year, second, first)};
+    return {iso_date(year), true};
+}
+
+/// Whether a part of a list of names has a first name and a surname.
+bool is_full_name(std::string_view name) {
+    const std::size_t blank = name.rfind(' ');
+    return blank != std::string_view::npos && name.size() - blank > 2 && !name.ends_with('.');
+}
+
+} // namespace
+
+std::vector<std::string_view> split(std::string_view text, std::string_view separators) {
+    std::vector<std::string_view> parts;
+    for (std::size_t at = 0; at <= text.size();) {
+        const std::size_t end = std::min(text.find_first_of(separators, at), text.size());
+        parts.push_back(text.substr(at, end - at));
+        at = end + 1;
+    }
+    return parts;
+}
+
+std::string join(const std::vector<std::string>& parts, std::string_view separator) {
+    std::string text;
+    for (const std::string& part : parts)
+        if (!part.empty()) (text += text.empty() ? "" : separator) += part;
+    return text;
+}
+
+std::string_view trimmed(std::string_view text) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+    return text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+}
+
+std::string lower_ascii(std::string_view text) {
+    std::string lower(text);
+    for (char& c : lower)
+        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    return lower;
+}
+
+std::string replaced(std::string_view text, std::string_view from, std::string_view to) {
+    std::string result;
+    for (std::size_t at = text.find(from); at != std::string_view::npos; at = text.find(from)) {
+        (result += text.substr(0, at)) += to;
+        text.remove_prefix(at + from.size());
+    }
+    return result += text;
+}
+
+bool is_among(std::string_view word, std::string_view words) {
+    for (std::size_t at = 0; at < words.size();) {
+        const std::size_t end = std::min(words.find(' ', at), words.size());
+        if (words.substr(at, end - at) == word) return true;
+        at = end + 1;
+    }
+    return false;
+}
+
+std::string shown(std::string_view text) {
+    constexpr std::size_t shown_bytes_max = 60;
+    std::string result = "'";
+    while (!text.empty() && result.size() <= shown_bytes_max) {
+        const std::string_view before = text;
+        const char32_t c = base::take_code_point(text).value_or(0);
+        if (text.size() == before.size()) text.remove_prefix(1);
+        const bool is_control = c < 0x20 || (c >= 0x7f && c < 0xa0);
+        result += is_control ? "?" : before.substr(0, before.size() - text.size());
+    }
+    return result + (text.empty() ? "'" : "...'");
+}
+
+std::string_view unwrapped(std::string_view text) {
+    if (text.size() >= 3 && text.starts_with("=\"") && text.ends_with('"'))
+        return text.substr(2, text.size() - 3);
+    return text.substr(text.starts_with('\'') ? 1 : 0);
+}
+
+bool needs_apostrophe(std::string_view text) {
+    if (text.find_first_of("=+-@'#") == 0) return true;
+    if (std::ranges::none_of(text, is_digit)) return is_among(lower_ascii(text), "true false wahr falsch");
+    // Numbers and dates have no other words than months and short ones: "5 PM", "1e5", "€5", "1月2日".
+    return std::ranges::all_of(split(text, "0123456789 .,:/-+%()"), [](std::string_view word) {
+        return word.size() <= 3 || month_named(word) != 0;
+    });
+}
+
+bool is_currency_mark(std::string_view mark) {
+    return !currencies_marked(mark).empty();
+}
+
+bool marks_currency(std::string_view mark, std::string_view code) {
+    return is_among(code, currencies_marked(mark));
+}
+
+Quantity split_quantity(std::string_view text) {
+    if (text.find_first_not_of("0123456789.,") == std::string_view::npos) return {std::string(text), ""};
+    std::string plain(text);
+    for (const std::string_view blank : {"\u00a0", "\u202f", "\u2009", "\u2019", "'"})
+        plain = replaced(plain, blank, " ");
+    for (const std::string_view no_cents : {",--", ",-", ".-", ",\u2013", ".\u2013"})
+        plain = replaced(plain, no_cents, "");
+    std::size_t first = plain.find_first_of(decimal_digits);
+    if (first == std::string::npos) return {plain, ""};
+    const std::size_t end = plain.find_last_of(decimal_digits) + 1;
+    if (first > 0 && plain[first - 1] == '-') --first;
+    const std::string_view all = plain, number = all.substr(first, end - first);
+    const std::size_t point = std::min(number.find_first_of(".,"), number.size());
+    const auto whole = without_thousands(number.substr(0, point), " ");
+    if (!whole || (first > 0 && plain[first - 1] == '.')) return {plain, ""}; // "$.50" is not 50
+    return {*whole + std::string(number.substr(point)),
+            std::string(trimmed(all.substr(0, first))) + std::string(trimmed(all.substr(end)))};
+}
+
+char decimal_sign_of(std::string_view number) {
+    const std::size_t last = number.find_last_of(".,");
+    return last != std::string_view::npos && number.size() - last != 4 ? number[last] : '\0';
+}
+
+std::optional<std::int64_t> parse_grouped(std::string_view number, int decimals, char decimal_sign) {
+    if (const auto plain = base::parse_amount(number, decimals)) return plain;
+    const std::size_t first = number.find_first_of(".,"), last = number.find_last_of(".,");
+    if (first == std::string_view::npos) return std::nullopt;
+    const bool may_be_fraction =
+        decimal_sign == 0 ? decimals > 0 || number.ends_with("000") : decimal_sign == number[first];
+    if (first == last && may_be_fraction) return std::nullopt;
+    const std::size_t point = number[first] == number[last] ? number.size() : last;
+    const auto whole = without_thousands(number.substr(0, point), number.substr(first, 1));
+    return whole ? base::parse_amount(*whole + std::string(number.substr(point)), decimals) : std::nullopt;
+}
+
+std::optional<std::int64_t> parse_count(std::string_view text, char decimal_sign) {
+    constexpr std::string_view units = "x pc pcs piece pieces copy copies unit units ea each st stk stck "
+                                       "stück ex expl exemplar exemplare";
+    auto [number, unit] = split_quantity(unwrapped(text));
+    if (unit.size() > 1 && unit.ends_with('.')) unit.pop_back();
+    if (!unit.empty() && !is_among(lower_ascii(unit), units)) return std::nullopt;
+    return parse_grouped(number, 0, decimal_sign);
+}
+
+std::optional<bool> parse_truth(std::string_view text) {
+    const std::string word = lower_ascii(text);
+    if (is_among(word, "true yes y 1 1.0 x wahr ja j")) return true;
+    if (is_among(word, "false no n 0 0.0 falsch nein")) return false;
+    return std::nullopt;
+}
+
+IsbnCell parse_isbn_cell(std::string_view text, bool pad) {
+    std::string code = lower_ascii(text);
+    if (code.starts_with("isbn")) code.erase(0, code.find(':') == std::string::npos ? 4 : code.find(':') + 1);
+    for (const std::string_view dash : {"-", " ", "\u00a0", "\u2010", "\u2011", "\u2013"})
+        code = replaced(code, dash, "");
+    if (code.ends_with(".0")) code.resize(code.size() - 2); // written by pandas
+    if (code.size() > 4 && (code[1] == '.' || code[1] == ',') && code.find("e+") != std::string::npos) {
+        if (code.size() != 18 || !code.ends_with("e+12")) return {std::nullopt, true};
+        code = code[0] + code.substr(2, 12); // all 13 digits are there
+    }
+    if (code.size() == 14 && code.starts_with('0')) code.erase(0, 1); // GTIN-14
+    if (pad && code.size() >= 7 && code.size() < 10) code.insert(0, 10 - code.size(), '0');
+    if (code.ends_with('x')) code.back() = 'X';
+    return {parse_isbn(code)};
+}
+
+DateCell parse_date_cell(std::string_view text) {
+    if (text.size() > 10 && is_digit(text[9]) && text.find(':') == 13) text = text.substr(0, 10); // the time
+    if (text.ends_with(".0")) text.remove_suffix(2);
+    const auto value = [](std::string_view digits) { return std::stoi(std::string(digits)); };
+    if (text.size() == 8 && all_digits(text))
+        return {iso_date(value(text.substr(0, 4)), value(text.substr(4, 2)), value(text.substr(6)))};
+    if (text.starts_with('-')) return {}; // before the year 1
+    auto words = split(text, " -./,");
+    std::erase(words, "");
+    std::vector<int> parts;
+    for (const std::string_view word : words) {
+        parts.push_back(all_digits(word) && word.size() <= 4 ? value(word) : month_named(word));
+        if (parts.back() == 0) return {};
+    }
+    const auto is_year = [](std::string_view word) { return word.size() == 4 && all_digits(word); };
+    if (parts.empty() || parts.size() > 3) return {};
+    if (parts.size() == 1) return {parts[0] >= 100 || is_year(words[0]) ? iso_date(parts[0]) : ""};
+    if (is_year(words[0]))
+        return {iso_date(parts[0], parts[1], parts.size() == 3 ? std::optional(parts[2]) : std::nullopt)};
+    if (!is_year(words.back())) return {};
+    if (parts.size() == 2) return {iso_date(parts[1], parts[0])};
+    const bool day_first = text.find('.') != std::string_view::npos || !all_digits(words[1]);
+    return date_before_year(parts[0], parts[1], parts[2], day_first, !all_digits(words[0]));
+}
+
+std::vector<std::string> split_authors(std::string_view text, bool commas) {
+    const bool has_others = text.find_first_of(";|\n") != std::string_view::npos;
+    if (!has_others && !commas) return {std::string(text)};
+    std::vector<std::string> names;
+    std::size_t full_names = 0;
+    for (const std::string_view part : split(text, has_others ? ";|\n" : ",")) {
+        const std::string_view name = trimmed(part);
+        if (name.empty()) continue;
+        if (!has_others && !names.empty() &&
+            is_among(name, "Jr. Jr Sr. Sr II III IV PhD Ph.D. MD M.D. Inc.")) {
+            (names.back() += ", ") += name;
+            continue;
+        }
+        names.emplace_back(name);
+        if (is_full_name(name)) ++full_names;
+    }
+    if (has_others || 2 * full_names > names.size()) return names;
+    return {std::string(text)};
+}
+
+std::string join_exported_authors(const std::vector<std::string>& authors) {
+    std::vector<std::string> escaped;
+    escaped.reserve(authors.size());
+    for (const std::string& name : authors)
+        escaped.push_back(replaced(replaced(name, "\\", "\\\\"), ";", "\\;"));
+    return join(escaped, "; ");
+}
+
+std::vector<std::string> split_exported_authors(std::string_view text) {
+    std::vector<std::string> names(1);
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (text[i] == ';')
+            names.emplace_back();
+        else
+            names.back() += text[i] == '\\' && i + 1 < text.size() ? text[++i] : text[i];
+    }
+    return names;
+}
+
+} // namespace bookstore::shop::files

@@ -1,0 +1,87 @@
+#pragma once
+/// \file
+/// The values of cells as people and spreadsheets write them: prices, counts, ISBNs, dates and authors. Pure
+/// functions.
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace bookstore::shop::files {
+
+inline constexpr std::string_view decimal_digits = "0123456789";
+
+constexpr bool is_digit(char c) {
+    return c >= '0' && c <= '9';
+}
+constexpr bool is_ascii_letter(char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
+/// The parts between any of the `separators`, also empty ones.
+std::vector<std::string_view> split(std::string_view text, std::string_view separators);
+std::string join(const std::vector<std::string>& parts, std::string_view separator);
+std::string_view trimmed(std::string_view text);
+std::string lower_ascii(std::string_view text);
+std::string replaced(std::string_view text, std::string_view from, std::string_view to);
+/// Whether `word` is one of the blank-separated `words`.
+bool is_among(std::string_view word, std::string_view words);
+/// The beginning of `text` in quotes, for a message: valid UTF-8 without control characters.
+std::string shown(std::string_view text);
+
+/// Removes ="..." and the apostrophe, with which programs keep a spreadsheet from converting a number.
+std::string_view unwrapped(std::string_view text);
+
+/// Whether a spreadsheet may take `text` for a formula, a number, a date or a truth value, or drop its first
+/// character. Exports put an apostrophe before such a text.
+bool needs_apostrophe(std::string_view text);
+
+/// Whether `mark` is a currency's code or sign, such as "EUR", "$" or "kr".
+bool is_currency_mark(std::string_view mark);
+/// Whether `mark` can stand for the currency with the ISO 4217 `code`.
+bool marks_currency(std::string_view mark, std::string_view code);
+
+/// A number and the currency or unit beside it.
+struct Quantity {
+    std::string number;
+    std::string mark;
+};
+/// "$12.50", "15,00 €", "12,-", "5 pcs". The number loses blanks and apostrophes between thousands.
+Quantity split_quantity(std::string_view text);
+
+/// The decimal sign that `number` clearly has, or 0.
+char decimal_sign_of(std::string_view number);
+
+/// As base::parse_amount, but also with thousands separators. "1,300" is ambiguous and gives nothing, unless
+/// `decimal_sign` is the other one, or it cannot be a fraction.
+std::optional<std::int64_t> parse_grouped(std::string_view number, int decimals, char decimal_sign);
+
+/// A number of copies, such as "5", "5.0", "1,250" or "5 pcs".
+std::optional<std::int64_t> parse_count(std::string_view text, char decimal_sign);
+
+/// "yes", "FALSE", "1", "nein", ...
+std::optional<bool> parse_truth(std::string_view text);
+
+struct IsbnCell {
+    std::optional<std::string> isbn;
+    bool destroyed = false; ///< a spreadsheet has rounded it
+};
+/// `pad`: the cell is meant to be an ISBN, so zeros that a spreadsheet dropped are put back.
+IsbnCell parse_isbn_cell(std::string_view text, bool pad);
+
+struct DateCell {
+    std::string date;       ///< YYYY, YYYY-MM or YYYY-MM-DD; empty if the text is no date
+    bool ambiguous = false; ///< day and month cannot be told apart, so `date` is the year
+};
+DateCell parse_date_cell(std::string_view text);
+
+/// Splits at semicolons, bars and line ends. With `commas`, also at commas, unless the text looks like
+/// "Le Guin, Ursula K.".
+std::vector<std::string> split_authors(std::string_view text, bool commas);
+
+/// The form of exports: "; " between names, and a backslash before a semicolon or backslash in a name.
+std::string join_exported_authors(const std::vector<std::string>& authors);
+std::vector<std::string> split_exported_authors(std::string_view text);
+
+} // namespace bookstore::shop::files

@@ -1,0 +1,192 @@
+#include "import/exports.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "import/cells.hpp"
+#include "import/html_text.hpp"
+
+namespace bookstore::shop::files {
+namespace {
+
+/// "Books > Crime, Offers" -> "Crime". A backslash protects a comma.
+std::string first_category(std::string_view categories, bool is_list) {
+    std::size_t end = is_list ? categories.find(',') : std::string_view::npos;
+    while (end != std::string_view::npos && end > 0 && categories[end - 1] == '\\')
+        end = categories.find(',', end + 1);
+    return replaced(split(categories.substr(0, end), ">").back(), "\\,", ",");
+}
+
+/// Gives a variant the values of its product that it lacks. A hidden product hides its variants.
+void inherit(RawBook& variant, const RawBook& product) {
+    for (const auto& [field, cell] : product.cells)
+        if (is_among(field, "title topic description cover publisher published tax_class"))
+            variant.put(field, cell);
+    if (product.text("listed") == "false") variant.cells["listed"] = {"false"};
+    if (variant.authors.empty()) variant.authors = product.authors;
+    if (product.has("listed")) variant.put("listed", {"true"});
+}
+
+void set_cell(RawBook& book, Field field, std::string text) {
+    book.cells.erase(field);
+    book.put(field, {std::move(text)});
+}
+
+} // namespace
+
+std::optional<RawBook> RowMapper::book_of(const TextRecord& row) {
+    RawBook book;
+    book.line = row.line;
+    for (const Column& column : columns_.taken)
+        if (column.index < row.cells.size()) take_cell(column, row.cells[column.index], book);
+    const Column* price = columns_.find("price");
+    book.currency =
+        price != nullptr && !price->currency.empty() ? price->currency : std::string(book.text("currency"));
+    const System system = columns_.system;
+    if (system == System::shopify || system == System::woocommerce || system == System::square)
+        take_shop_values(row, book);
+    if (system == System::shopify && !complete_shopify(row, book)) return std::nullopt;
+    if (system == System::woocommerce && !complete_woocommerce(row, book)) return std::nullopt;
+    if (system == System::square) complete_square(row, book);
+    for (const std::string_view name : split(book.text("coauthors"), ","))
+        book.add_author(name);
+    return book;
+}
+
+void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const {
+    const Field field = column.field;
+    const std::string name(field);
+    if (cell.text.empty()) return;
+    if (cell.kind == Cell::Kind::error)
+        return book.refuse(field, name + " is " + shown(cell.text) + ", a formula without a result");
+    if (cell.kind == Cell::Kind::date && field != "published")
+        return book.refuse(field, name + " is the date " + cell.text +
+                                      "; the spreadsheet has converted it. " +
+                                      "Format the cell as text and type it again");
+    const bool is_own = columns_.system == System::own;
+    const bool has_apostrophes = is_own || columns_.system == System::woocommerce;
+    if (has_apostrophes && cell.text.starts_with('\'') &&
+        needs_apostrophe(std::string_view(cell.text).substr(1)))
+        cell.text.erase(0, 1);
+    if (field == "description" && !is_own)
+        cell.text = replaced(replaced(cell.text, "\r\n", "\n"), "\r", "\n");
+    if (field != "authors") return book.put(field, cell);
+    for (const std::string& author :
+         is_own ? split_exported_authors(cell.text) : split_authors(cell.text, column.is_plural))
+        book.add_author(author);
+}
+
+/// The cells of all columns of a field, also empty ones.
+std::vector<std::string> RowMapper::texts_of(const TextRecord& row, Field field) const {
+    std::vector<std::string> texts;
+    for (const Column& column : columns_.taken)
+        if (column.field == field)
+            texts.emplace_back(column.index < row.cells.size() ? trimmed(row.cells[column.index].text) : "");
+    return texts;
+}
+
+void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
+    set_cell(book, "topic", first_category(book.text("topic"), columns_.system != System::shopify));
+    std::string description(book.text("description"));
+    if (columns_.system == System::woocommerce) description = replaced(description, "\\n", "\n");
+    set_cell(book, "description", html_to_text(description));
+    if (book.has("status")) {
+        const bool hidden = std::ranges::any_of(texts_of(row, "status"), [](const std::string& status) {
+            return is_among(lower_ascii(unwrapped(status)), "draft archived unlisted false falsch 0 -1 2");
+        });
+        book.put("listed", {hidden ? "false" : "true"});
+    }
+    std::int64_t copies = 0;
+    for (const std::string& text : texts_of(row, "location")) {
+        if (text.empty() || book.has("stock")) continue;
+        const auto count = parse_count(text, 0);
+        if (count && *count >= -amount_max && *count <= amount_max)
+            copies += *count;
+        else
+            book.put("stock", {text});
+    }
+    if (book.has("location")) book.put("stock", {std::to_string(copies)});
+    if (parse_count(book.text("stock"), 0).value_or(0) < 0) {
+        notes_.count(book.line, "the stock is below zero and is taken as 0", book.text("stock"));
+        set_cell(book, "stock", "0");
+    }
+}
+
+/// Only the first row of a product has its title. The others are variants or pictures.
+bool RowMapper::complete_shopify(const TextRecord& row, RawBook& book) {
+    const std::string variant = join(texts_of(row, "option"), " / ");
+    if (variant != "Default Title") book.put("variant", {variant});
+    if (book.has("title")) {
+        latest_product_ = book;
+    } else if (variant.empty() && !book.has("price") && !book.has("stock") && book.problems.empty()) {
+        notes_.count(book.line, "a row with only a further picture is skipped");
+        return false;
+    } else if (book.text("handle") == latest_product_.text("handle")) {
+        inherit(book, latest_product_);
+    }
+    return true;
+}
+
+bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
+    const std::string type(split(book.text("type"), ",").front());
+    set_cell(book, "cover", std::string(book.text("cover").substr(0, book.text("cover").find(", "))));
+    for (const Field field : {"tax_class", "stock"})
+        if (book.text(field) == "parent") book.cells.erase(field);
+    const auto attributes = texts_of(row, "attribute"), values = texts_of(row, "option");
+    std::vector<std::string> options;
+    for (std::size_t i = 0; i < values.size(); ++i) {
+        const Field field = i < attributes.size() ? usual_field(attributes[i]) : "";
+        if (field == "authors" && book.authors.empty()) {
+            for (const std::string& name :
+                 split_authors(values[i], values[i].find("\\,") == std::string::npos))
+                book.add_author(replaced(name, "\\,", ","));
+        } else if (is_among(field, "isbn publisher published")) {
+            book.put(field, {values[i]});
+        } else {
+            options.push_back(values[i]);
+        }
+    }
+    if (is_among(type, "variable grouped external")) {
+        if (type == "variable")
+            keep_product(book, {"id:" + std::string(book.text("key")), join(texts_of(row, "sku"), "")});
+        notes_.count(book.line, type == "variable"
+                                    ? "a product with variations is no book itself; each variation is one"
+                                    : "a group of products or a product of another shop is skipped");
+        return false;
+    }
+    if (book.has("sale")) notes_.count(book.line, "the regular price is taken, not the sale price");
+    if (type != "variation") return true;
+    book.put("variant", {join(options, " / ")});
+    if (const auto product = products_.find(std::string(book.text("parent"))); product != products_.end()) {
+        if (book.has("variant")) book.cells.erase("title"); // it repeats the options
+        inherit(book, *product->second);
+    }
+    return true;
+}
+
+void RowMapper::keep_product(const RawBook& product, const std::vector<std::string>& keys) {
+    constexpr std::size_t overhead_bytes = 100; // of each text
+    const auto kept = std::make_shared<RawBook>();
+    inherit(*kept, product);
+    for (const auto& entry : kept->cells)
+        products_bytes_ += overhead_bytes + entry.second.text.size();
+    for (const auto* texts : {&std::as_const(kept->authors), &keys})
+        for (const std::string& text : *texts)
+            products_bytes_ += overhead_bytes + text.size();
+    if (products_bytes_ > products_bytes_max)
+        throw CatalogFileError(
+            "line " + std::to_string(product.line) + ": the products with variations take more than " +
+            std::to_string(products_bytes_max >> 20) + " MiB; export one category at a time");
+    for (const std::string& key : keys)
+        if (!key.empty()) products_[key] = kept;
+}
+
+void RowMapper::complete_square(const TextRecord& row, RawBook& book) {
+    const std::string variant = join(texts_of(row, "option"), " / ");
+    if (!is_among(variant, "Regular Normal")) book.put("variant", {variant}); // an item without variations
+    if (const auto archived = parse_truth(book.text("archived")))
+        book.put("listed", {*archived ? "false" : "true"});
+    if (texts_of(row, "location").size() > 1) notes_.add("The stock is the sum of all locations.");
+}
+
+} // namespace bookstore::shop::files

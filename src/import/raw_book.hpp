@@ -1,0 +1,90 @@
+#pragma once
+/// \file
+/// The common result of the readers of all formats: a book's values as text, before they are checked.
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <bookstore/import/catalog_file.hpp>
+
+#include "import/text_records.hpp"
+
+namespace bookstore::shop::files {
+
+/// The name of a field of Book, "price", or the role of a column in another system's export. Always a
+/// literal.
+using Field = std::string_view;
+
+/// Visits the fields of a book that a file can give.
+constexpr void for_each_column(auto visit) {
+    record::for_each_field<Book>([&]<typename F>(F field) {
+        if constexpr (!F::rules.read_only && !F::rules.hidden) visit(field);
+    });
+}
+
+/// The field with this name, or "price". Empty if there is none.
+Field field_named(std::string_view name);
+
+/// A cell is not UTF-8. what() is e.g. "line 2: title".
+struct NotUtf8 : std::runtime_error {
+    NotUtf8(const std::string& subject, std::string bytes) : runtime_error(subject), text(std::move(bytes)) {}
+    std::string text;
+};
+
+struct RawBook {
+    std::uint64_t line = 0;
+    std::map<Field, Cell> cells; ///< normalised and not empty
+    /// The candidates for the ISBN, best first: "isbn", "barcode" (may be another EAN) or "sku" (anything).
+    std::vector<std::pair<Field, std::string>> codes;
+    std::vector<std::string> authors;
+    std::vector<RowProblem> problems; ///< with any, the values are not examined
+    std::string currency;             ///< the price's, if the file names it outside the cell
+    std::string why_no_price;
+    bool from_spreadsheet = false;
+
+    /// Keeps an earlier value of the field. Ignores a blank one. Throws NotUtf8.
+    void put(Field field, const Cell& cell);
+    void add_author(std::string_view name);
+    void refuse(Field field, std::string reason) {
+        problems.push_back({line, std::string(field), std::move(reason)});
+    }
+
+    bool has(Field field) const { return cells.contains(field); }
+    /// Empty if the field has no value.
+    std::string_view text(Field field) const;
+};
+
+/// Returns nothing at the end. Throws CatalogFileError and NotUtf8.
+using RawBooks = std::function<std::optional<RawBook>()>;
+
+/// CatalogFile::notes() and ::ignored_columns(). Memory does not grow with the number of rows.
+class Notes {
+public:
+    static constexpr std::size_t notes_max = 100;
+
+    /// Ignores a repetition.
+    void add(const std::string& sentence);
+    /// Counts the rows to which `what` applies: "line 3 ('a.jpg') and 11 more: what."
+    void count(std::uint64_t line, const std::string& what, std::string_view example = {});
+    void ignore_column(const std::string& name);
+
+    std::vector<std::string> sentences() const;
+    const std::vector<std::string>& ignored_columns() const { return ignored_; }
+
+private:
+    struct Note {
+        std::string what, first;
+        std::uint64_t rows = 0;
+    };
+    Note* find_or_add(const std::string& what);
+
+    std::vector<Note> notes_;
+    std::vector<std::string> ignored_;
+};
+
+} // namespace bookstore::shop::files

@@ -1,0 +1,403 @@
+// Reads CSV, workbooks and JSON: finds the header, and refuses rows whose cells may be in the wrong columns.
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <deque>
+
+#include <boost/json/parse.hpp>
+
+#include <bookstore/base/text.hpp>
+
+#include "import/cells.hpp"
+#include "import/exports.hpp"
+#include "import/formats.hpp"
+#include "import/workbook.hpp"
+
+namespace bookstore::shop::files {
+namespace {
+
+using Rows = std::function<std::optional<TextRecord>()>;
+
+std::string line_of(const TextRecord& row) {
+    return "line " + std::to_string(row.line) + ": ";
+}
+
+std::string_view text_at(const TextRecord& row, std::size_t index) {
+    return index < row.cells.size() ? trimmed(row.cells[index].text) : std::string_view();
+}
+
+bool begins_with_digit(std::string_view text) {
+    return !text.empty() && is_digit(text.front());
+}
+
+/// The names of a header of two rows. A cell of the upper row also covers the empty cells to its right.
+std::vector<Cell> merged_names(const TextRecord& upper, const TextRecord& lower) {
+    std::vector<Cell> names;
+    std::string group;
+    for (std::size_t i = 0; i < std::max(upper.cells.size(), lower.cells.size()); ++i) {
+        const std::string above(text_at(upper, i)), below(text_at(lower, i));
+        if (!above.empty()) group = above.substr(0, 200);
+        const std::string both = join({group, below}, " ");
+        if (below.empty())
+            names.push_back({above});
+        else if (!usual_field(both).empty() && !above.empty())
+            names.push_back({both});
+        else
+            names.push_back({usual_field(below).empty() ? join({group, below}, " (") + ")" : below});
+    }
+    return names;
+}
+
+void note_columns(const Columns& columns, Notes& notes) {
+    if (const std::string renamed = columns.renamed(); !renamed.empty())
+        notes.add("Columns: " + renamed + ".");
+    for (const std::string& name : columns.ignored) {
+        notes.ignore_column(base::normalise(name) && name.size() <= 200 ? name : shown(name));
+        const Column* price = columns.find("price");
+        if (price != nullptr && folded(name) == "cost")
+            notes.add("The selling price is taken from " + shown(price->name) + ", not from " + shown(name) +
+                      ".");
+    }
+}
+
+class TableReader {
+public:
+    /// `separator` is 0 for a workbook. Reads the first rows.
+    TableReader(Rows rows, char separator, const CatalogFileOptions& options, Notes& notes)
+        : rows_(std::move(rows)),
+          separator_(separator),
+          options_(options),
+          notes_(notes),
+          mapper_(columns_, notes) {
+        while (ahead_.size() <= header_rows_max && read_ahead()) {
+        }
+        find_header();
+    }
+
+    bool has_books() const { return columns_.identify_books() && columns_.score() > 1; }
+
+    /// Throws CatalogFileError if the header is unusable. `format` is e.g. "CSV".
+    void start(const std::string& format) {
+        if (ahead_.empty()) return;
+        check_header(ahead_[header_first_]);
+        constexpr std::array origins{"",
+                                     "",
+                                     ", exported by Shopify",
+                                     ", exported by WooCommerce",
+                                     ", exported by Square",
+                                     ", exported by Goodreads"};
+        notes_.add("The file is " + format + origins.at(static_cast<std::size_t>(columns_.system)) + ".");
+        if (header_first_ > 0)
+            notes_.add("The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
+                       "; the lines above it are skipped.");
+        if (header_end_ - header_first_ > 1) notes_.add("The header has two rows.");
+        note_columns(columns_, notes_);
+        ahead_.erase(ahead_.begin(), ahead_.begin() + static_cast<std::ptrdiff_t>(header_end_));
+    }
+
+    std::optional<RawBook> next() {
+        while (!ahead_.empty() || read_ahead()) {
+            const TextRecord row = std::move(ahead_.front());
+            ahead_.pop_front();
+            std::string problem = row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
+            if (!problem.empty()) {
+                RawBook refused;
+                refused.line = row.line;
+                refused.refuse("", std::move(problem));
+                return refused;
+            }
+            if (looks_like_totals(row) && ahead_.empty() && !read_ahead()) {
+                notes_.count(row.line, "the row of totals is skipped");
+            } else if (auto book = mapper_.book_of(row)) {
+                book->from_spreadsheet = true;
+                return book;
+            }
+        }
+        return std::nullopt;
+    }
+
+private:
+    bool read_ahead() {
+        auto row = rows_();
+        if (row) ahead_.push_back(std::move(*row));
+        return row.has_value();
+    }
+
+    /// The header is the first row, or pair of rows, with the most known names.
+    void find_header() {
+        const auto consider = [&](std::vector<Cell> names, std::size_t first, std::size_t end, bool on_tie) {
+            Columns columns = columns_named(names, options_);
+            if (columns.score() + (on_tie ? 1 : 0) <= columns_.score()) return;
+            columns_ = std::move(columns);
+            names_ = std::move(names);
+            header_first_ = first;
+            header_end_ = end;
+        };
+        const std::size_t count = std::min(ahead_.size(), header_rows_max);
+        for (std::size_t i = 0; i < count; ++i)
+            if (ahead_[i].problem.empty()) consider(ahead_[i].cells, i, i + 1, i == 0);
+        const std::size_t best = header_first_;
+        if (best > 0) consider(merged_names(ahead_[best - 1], ahead_[best]), best - 1, best + 1, false);
+        if (header_first_ == best && best + 1 < ahead_.size() && may_continue_header(ahead_[best + 1]))
+            consider(merged_names(ahead_[best], ahead_[best + 1]), best, best + 2, true);
+        // Spreadsheets leave unnamed columns at the end.
+        while (!names_.empty() && folded(names_.back().text).empty())
+            names_.pop_back();
+    }
+
+    /// Whether the row has no numbers and names no book, like a row of units.
+    bool may_continue_header(const TextRecord& row) const {
+        const auto names_book = [&](const Column& column) {
+            return is_among(column.field, "id title isbn barcode handle") &&
+                   !text_at(row, column.index).empty();
+        };
+        return row.problem.empty() && std::ranges::none_of(columns_.taken, names_book) &&
+               std::ranges::none_of(row.cells,
+                                    [](const Cell& cell) { return begins_with_digit(trimmed(cell.text)); });
+    }
+
+    void check_header(const TextRecord& header) const {
+        if (!header.problem.empty()) throw CatalogFileError(line_of(header) + header.problem);
+        std::vector<std::string> names, missing;
+        for (const Cell& name : names_) {
+            if (!base::normalise(name.text))
+                throw NotUtf8(line_of(header) + "the name of a column", name.text);
+            if (names.size() < 30) names.push_back(shown(name.text));
+        }
+        if (!columns_.duplicate.empty())
+            throw CatalogFileError(line_of(header) + "two columns are named " + shown(columns_.duplicate) +
+                                   ", or alike; rename one, or choose with --columns=FIELD=NAME");
+        for (const auto& [field, theirs] : options_.columns)
+            if (!theirs.empty() && columns_.find(field) == nullptr) missing.push_back(theirs);
+        const bool is_enough =
+            options_.partial ? columns_.identify_books() : columns_.find("title") != nullptr;
+        if (missing.empty() && !is_enough)
+            missing.emplace_back(options_.partial ? "id, isbn or title" : "title");
+        if (!missing.empty())
+            throw CatalogFileError(line_of(header) + "no column is named " + join(missing, ", ") +
+                                   "; it names " + join(names, ", ") +
+                                   ". `bookstorectl import --columns=title=NAME,...` takes other names");
+    }
+
+    /// The sign that a separator or a quote of CSV is missing or one too many; else empty.
+    std::string misplaced_cells(const TextRecord& row) const {
+        for (std::size_t i = 0; row.last_line > row.line && i < row.cells.size(); ++i)
+            if (contains_rows(row.cells[i].text, i))
+                return "a quoted text runs to line " + std::to_string(row.last_line) +
+                       " and looks like rows of the file; a quote within a text is written twice, and the "
+                       "text in quotes";
+        const auto counted = [&] {
+            return "there are " + std::to_string(row.cells.size()) + " cells for " +
+                   std::to_string(names_.size()) + " columns; ";
+        };
+        for (std::size_t i = names_.size(); i < row.cells.size(); ++i)
+            if (!folded(row.cells[i].text).empty())
+                return counted() + "a text with a separator in it needs quotes";
+        for (const Column& column : columns_.taken)
+            if (column.index >= row.cells.size() && is_among(column.field, "title topic cost price stock") &&
+                !options_.defaults.contains(std::string(column.field)))
+                return counted() + "a separator is missing, or the row is cut off";
+        return {};
+    }
+
+    /// Whether a stray quote has made one cell of several rows. Prose also has line ends and commas, so in
+    /// other columns than the short ones the separators must add up to whole rows, with a number among them.
+    bool contains_rows(const std::string& text, std::size_t index) const {
+        const std::string lines = replaced(text, "\r\n", "\n");
+        const auto line_ends = std::ranges::count_if(lines, [](char c) { return c == '\n' || c == '\r'; });
+        const auto separators = std::ranges::count(lines, separator_), per_row = std::ssize(names_) - 1;
+        if (line_ends == 0 || separators < per_row || per_row < 1) return false;
+        const auto column = std::ranges::find(columns_.taken, index, &Column::index);
+        if (column != columns_.taken.end() && column->field != "description") return true;
+        return columns_.system == System::unknown && separators % per_row == 0 &&
+               separators <= line_ends * per_row &&
+               std::ranges::any_of(split(lines, std::string(1, separator_)), [](std::string_view cell) {
+                   return begins_with_digit(cell) &&
+                          cell.find_first_not_of("0123456789.,") == std::string_view::npos;
+               });
+    }
+
+    /// "Total" in the first cell that is not empty, and only numbers after it.
+    bool looks_like_totals(const TextRecord& row) const {
+        bool labelled = false;
+        for (std::size_t i = 0; i < row.cells.size(); ++i) {
+            std::string_view text = text_at(row, i);
+            if (text.empty()) continue;
+            if (text.ends_with(':')) text.remove_suffix(1);
+            const auto column = std::ranges::find(columns_.taken, i, &Column::index);
+            const bool is_amount =
+                column == columns_.taken.end() || !is_among(column->field, "title topic isbn barcode");
+            if (labelled ? !is_amount || !begins_with_digit(split_quantity(text).number)
+                         : !is_among(replaced(lower_ascii(text), " ", ""),
+                                     "total totals grandtotal summe gesamt gesamtsumme"))
+                return false;
+            labelled = true;
+        }
+        return labelled;
+    }
+
+    Rows rows_;
+    char separator_;
+    const CatalogFileOptions& options_;
+    Notes& notes_;
+    std::deque<TextRecord> ahead_;
+    std::size_t header_first_ = 0, header_end_ = 1; ///< places in ahead_, until start()
+    std::vector<Cell> names_;
+    Columns columns_;
+    RowMapper mapper_;
+};
+
+/// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value
+/// does not tell 15.00 from 15.0.
+std::optional<std::string> written_fraction(std::string_view json, const std::string& member) {
+    const std::string name = '"' + member + '"';
+    do { // a value may have the same text
+        const std::size_t at = json.find(name);
+        if (at == std::string_view::npos) return std::nullopt;
+        json = trimmed(json.substr(at + name.size()));
+    } while (!json.starts_with(':'));
+    json = trimmed(json.substr(1));
+    const std::string_view number = json.substr(0, json.find_first_not_of("0123456789.eE+-"));
+    if (number.find('.') == std::string_view::npos || number.find_first_of("eE") != std::string_view::npos)
+        return std::nullopt;
+    return std::string(number);
+}
+
+/// Nothing for arrays and objects.
+std::optional<Cell> json_cell(const boost::json::value& value) {
+    if (const auto* text = value.if_string()) return Cell{std::string(*text)};
+    if (value.is_bool()) return Cell{value.get_bool() ? "true" : "false"};
+    if (value.is_int64()) return Cell{std::to_string(value.get_int64()), Cell::Kind::number};
+    if (value.is_uint64()) return Cell{std::to_string(value.get_uint64()), Cell::Kind::number};
+    if (!value.is_double()) return std::nullopt;
+    std::array<char, 400> digits{}; // the largest double has 309
+    char* end = std::to_chars(digits.begin(), digits.end(), value.get_double(), std::chars_format::fixed).ptr;
+    return Cell{std::string(digits.data(), end), Cell::Kind::number};
+}
+
+/// Each object is a table of one row. Its texts are taken as they are.
+class ObjectReader {
+public:
+    ObjectReader(TextReader& text, const CatalogFileOptions& options, Notes& notes)
+        : objects_(text), options_(options), notes_(notes) {
+        notes_.add("The file is JSON.");
+    }
+
+    std::optional<RawBook> next() {
+        const auto object = objects_.next();
+        if (!object) return std::nullopt;
+        RawBook book;
+        book.line = object->line;
+        if (object->problem.empty())
+            take_members(object->json, book);
+        else
+            book.refuse("", object->problem);
+        return book;
+    }
+
+private:
+    void take_members(const std::string& json, RawBook& book) {
+        boost::json::parse_options lenient;
+        lenient.allow_invalid_utf8 = true; // reported later, with the field's name
+        lenient.allow_trailing_commas = true;
+        boost::system::error_code failure;
+        const auto parsed = boost::json::parse(json, failure, {}, lenient);
+        if (failure) return book.refuse("", "is not JSON: " + failure.message());
+        if (parsed.get_object().size() > columns_max)
+            return book.refuse("", "has more than " + std::to_string(columns_max) + " members");
+        std::vector<Cell> names;
+        std::vector<const boost::json::value*> values;
+        for (const auto& member : parsed.get_object()) {
+            const auto* text = member.value().if_string();
+            if (member.value().is_null() || (text != nullptr && text->empty())) continue;
+            names.push_back({std::string(member.key())});
+            values.push_back(&member.value());
+        }
+        const Columns& columns = columns_of(names);
+        if (!columns.duplicate.empty())
+            return book.refuse("", "two members are named " + shown(columns.duplicate));
+        for (const Column& column : columns.taken)
+            take_member(column, *values[column.index], json, book);
+        if (book.currency.empty()) book.currency = book.text("currency");
+    }
+
+    static void take_member(const Column& column, const boost::json::value& value, const std::string& json,
+                            RawBook& book) {
+        const Field field = column.field;
+        auto cell = json_cell(value);
+        const auto is_text = [](const boost::json::value& element) { return element.is_string(); };
+        if (field == "authors" && value.is_array() && std::ranges::all_of(value.get_array(), is_text)) {
+            for (const auto& name : value.get_array())
+                book.add_author(name.get_string());
+        } else if (!cell) {
+            book.refuse(field, shown(column.name) + (field == "authors" ? " must be a list of texts"
+                                                                        : " must be a text or a number"));
+        } else if (field == "authors") {
+            for (const std::string& name : split_authors(cell->text, column.is_plural))
+                book.add_author(name);
+        } else {
+            if (field == "cost" && value.is_double())
+                cell->text = written_fraction(json, column.name).value_or(cell->text);
+            if (field == "price") book.currency = column.currency;
+            book.put(field, *cell);
+        }
+    }
+
+    const Columns& columns_of(const std::vector<Cell>& names) {
+        constexpr std::size_t known_bytes_max = 256u << 10;
+        std::string key;
+        for (const Cell& name : names)
+            (key += std::to_string(name.text.size()) + ':') += name.text;
+        if (const auto found = known_.find(key); found != known_.end()) return found->second;
+        known_bytes_ += key.size();
+        if (known_bytes_ > known_bytes_max) {
+            known_.clear();
+            known_bytes_ = key.size();
+        }
+        const Columns& columns = known_.emplace(std::move(key), columns_named(names, options_)).first->second;
+        note_columns(columns, notes_);
+        return columns;
+    }
+
+    JsonReader objects_;
+    const CatalogFileOptions& options_;
+    Notes& notes_;
+    std::unordered_map<std::string, Columns> known_; ///< by the names of an object's members
+    std::size_t known_bytes_ = 0;
+};
+
+} // namespace
+
+RawBooks read_csv(TextReader& text, const CatalogFileOptions& options, Notes& notes) {
+    const auto csv = std::make_shared<CsvReader>(
+        text, [&](const std::vector<Cell>& names) { return columns_named(names, options).score(); });
+    const auto table =
+        std::make_shared<TableReader>([csv] { return csv->next(); }, csv->separator(), options, notes);
+    table->start("CSV");
+    return [table] { return table->next(); };
+}
+
+RawBooks read_xlsx(TextReader& bytes, const CatalogFileOptions& options, Notes& notes) {
+    const auto workbook =
+        std::make_shared<Workbook>([&](char* buffer, std::size_t size) { return bytes.read(buffer, size); });
+    const auto open = [&](std::size_t sheet) {
+        workbook->open_sheet(sheet);
+        return std::make_shared<TableReader>([workbook] { return workbook->next(); }, '\0', options, notes);
+    };
+    const std::vector<std::string>& sheets = workbook->sheets();
+    std::size_t sheet = 0;
+    auto table = open(sheet);
+    while (!table->has_books() && ++sheet < sheets.size())
+        table = open(sheet);
+    if (sheet == sheets.size()) table = open(sheet = 0);
+    table->start("an xlsx workbook");
+    if (sheets.size() > 1)
+        notes.add("Of its " + std::to_string(sheets.size()) + " sheets only " + sheets[sheet] + " is read.");
+    return [table] { return table->next(); };
+}
+
+RawBooks read_json(TextReader& text, const CatalogFileOptions& options, Notes& notes) {
+    return [reader = std::make_shared<ObjectReader>(text, options, notes)] { return reader->next(); };
+}
+
+} // namespace bookstore::shop::files

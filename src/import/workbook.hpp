@@ -1,0 +1,63 @@
+#pragma once
+/// \file
+/// Reads the sheets of an xlsx workbook (ECMA-376) row by row. Memory: the packed file, whose directory is at
+/// its end, and the workbook's table of texts.
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "import/text_records.hpp"
+#include "import/xml_reader.hpp"
+
+struct zip;
+
+namespace bookstore::shop::files {
+
+/// All functions throw CatalogFileError.
+class Workbook {
+public:
+    static constexpr std::size_t file_bytes_max = 128u << 20;
+    static constexpr std::uint64_t unpacked_bytes_max = std::uint64_t{2} << 30;
+    /// Unpacked bytes for each byte of the file, beyond the first 16 MiB. Real workbooks have 5 to 30.
+    static constexpr std::uint64_t expansion_max = 200;
+    static constexpr std::size_t texts_bytes_max = 256u << 20;
+    static constexpr std::size_t sheets_max = 1'000;
+
+    explicit Workbook(const ByteSource& source);
+    ~Workbook();
+    Workbook(const Workbook&) = delete;
+    Workbook& operator=(const Workbook&) = delete;
+
+    /// The names of the visible sheets, in quotes; at least one.
+    const std::vector<std::string>& sheets() const { return names_; }
+    void open_sheet(std::size_t index);
+    /// The next row of the open sheet that is not empty. Its `line` is the row's number.
+    std::optional<TextRecord> next();
+
+private:
+    enum class Style : char { number, month, day };
+
+    void open_archive(const ByteSource& source);
+    ByteSource part(const std::string& name);
+    void charge(std::uint64_t bytes);
+    void read_directory();
+    void read_texts(const std::string& name);
+    void read_styles(const std::string& name);
+    Cell cell_of(const XmlElement& cell);
+    Cell number_of(std::string_view text, Style style) const;
+
+    std::string file_;
+    std::unique_ptr<zip, void (*)(zip*)> archive_;
+    std::uint64_t bytes_left_ = 0; ///< of all parts and the texts that cells refer to
+    std::vector<std::string> names_, parts_;
+    std::string texts_;
+    std::vector<std::uint32_t> text_ends_;
+    std::vector<Style> styles_;
+    bool from_1904_ = false;
+    std::optional<XmlReader> rows_; ///< refers to archive_
+    std::uint64_t row_ = 0;
+};
+
+} // namespace bookstore::shop::files
