@@ -16,6 +16,7 @@ class ApiGuide(unittest.TestCase):
         self.shop.start()
         refused = {'lines': [{'item': 1, 'quantity': 1}], 'expected_total': 0}
         wait_until(lambda: self.shop.post('/v1/orders', refused).status == 409, what='the newest feature level')
+        wait_until(lambda: self.shop.get('/v1/books?ids=1').status == 200, what='the newest feature level')
         self.variables = {'PATH': os.environ['PATH'], 'SHOP': f'http://{self.shop.frontend().address}',
                           'TOKEN': self.shop.administrator['Authorization'].removeprefix('Bearer ')}
 
