@@ -2,11 +2,16 @@
 
 #include <bookstore/roles/http_api.hpp>
 
+#include <algorithm>
+#include <array>
+
 #include <boost/algorithm/string/split.hpp>
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/roles/json.hpp>
+
+#include "roles/page_position.hpp"
 
 namespace bookstore::roles {
 
@@ -47,6 +52,48 @@ std::optional<http::Response> read_topic(std::string_view parameter, std::string
     if (!query.topic)
         return http::problem(400, "The parameter \"" + std::string(parameter) + "\" must be text of 1 to " +
                                       std::to_string(limits::topic_bytes_max) + " bytes in UTF-8.");
+    return std::nullopt;
+}
+
+std::optional<http::Response> read_sort(const http::Request& request, Query& query) {
+    // In the order of Query::Sort.
+    constexpr std::array<std::string_view, 5> names{"id", "relevance", "title", "price", "newest"};
+    const auto* found = std::ranges::find(names, request.parameter("sort").value_or("id"));
+    if (found == names.end())
+        return http::problem(400, "The parameter \"sort\" must be id, relevance, title, price or newest.");
+    query.sort = static_cast<Query::Sort>(found - names.begin());
+    return std::nullopt;
+}
+
+/// `query` has its sort already.
+std::optional<http::Response> read_paging(const http::Request& request, Query& query) {
+    if (const auto after = request.parameter("after"); after && *after != "0") {
+        if (query.sort == Query::Sort::id)
+            query.after = json::parse_positive(*after).value_or(0);
+        else if (PagePosition::parse(*after, query.sort))
+            query.cursor = *after;
+        if (query.after == 0 && query.cursor.empty())
+            return http::problem(400,
+                                 "The parameter \"after\" must be the \"next\" of the page before, or 0.");
+    }
+    std::optional<std::uint64_t> limit;
+    auto refusal = read_limit(request, limits::page_books_max, limit);
+    query.limit = limit.value_or(limits::page_books_default);
+    return refusal;
+}
+
+std::optional<http::Response> read_filters(const http::Request& request, Query& query) {
+    for (const std::string name : {"in_stock", "listed"})
+        if (const auto text = request.parameter(name); text && *text != "true" && *text != "false")
+            return http::problem(400, "The parameter \"" + name + "\" must be true or false.");
+    query.in_stock = request.parameter("in_stock") == "true";
+    query.unlisted = request.parameter("listed") == "false";
+    if (const auto text = request.parameter("stock_max")) {
+        const auto copies = json::parse_positive(*text);
+        if (!copies && *text != "0")
+            return http::problem(400, "The parameter \"stock_max\" must be a number of copies, 0 or more.");
+        query.stock_max = static_cast<std::int64_t>(copies.value_or(0));
+    }
     return std::nullopt;
 }
 
@@ -101,13 +148,11 @@ ReadRequest parse_lookup(const http::Request& request) {
 ReadRequest parse_books(const http::Request& request) {
     if (request.parameter("ids") || request.parameter("isbn"))
         return parse_lookups(request, request.parameter("ids").has_value());
-    auto parsed = parse_page(request, "the \"next\" of the page before", limits::page_books_max);
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
-    const auto& page = std::get<PageRequest>(parsed);
     Query query;
     query.shape = Query::Shape::page;
-    query.after = page.after;
-    query.limit = page.limit.value_or(limits::page_books_default);
+    if (auto refusal = read_sort(request, query)) return std::move(*refusal);
+    if (auto refusal = read_paging(request, query)) return std::move(*refusal);
+    if (auto refusal = read_filters(request, query)) return std::move(*refusal);
     if (const auto topic = request.parameter("topic"))
         if (auto refusal = read_topic("topic", *topic, query)) return std::move(*refusal);
     if (const auto words = request.parameter("q")) {

@@ -45,6 +45,11 @@ std::string Query::cache_key() const {
     std::string key = "page/" + std::to_string(after) + "/" + std::to_string(limit);
     append_text(key, 't', topic);
     append_text(key, 'q', words);
+    if (sort != Sort::id) append_text(key, 's', std::to_string(static_cast<int>(sort)) + '/' + cursor);
+    // Such pages are not cached, but equal requests share a fetch by their key.
+    if (stock_max) append_text(key, 'm', std::to_string(*stock_max));
+    if (in_stock) key += "/in_stock";
+    if (unlisted) key += "/unlisted";
     return key;
 }
 
@@ -63,7 +68,8 @@ std::vector<Tag> Query::tags() const {
     case Shape::page:
         break;
     }
-    return {topic ? topic_tag(*topic) : new_books_tag()};
+    // Ranks and corrections depend on the books of other topics, too.
+    return {topic && sort == Sort::id && is_cacheable() ? topic_tag(*topic) : new_books_tag()};
 }
 
 base::result<PurchaseAnswer> answer_repeated(const Purchase& purchase, const PurchaseAnswer& repeated,

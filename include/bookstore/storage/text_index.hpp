@@ -1,31 +1,49 @@
 #pragma once
 /// \file
 /// Full-text search over short texts, with SQLite's FTS5 in memory: always as current as the state it
-/// indexes, and independent of the disk.
+/// indexes, and independent of the disk. docs/architecture/search.md explains the methods.
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
+#include <bookstore/storage/text_query.hpp>
+
 namespace bookstore::storage {
 
-/// Thread: the loop.
+/// Does not store the texts. All results depend only on the texts that are in the index now. Callbacks must
+/// not use the index. Thread: the loop.
 class TextIndex {
 public:
+    enum class Direction : std::uint8_t { rising, falling };
+    /// Returns false to stop. Unless `certain`, the caller has to ask TextQuery::matches().
+    using Visit = std::function<bool(std::uint64_t id, bool certain)>;
+    /// The text of an id; nothing if the caller does not want to find it.
+    using TextOf = std::function<std::optional<std::string>(std::uint64_t id)>;
+
+    struct Correction {
+        std::string words;    ///< a query
+        std::uint64_t id = 0; ///< a text that it finds
+    };
+
     TextIndex();
     ~TextIndex();
 
-    /// Returns the old contents. Destroying them takes time and can happen on any thread.
-    std::shared_ptr<void> clear();
     void add(std::uint64_t id, std::string_view text);
     /// `text` is the one that was added under `id`.
     void remove(std::uint64_t id, std::string_view text);
 
-    /// Returns up to `limit` ids above `after`, ascending, whose text has all of `words`. Compares whole
-    /// words as base::fold() writes them; the last one may be a prefix. Ignores signs within a word
-    /// ("gardener's", "gardeners") unless they belong to it: "C++", "C#", ".NET". No input is an error or an
-    /// operator. Without a word the result is empty.
-    std::vector<std::uint64_t> find(std::string_view words, std::uint64_t after, std::size_t limit) const;
+    /// Visits the ids of all texts that match, and perhaps of others, beginning behind `after`; with 0, at
+    /// the first one in that direction.
+    void find(const TextQuery& query, std::uint64_t after, Direction direction, const Visit& visit) const;
+
+    /// For a query that finds nothing: queries that differ from it by one or two letters, or by a blank, and
+    /// find something. All have the same number of changes, the lowest that was found. A query appears once
+    /// for each of its texts in a sample. Numbers are not corrected.
+    std::vector<Correction> corrections(const TextQuery& query, const TextOf& text_of) const;
 
 private:
     struct Impl;

@@ -45,8 +45,8 @@ public:
 private:
     /// The parts of a replica that the tie-breaker does not have.
     struct Serving {
-        Serving(const NodeContext& context, CatalogReplica& replica, const catalog::TitleIndex& titles)
-            : queries(context, replica, titles.text()),
+        Serving(const NodeContext& context, CatalogReplica& replica, const catalog::BookIndex& index)
+            : queries(context, replica, index),
               maintenance(context, replica),
               backups(context, replica, context.config.data_dir / "catalog", replica.state().tables()) {
             backups.use_barrier(std::bind_front(&barrier_unless_waiting, std::ref(replica)));
@@ -69,7 +69,7 @@ private:
 
     NodeContext context_;
     Membership membership_;
-    std::unique_ptr<catalog::TitleIndex> titles_;
+    std::unique_ptr<catalog::BookIndex> index_;
     shop::CatalogState state_;
     GroupDisk disk_;
     catalog::InvalidationBarrier barrier_;
@@ -81,13 +81,13 @@ private:
 CatalogNode::CatalogNode(const NodeContext& context, const OpenDisk& open_disk)
     : context_(context),
       membership_(context.config, cluster::Role::catalog),
-      titles_(membership_.tie_breaker ? nullptr : std::make_unique<catalog::TitleIndex>()),
-      state_(titles_.get()),
+      index_(membership_.tie_breaker ? nullptr : std::make_unique<catalog::BookIndex>()),
+      state_(index_.get()),
       disk_(open_disk("catalog", state_.tables())),
       barrier_(context, membership_.slot, state_, [this] { return replica_.applied(); }),
       replica_(replica_options(context.config, membership_, catalog_group_methods),
                environment_of(context, disk_), state_, &barrier_) {
-    if (titles_) serving_ = std::make_unique<Serving>(context_, replica_, *titles_);
+    if (index_) serving_ = std::make_unique<Serving>(context_, replica_, *index_);
 }
 
 void CatalogNode::start() {

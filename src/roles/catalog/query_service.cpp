@@ -8,6 +8,8 @@
 #include <bookstore/roles/http_api.hpp>
 #include <bookstore/roles/json.hpp>
 
+#include "roles/catalog/book_search.hpp"
+
 namespace bookstore::roles::catalog {
 namespace {
 
@@ -19,14 +21,7 @@ namespace limits = base::limits;
 constexpr base::Duration catch_up_time = base::milliseconds(100);
 /// A frame holds twice as much, so the rest of the message fits.
 constexpr std::size_t body_bytes_max = limits::frame_bytes_max / 2;
-/// Titles examined for one page when few of them have the topic. Such a page may be short and still have a
-/// next one.
-constexpr std::size_t titles_examined_max = 10'000;
-
-struct Page {
-    Books books;
-    std::optional<std::uint64_t> next;
-};
+static_assert(page_bytes_max + 100'000 < body_bytes_max, "a page has room for its cursor and correction");
 
 template <typename Shown>
 std::vector<Shown> shown(const Books& books) {
@@ -60,34 +55,13 @@ bool is_valid(const Query& query) {
     return query.shape == Query::Shape::books || query.item >= 1;
 }
 
-/// `books` has one more than the page holds if there is a next page.
-Page cut(Books books, std::size_t limit) {
-    if (books.size() <= limit) return {std::move(books), std::nullopt};
-    books.resize(limit);
-    const std::uint64_t last = shop::number(books.back()->id);
-    return {std::move(books), last};
-}
-
-Page page_of_words(const Query& query, const shop::CatalogState& state, const storage::TextIndex& titles) {
-    const std::size_t limit = static_cast<std::size_t>(query.limit);
-    const std::size_t examined_max = query.topic ? titles_examined_max : limit + 1;
-    const std::vector<std::uint64_t> ids = titles.find(*query.words, query.after, examined_max);
-    Books books;
-    for (const std::uint64_t id : ids) {
-        const shop::StoredBook* book = state.find(shop::ItemId{id});
-        INVARIANT(book != nullptr);
-        if (!book->unlisted && (!query.topic || book->topic == *query.topic)) books.push_back(book);
-        if (books.size() > limit) break;
-    }
-    Page page = cut(std::move(books), limit);
-    if (!page.next && ids.size() == examined_max) page.next = ids.back();
-    return page;
-}
-
-Page page_of(const Query& query, const shop::CatalogState& state, const storage::TextIndex& titles) {
-    if (query.words) return page_of_words(query, state, titles);
-    const std::size_t limit = static_cast<std::size_t>(query.limit);
-    return cut(state.page(query.topic, shop::ItemId{query.after}, limit + 1), limit);
+std::string page_json(const FoundPage& page, Query::Sort sort) {
+    auto books = shown<shop::Book>(page.books);
+    if (sort == Query::Sort::id)
+        return record::to_json(
+            json::BookPage{std::move(books), page.next ? std::optional(page.next->id) : std::nullopt});
+    auto next = page.next ? std::optional(page.next->cursor(sort)) : std::nullopt;
+    return record::to_json(json::SortedPage{std::move(books), std::move(next), page.corrected});
 }
 
 /// The topic's tag is not enough: a write that was proposed while a book was being added names the book only,
@@ -120,7 +94,7 @@ void answer_one(const Query& query, const shop::CatalogState& state, std::string
 } // namespace
 
 base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogState& state,
-                                       const storage::TextIndex& titles, std::uint64_t version,
+                                       const BookIndex& index, std::uint64_t version,
                                        std::string_view description) {
     if (!is_valid(query)) return Errc::invalid_argument;
     if (!state.open() || state.may_be_outdated()) return Errc::not_ready;
@@ -133,8 +107,11 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
         answer.tags = query.tags();
         add_tags(answer, books);
     } else if (query.shape == Query::Shape::page) {
-        const Page page = page_of(query, state, titles);
-        answer.body = record::to_json(json::BookPage{shown<shop::Book>(page.books), page.next});
+        const auto after = query.sort == Query::Sort::id ? PagePosition{.id = query.after}
+                                                         : PagePosition::parse(query.cursor, query.sort);
+        if (!after) return Errc::invalid_argument;
+        const FoundPage page = find_page(query, *after, state, index);
+        answer.body = page_json(page, query.sort);
         answer.tags = query.tags();
         add_tags(answer, page.books);
     } else if (query.shape == Query::Shape::books) {
@@ -157,11 +134,10 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
     return answer;
 }
 
-QueryService::QueryService(const NodeContext& context, CatalogReplica& replica,
-                           const storage::TextIndex& titles)
+QueryService::QueryService(const NodeContext& context, CatalogReplica& replica, const BookIndex& index)
     : scheduler_(context.scheduler),
       replica_(replica),
-      titles_(titles),
+      index_(index),
       turns_(context.executor, context.scheduler) {}
 
 boost::asio::awaitable<base::result<QueryAnswer>> QueryService::answer(Query query,
@@ -219,7 +195,7 @@ boost::asio::awaitable<base::result<std::string>> QueryService::read_description
 base::result<QueryAnswer> QueryService::answer_now(const Query& query, std::string_view description) const {
     // The contents of a quarantined replica may be wrong.
     if (replica_.phase() != replication::Phase::serving) return Errc::not_ready;
-    return answer_query(query, replica_.state(), titles_, replica_.applied(), description);
+    return answer_query(query, replica_.state(), index_, replica_.applied(), description);
 }
 
 http::Response resync_response(const http::Request& request, const shop::CatalogState& state) {

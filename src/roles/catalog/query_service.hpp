@@ -1,7 +1,8 @@
 #pragma once
 /// \file
 /// Reads of the catalogue at one replica.
-#include <memory>
+#include <string>
+#include <string_view>
 
 #include <boost/asio/awaitable.hpp>
 
@@ -9,38 +10,24 @@
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/request_scheduler.hpp>
 #include <bookstore/roles/protocol.hpp>
-#include <bookstore/storage/text_index.hpp>
 
+#include "roles/catalog/book_index.hpp"
 #include "roles/group_member.hpp"
 
 namespace bookstore::roles::catalog {
-
-/// Full-text index over the titles of a state. Thread: the loop.
-class TitleIndex final : public shop::InventoryObserver {
-public:
-    void book_added(const shop::StoredBook& book) override { text_.add(shop::number(book.id), book.title); }
-    void book_removed(const shop::StoredBook& book) override {
-        text_.remove(shop::number(book.id), book.title);
-    }
-    std::shared_ptr<void> inventory_cleared() override { return text_.clear(); }
-    const storage::TextIndex& text() const { return text_; }
-
-private:
-    storage::TextIndex text_;
-};
 
 /// The answer to `query` from `state`, read at `version`. Refused: invalid_argument for values that frontends
 /// reject, not_ready before the shop is open, too_large for a topic with more books than one message holds
 /// (clients can read them page by page). `description` is that of the book in a query for Shape::book.
 base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogState& state,
-                                       const storage::TextIndex& titles, std::uint64_t version,
+                                       const BookIndex& index, std::uint64_t version,
                                        std::string_view description = {});
 
 /// Executes queries in slices of the loop's time, because a search may take milliseconds: overloaded when too
 /// many wait. Queries for a single book do not wait for searches. Thread: the loop. References outlive this.
 class QueryService {
 public:
-    QueryService(const NodeContext& context, CatalogReplica& replica, const storage::TextIndex& titles);
+    QueryService(const NodeContext& context, CatalogReplica& replica, const BookIndex& index);
 
     /// Answers method::query. Waits a little for query.minimum_version. not_ready when this replica has not
     /// reached it, or does not serve.
@@ -58,7 +45,7 @@ private:
 
     base::Scheduler& scheduler_;
     CatalogReplica& replica_;
-    const storage::TextIndex& titles_;
+    const BookIndex& index_;
     http::RequestScheduler turns_;
 };
 

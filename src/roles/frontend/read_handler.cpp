@@ -9,6 +9,7 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/http/router.hpp>
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/loop.hpp>
 
@@ -53,6 +54,12 @@ http::Response failure_response(boost::system::error_code failure) {
     return http::problem_from(failure, "No catalog replica could answer in time.");
 }
 
+/// Without secret files everybody is an administrator, but not on the public listener.
+bool comes_from_staff(const http::Request& request, const http::Credentials& credentials) {
+    return http::administrator(credentials, request.headers) &&
+           !(request.is_public && credentials.administrators.empty());
+}
+
 } // namespace
 
 ReadHandler::ReadHandler(const NodeContext& context, LeasedCache& cache, LeaseRenewer& lease,
@@ -62,6 +69,8 @@ ReadHandler::ReadHandler(const NodeContext& context, LeasedCache& cache, LeaseRe
 awaitable<http::Response> ReadHandler::answer(ReadRequest parsed, http::Request request) {
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
     const Query& query = std::get<Query>(parsed);
+    if (query.unlisted && !comes_from_staff(request, context_.config.credentials))
+        co_return http::bearer(request.headers) ? http::credential_wrong() : http::credential_missing();
     const std::string key = query.cache_key();
     while (true) {
         // Check the lease after each wait: the process may have been paused.

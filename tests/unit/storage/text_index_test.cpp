@@ -1,6 +1,10 @@
 #include <bookstore/storage/text_index.hpp>
 
+#include <algorithm>
 #include <limits>
+#include <map>
+#include <random>
+#include <set>
 #include <string>
 
 #include <catch2/catch.hpp>
@@ -11,8 +15,48 @@ namespace {
 
 using Ids = std::vector<std::uint64_t>;
 
-struct Titles {
+using Direction = TextIndex::Direction;
+using Queries = std::set<std::string>;
+
+/// An index with its texts.
+struct Texts {
     TextIndex index;
+    std::map<std::uint64_t, std::string> texts;
+
+    void add(std::uint64_t id, const std::string& text) {
+        index.add(id, text);
+        texts[id] = text;
+    }
+    void remove(std::uint64_t id) {
+        index.remove(id, texts.at(id));
+        texts.erase(id);
+    }
+    Ids find(std::string_view words, std::uint64_t after, std::size_t limit,
+             Direction direction = Direction::rising) const {
+        const TextQuery query(words);
+        Ids ids;
+        index.find(query, after, direction, [&](std::uint64_t id, bool certain) {
+            if (certain || query.matches(texts.at(id))) ids.push_back(id);
+            return ids.size() < limit;
+        });
+        return ids;
+    }
+    /// The corrections that find other texts than `unwanted`.
+    Queries corrected(std::string_view words, std::uint64_t unwanted = 0) const {
+        const auto text_of = [&](std::uint64_t id) {
+            return id == unwanted ? std::nullopt : std::optional(texts.at(id));
+        };
+        Queries queries;
+        for (const TextIndex::Correction& correction : index.corrections(TextQuery(words), text_of)) {
+            CHECK(TextQuery(correction.words).matches(texts.at(correction.id)));
+            queries.insert(correction.words);
+        }
+        return queries;
+    }
+};
+
+struct Titles {
+    Texts index;
 
     Titles() {
         index.add(1, "How to get a good grade in 677 in 20 minutes a day");
@@ -39,13 +83,13 @@ TEST_CASE("every word must be there, in any order and case", "[storage][text]") 
 
 TEST_CASE("a text can be replaced", "[storage][text]") {
     Titles titles;
-    titles.index.remove(3, "Xen and the Art of Surviving Graduate School");
+    titles.index.remove(3);
     titles.index.add(3, "Zen and the well-known Art");
     CHECK(titles.find("graduate") == Ids{4});
     CHECK(titles.find("surviv").empty());
     CHECK(titles.find("art") == Ids{3});
     CHECK(titles.find("wellknown ze") == Ids{3});
-    titles.index.remove(3, "Zen and the well-known Art");
+    titles.index.remove(3);
     CHECK(titles.find("well").empty());
 }
 
@@ -101,7 +145,7 @@ TEST_CASE("nothing a user types is an operator or an error", "[storage][text]") 
 }
 
 TEST_CASE("C++ and C# are words of their own", "[storage][text]") {
-    TextIndex index;
+    Texts index;
     index.add(1, "Cooking for the Impatient Graduate Student");
     index.add(2, "Programming in C++");
     index.add(3, "C# in a Day");
@@ -123,7 +167,7 @@ TEST_CASE("C++ and C# are words of their own", "[storage][text]") {
 }
 
 TEST_CASE("a compound is found in one word, in several, and with other signs", "[storage][text]") {
-    TextIndex index;
+    Texts index;
     index.add(1, "The Gardener's Year");
     index.add(2, "The Gardener\u2019s Almanac");
     index.add(3, "Gardeners at Work");
@@ -170,7 +214,7 @@ TEST_CASE("a compound is found in one word, in several, and with other signs", "
 }
 
 TEST_CASE("titles are found without their accents and special letters", "[storage][text]") {
-    TextIndex index;
+    Texts index;
     std::uint64_t id = 0;
     const auto check = [&](const char* title, std::initializer_list<const char*> typed) {
         index.add(++id, title);
@@ -201,7 +245,7 @@ TEST_CASE("titles are found without their accents and special letters", "[storag
 }
 
 TEST_CASE("scripts without blanks are searched by any run of characters", "[storage][text]") {
-    TextIndex index;
+    Texts index;
     index.add(1, "\u767e\u5e74\u5b64\u72ec");                         // Chinese, four characters
     index.add(2, "\u5b64\u5c9b\u767e\u79d1");                         // has two of them, elsewhere
     index.add(3, "\u30cf\u30ea\u30fc\u30fb\u30dd\u30c3\u30bf\u30fc"); // Japanese, a name with a dot
@@ -222,33 +266,22 @@ TEST_CASE("scripts without blanks are searched by any run of characters", "[stor
 }
 
 TEST_CASE("pages continue after an id", "[storage][text]") {
-    TextIndex index;
+    Texts index;
     for (std::uint64_t id = 1; id <= 10; ++id)
         index.add(id * 10, "same title");
     CHECK(index.find("title", 0, 3) == Ids{10, 20, 30});
     CHECK(index.find("title", 30, 3) == Ids{40, 50, 60});
     CHECK(index.find("title", 95, 3) == Ids{100});
     CHECK(index.find("title", 100, 3).empty());
-    CHECK(index.find("title", 0, 0).empty());
+    CHECK(index.find("title", 0, 2, Direction::falling) == Ids{100, 90});
+    CHECK(index.find("title", 30, 3, Direction::falling) == Ids{20, 10});
     CHECK(index.find("title", std::numeric_limits<std::uint64_t>::max(), 3).empty());
     CHECK(index.find("title", 0, std::numeric_limits<std::size_t>::max()).size() == 10);
 }
 
-TEST_CASE("additions show at once, and clear takes all", "[storage][text]") {
-    TextIndex index;
-    CHECK(index.find("late", 0, 10).empty());
-    index.add(7, "late entry");
-    CHECK(index.find("late", 0, 10) == Ids{7});
-    index.clear();
-    CHECK(index.find("late", 0, 10).empty());
-    index.add(7, "another entry");
-    CHECK(index.find("entry", 0, 10) == Ids{7});
-    CHECK(index.find("late", 0, 10).empty());
-}
-
 TEST_CASE("a beginning finds the same however many words it stands for and letters it has",
           "[storage][text]") {
-    TextIndex index;
+    Texts index;
     const std::string stem = "\xc3\xa9tude"; // its e has two bytes and becomes one
     constexpr std::uint64_t words = 40;
     for (std::uint64_t id = 1; id <= words; ++id)
@@ -265,6 +298,118 @@ TEST_CASE("a beginning finds the same however many words it stands for and lette
     CHECK(index.find("etudeb21", 0, 100) == Ids{21});
     CHECK(index.find("etudez", 0, 100).empty());
     CHECK(index.find("etudeb missing", 0, 100).empty());
-    index.clear();
-    CHECK(index.find("etudeb", 0, 100).empty());
+}
+
+TEST_CASE("a beginning of thousands of words finds only those", "[storage][text]") {
+    Texts index;
+    index.add(1, "voluntary");
+    for (std::uint64_t id = 2; id <= 2'100; ++id)
+        index.add(id, "volume" + std::to_string(id));
+    CHECK(index.find("volum", 0, 2) == Ids{2, 3});
+    CHECK(index.find("volume20", 0, 3) == Ids{20, 200, 201});
+}
+
+TEST_CASE("a long query needs its frequent words, too", "[storage][text]") {
+    Texts index;
+    index.add(1, "one two three four");
+    index.add(2, "one two three four five");
+    index.add(3, "five");
+    index.add(4, "five");
+    CHECK(index.find("five four three two one", 0, 10) == Ids{2});
+}
+
+TEST_CASE("after any changes the index finds the texts that match", "[storage][text]") {
+    const auto seed = std::random_device()();
+    INFO("seed " << seed);
+    std::mt19937 random(seed);
+    const std::vector<std::string> words{
+        "a",       "an", "and",   "&",     "ant",         "anthem",  "anthems",      "c++",   ".net",
+        "o'brien", "o",  "brien", "1,000", "M\u00fcller", "mueller", "\u767e\u5e74", "\u5e74"};
+    const auto text = [&](std::size_t words_max) {
+        std::string made;
+        for (auto left = 1 + random() % words_max; left > 0; --left)
+            made += words[random() % words.size()] + ' ';
+        return made;
+    };
+    Texts index;
+    for (int step = 0; step < 1'500; ++step) {
+        const std::uint64_t id = 1 + random() % 60;
+        if (index.texts.contains(id)) index.remove(id);
+        if (random() % 4 != 0) index.add(id, text(8));
+        if (step % 5 != 0) continue;
+        const std::string typed = text(step % 2 == 0 ? 2 : 6);
+        const TextQuery query(typed);
+        Ids expected;
+        for (const auto& [number, candidate] : index.texts)
+            if (query.matches(candidate)) expected.push_back(number);
+        INFO(typed);
+        REQUIRE(index.find(typed, 0, 100) == expected);
+        std::reverse(expected.begin(), expected.end());
+        REQUIRE(index.find(typed, 0, 100, Direction::falling) == expected);
+    }
+}
+
+TEST_CASE("one or two wrong letters are corrected", "[storage][text]") {
+    const Titles titles;
+    const Texts& index = titles.index;
+    for (const char* typed : {"cookking", "coking", "cooling", "cokoing", "booking", "kuoking", "ocokign"}) {
+        INFO(typed);
+        CHECK(index.corrected(typed) == Queries{"cooking"});
+    }
+    CHECK(index.corrected("Gradute Shcool") == Queries{"graduate school"});
+    CHECK(index.corrected("gradute stu") == Queries{"graduate stu"});
+    CHECK(index.corrected("\u0432\u043e\u043d\u0430") == Queries{"\u0432\u043e\u0438\u043d\u0430"});
+    SECTION("a blank too few or too many") {
+        CHECK(index.corrected("graduateschool") == Queries{"graduate school"});
+        CHECK(index.corrected("impa tient student") == Queries{"impatient student"});
+    }
+    SECTION("but not three, two in a short word, or a number") {
+        CHECK(index.corrected("kuokink").empty());
+        CHECK(index.corrected("survivng gradute shcool").empty());
+        CHECK(index.corrected("rbgs").empty());
+        CHECK(index.corrected("678").empty());
+    }
+}
+
+TEST_CASE("a correction is the nearest one that finds a wanted text", "[storage][text]") {
+    Texts index;
+    index.add(1, "The Hobbit");
+    index.add(2, "The Power of Habit");
+    index.add(3, "Rabbit, Run");
+    index.add(4, "The Cat in the Hat");
+    CHECK(index.corrected("hobit") == Queries{"habit", "hobbit"});
+    CHECK(index.corrected("hobit power") == Queries{"habit power"});
+    CHECK(index.corrected("hobit", 2) == Queries{"hobbit"});
+    CHECK(index.corrected("hobbut") == Queries{"hobbit"});
+    index.add(5, "Fat");
+    CHECK(index.corrected("fat in the") == Queries{"cat in the"}); // each word is in some text
+    index.remove(1);
+    CHECK(index.corrected("hobit") == Queries{"habit"});
+}
+
+TEST_CASE("words of removed texts do not crowd out a correction", "[storage][text]") {
+    Texts index;
+    index.add(1, "zone");
+    for (std::uint64_t id = 2; id < 54; ++id)
+        index.add(id, std::string("qon") + static_cast<char>('a' + id % 26) + "e");
+    for (std::uint64_t id = 2; id < 54; ++id)
+        index.remove(id);
+    CHECK(index.corrected("qone") == Queries{"zone"});
+}
+
+TEST_CASE("a correction reads a sample of the texts, and leaves very long words", "[storage][text]") {
+    Texts index;
+    for (std::uint64_t id = 1; id <= 3'100; ++id)
+        index.add(id, "poems");
+    std::size_t asked = 0;
+    const auto none = [&](std::uint64_t) {
+        ++asked;
+        return std::optional<std::string>();
+    };
+    CHECK(index.index.corrections(TextQuery("pomes"), none).empty());
+    CHECK(asked == 2 * 3'000); // with one edit, and with two
+    CHECK(index.index.corrections(TextQuery("pomes"), [](std::uint64_t) { return "poems"; }).size() == 300);
+    index.add(4'000, std::string(40, 'a'));
+    CHECK(index.corrected("b" + std::string(39, 'a')).size() == 1);
+    CHECK(index.corrected("b" + std::string(40, 'a')).empty());
 }

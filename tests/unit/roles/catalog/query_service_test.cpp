@@ -22,7 +22,7 @@ protected:
         state_.apply(shop::CatalogCommand{shop::LoadCatalog{0, true, std::move(books)}});
     }
     base::result<QueryAnswer> ask(const Query& query) const {
-        return answer_query(query, state_, titles_.text(), 42);
+        return answer_query(query, state_, index_, 42);
     }
     base::result<QueryAnswer> one(Shape shape, std::uint64_t item) const {
         Query query;
@@ -50,8 +50,8 @@ protected:
         return record::to_json(json::BookPage{books, next});
     }
 
-    TitleIndex titles_;
-    shop::CatalogState state_{&titles_};
+    BookIndex index_;
+    shop::CatalogState state_{&index_};
 };
 
 TEST_CASE_METHOD(QueryTest, "before the shop is open nothing is answered", "[roles][query]") {
@@ -142,6 +142,27 @@ TEST_CASE_METHOD(QueryTest, "titles are searched, within a topic or without", "[
     CHECK(ask(query)->body == page_json({}, std::nullopt));
     query.topic = "ds";
     CHECK(ask(query)->body == page_json({5}, std::nullopt));
+}
+
+TEST_CASE_METHOD(QueryTest, "a sorted page has a cursor and its correction, and depends on all new books",
+                 "[roles][query]") {
+    open();
+    Query query = page(1);
+    query.sort = Query::Sort::relevance;
+    query.words = "gradaute";
+    query.topic = "gs";
+    const auto first = ask(query);
+    REQUIRE(first);
+    CHECK(first->tags == Tags{"new", "item/4"});
+    const auto body = boost::json::parse(first->body);
+    CHECK(body.at("corrected") == "graduate");
+    const std::string first_key = query.cache_key();
+    query.cursor = std::string_view(body.at("next").as_string());
+    CHECK(query.cache_key() != first_key);
+    CHECK(ask(query)->body == record::to_json(json::SortedPage{
+                                  {state_.find(shop::ItemId{3})->book()}, std::nullopt, "graduate"}));
+    query.cursor = "3";
+    CHECK(ask(query).error() == Errc::invalid_argument);
 }
 
 TEST_CASE_METHOD(QueryTest, "a page may be short and still have a next one", "[roles][query]") {

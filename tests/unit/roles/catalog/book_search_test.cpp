@@ -1,0 +1,289 @@
+#include "roles/catalog/book_search.hpp"
+
+#include <algorithm>
+#include <random>
+
+#include <catch2/catch.hpp>
+
+#include <bookstore/roles/json.hpp>
+
+namespace bookstore::roles::catalog {
+namespace {
+
+using ItemNumbers = std::vector<std::uint64_t>;
+using Sort = Query::Sort;
+
+Query page_query(Sort sort, std::optional<std::string> words = {}, std::uint64_t limit = 100) {
+    Query query;
+    query.shape = Query::Shape::page;
+    query.sort = sort;
+    query.words = std::move(words);
+    query.limit = limit;
+    return query;
+}
+
+ItemNumbers numbers_of(const FoundPage& page) {
+    ItemNumbers numbers;
+    for (const shop::StoredBook* book : page.books)
+        numbers.push_back(shop::number(book->id));
+    return numbers;
+}
+
+class SearchTest {
+protected:
+    shop::Book& add(std::string title, std::vector<std::string> authors = {}) {
+        shop::Book& book = books_.emplace_back(
+            shop::Book{shop::ItemId{books_.size() + 1}, std::move(title), "novels", 1, 1});
+        book.authors = std::move(authors);
+        return book;
+    }
+    void open() {
+        state_.apply(shop::CatalogCommand{shop::LoadCatalog{0, true, books_}});
+        REQUIRE(state_.size() == books_.size());
+    }
+    void edit(std::uint64_t id, const std::vector<std::string>& members, const auto& set) {
+        shop::EditBook command{shop::ItemId{id}, {{}, members}};
+        set(command.patch.values);
+        REQUIRE(std::holds_alternative<shop::Updated>(state_.apply(shop::CatalogCommand{command})));
+    }
+    FoundPage page(const Query& query, const PagePosition& after = {}) const {
+        return find_page(query, after, state_, index_);
+    }
+    ItemNumbers best(const std::string& words) const {
+        return numbers_of(page(page_query(Sort::relevance, words)));
+    }
+    /// The books of all pages. Each position passes through its text.
+    ItemNumbers all(const Query& query) const {
+        ItemNumbers numbers;
+        for (PagePosition after;;) {
+            const FoundPage found = page(query, after);
+            REQUIRE(found.books.size() <= query.limit);
+            std::ranges::copy(numbers_of(found), std::back_inserter(numbers));
+            if (!found.next) return numbers;
+            REQUIRE(*found.next != after);
+            after = PagePosition::parse(found.next->cursor(query.sort), query.sort).value_or(PagePosition{});
+            REQUIRE(after == *found.next);
+        }
+    }
+    /// The same from `books_`, without any index.
+    ItemNumbers expected(const Query& query) const {
+        const storage::TextQuery words(query.words.value_or(""));
+        std::vector<PagePosition> positions;
+        for (const shop::Book& book : books_)
+            if (book.listed != query.unlisted && book.topic == query.topic.value_or(book.topic) &&
+                book.stock >= (query.in_stock ? 1 : 0) &&
+                book.stock <= query.stock_max.value_or(book.stock) &&
+                (!query.words || words.matches(book.title)))
+                positions.push_back(position_of(shop::StoredBook::of(book), query.sort));
+        std::ranges::sort(positions);
+        if (query.sort == Sort::newest) std::ranges::reverse(positions);
+        ItemNumbers numbers;
+        for (const PagePosition& position : positions)
+            numbers.push_back(position.id);
+        return numbers;
+    }
+    void check_all_orders(Query query) const {
+        for (const Sort sort : {Sort::id, Sort::relevance, Sort::title, Sort::price, Sort::newest}) {
+            INFO("sort " << static_cast<int>(sort));
+            query.sort = sort;
+            ItemNumbers found = all(query);
+            if (sort == Sort::relevance) std::ranges::sort(found);
+            REQUIRE(found == expected(query));
+        }
+    }
+
+    std::vector<shop::Book> books_;
+    BookIndex index_;
+    shop::CatalogState state_{&index_};
+};
+
+TEST_CASE_METHOD(SearchTest, "a search finds titles, authors and ISBNs", "[roles][search]") {
+    add("Emma", {"Jane Austen"}).isbn = "9780131103627";
+    add("Jane Eyre", {"Charlotte Bront\u00eb"});
+    shop::Book& signed_copy = add("Emma", {"Jane Austen"});
+    signed_copy.isbn = "9780131103627";
+    signed_copy.variant = "signed";
+    signed_copy.publisher = "Murray";
+    open();
+    CHECK(all(page_query(Sort::id, "jane")) == ItemNumbers{1, 2, 3});
+    CHECK(all(page_query(Sort::id, "bronte eyre")) == ItemNumbers{2});
+    CHECK(all(page_query(Sort::id, "murray")).empty());
+    for (const char* isbn : {"9780131103627", "978-0-13-110362-7", "0-13-110362-8"}) {
+        CHECK(all(page_query(Sort::relevance, isbn, 1)) == ItemNumbers{1, 3});
+        CHECK(all(page_query(Sort::newest, isbn, 1)) == ItemNumbers{3, 1});
+    }
+    CHECK(best("9780131103628").empty());
+    CHECK(best("?!").empty());
+}
+
+TEST_CASE_METHOD(SearchTest, "relevance puts the exact title first", "[roles][search]") {
+    for (const char* title : {"Cooking in Italy", "Italy", "Just Do It", "It Happened One Night", "The It",
+                              "It: A Novel", "I.T.", "It"})
+        add(title);
+    open();
+    CHECK(best("it") == ItemNumbers{8, 7, 6, 5, 4, 3, 2, 1});
+    CHECK(all(page_query(Sort::relevance, "it", 3)) == best("it"));
+}
+
+TEST_CASE_METHOD(SearchTest, "the exact title is first among more matches than are ranked",
+                 "[roles][search]") {
+    for (std::size_t i = 0; i < books_ranked_max + 10; ++i)
+        add("Tales of the Sea");
+    add("Sea Stories");
+    add("The Sea");
+    add("Sea");
+    open();
+    const ItemNumbers found = all(page_query(Sort::relevance, "sea", 335));
+    ItemNumbers wanted{books_.size(), books_.size() - 1, books_.size() - 2};
+    for (std::uint64_t id = 1; id <= books_ranked_max + 10; ++id)
+        wanted.push_back(id);
+    CHECK(found == wanted);
+}
+
+TEST_CASE_METHOD(SearchTest, "a query without results is corrected", "[roles][search]") {
+    add("The Power of Habit").topic = "advice";
+    add("The Annotated Hobbit");
+    add("The Hobbit", {"J.R.R. Tolkien"});
+    open();
+    Query query = page_query(Sort::relevance, "Hobit", 1);
+    CHECK(page(query).corrected == "hobbit");
+    CHECK(all(query) == ItemNumbers{3, 2});
+    CHECK(page(page_query(Sort::relevance, "tolkein hobbit")).corrected == "tolkien hobbit");
+    CHECK(page(page_query(Sort::relevance, "habit")).corrected.empty());
+    CHECK(page(page_query(Sort::relevance, "submarine")).corrected.empty());
+    CHECK(all(page_query(Sort::id, "hobit")).empty());
+    query.topic = "advice";
+    CHECK(page(query).corrected == "habit");
+}
+
+TEST_CASE_METHOD(SearchTest, "searches and orders follow corrections", "[roles][search]") {
+    add("Emma").cost = 300;
+    add("Dracula").cost = 200;
+    add("Persuasoin").cost = 100;
+    open();
+    edit(3, {"title", "authors", "cost"}, [](shop::BookEdit& book) {
+        book.title = "A Persuasion";
+        book.authors = {"Jane Austen"};
+        book.cost = 250;
+    });
+    CHECK(best("austen") == ItemNumbers{3});
+    CHECK(page(page_query(Sort::relevance, "persuasoin")).corrected == "persuasion");
+    CHECK(all(page_query(Sort::title)) == ItemNumbers{3, 2, 1});
+    CHECK(all(page_query(Sort::price)) == ItemNumbers{2, 3, 1});
+    state_.apply(shop::CatalogCommand{shop::Update{shop::ItemId{1}, {}, 5}});
+    CHECK(all(page_query(Sort::price)) == ItemNumbers{1, 2, 3});
+
+    edit(2, {"listed"}, [](shop::BookEdit& book) { book.listed = false; });
+    CHECK(all(page_query(Sort::newest)) == ItemNumbers{3, 1});
+    CHECK(best("dracula").empty());
+    CHECK(page(page_query(Sort::relevance, "drakula")).corrected.empty());
+    Query unlisted = page_query(Sort::relevance, "drakula");
+    unlisted.unlisted = true;
+    CHECK(all(unlisted) == ItemNumbers{2});
+
+    state_.clear();
+    CHECK(all(page_query(Sort::title)).empty());
+    CHECK(best("emma").empty());
+}
+
+TEST_CASE_METHOD(SearchTest, "titles are sorted without regard to case, accents and signs",
+                 "[roles][search]") {
+    const std::string series = "The Chronicles of Barsetshire: ";
+    for (const std::string& title :
+         {std::string("zoo"), std::string("\u00c9mile"), std::string("\"Eve\""), std::string("Adam Bede"),
+          std::string("Adams"), series + "Warden", series + "Doctor Thorne", std::string(500, 'x')})
+        add(title);
+    open();
+    CHECK(all(page_query(Sort::title, {}, 1)) == ItemNumbers{4, 5, 2, 3, 7, 6, 8, 1});
+}
+
+TEST_CASE_METHOD(SearchTest, "all filters and orders combine", "[roles][search]") {
+    const auto seed = std::random_device()();
+    INFO("seed " << seed);
+    std::mt19937 random(seed);
+    const std::vector<std::string> words{"red", "reed", "river", "Road", "encyclopaedia"};
+    for (int i = 0; i < 300; ++i) {
+        shop::Book& book = add(words[random() % 5] + " " + words[random() % 5] + " " + words[random() % 5]);
+        book.topic = random() % 2 == 0 ? "novels" : "poems";
+        book.cost = static_cast<std::int64_t>(random() % 9);
+        book.stock = static_cast<std::int64_t>(random() % 4);
+        book.listed = random() % 2 == 0;
+    }
+    open();
+    for (unsigned options = 0; options < 32; ++options) {
+        INFO("options " << options);
+        Query query = page_query(Sort::id, {}, 7);
+        if ((options & 1U) != 0) query.words = "re";
+        if ((options & 2U) != 0) query.topic = "poems";
+        if ((options & 4U) != 0) query.stock_max = 2;
+        query.in_stock = (options & 8U) != 0;
+        query.unlisted = (options & 16U) != 0;
+        check_all_orders(query);
+    }
+}
+
+TEST_CASE_METHOD(SearchTest, "searches and topics too large to sort whole lose no book", "[roles][search]") {
+    for (std::int64_t i = 0; i < static_cast<std::int64_t>(books_sorted_max) + 200; ++i) {
+        shop::Book& book = add((i % 100 == 0 ? "rare " : "common ") + std::to_string(i * 7919 % 10'007));
+        book.cost = i * 31 % 500;
+        book.stock = i % 10 == 3 ? 1 : 0;
+        if (i % 200 == 3) book.topic = "poems";
+    }
+    open();
+    Query query = page_query(Sort::id, "common", 600);
+    query.in_stock = true;
+    for (const char* topic : {"novels", "poems"}) {
+        query.topic = topic;
+        check_all_orders(query);
+    }
+}
+
+TEST_CASE("a page ends when it has examined too many books", "[roles][search]") {
+    // The index alone: a state of this size would only make the test slow.
+    std::vector<shop::StoredBook> books(books_examined_max + 1);
+    BookIndex index;
+    for (std::size_t i = 0; i < books.size(); ++i) {
+        books[i].id = shop::ItemId{i + 1};
+        index.book_added(books[i]);
+    }
+    books.back().stock = 1;
+    const shop::CatalogState state;
+    Query query = page_query(Sort::id);
+    query.in_stock = true;
+    const FoundPage first = find_page(query, {}, state, index);
+    CHECK(first.books.empty());
+    CHECK(first.next == PagePosition{0, "", books_examined_max});
+    CHECK(numbers_of(find_page(query, first.next.value_or(PagePosition{}), state, index)) ==
+          ItemNumbers{books.size()});
+}
+
+TEST_CASE_METHOD(SearchTest, "a page of very large books is cut short", "[roles][search]") {
+    for (int i = 0; i < 1'000; ++i)
+        add(std::string(500, '"'), std::vector<std::string>(19, std::string(100, '"')));
+    open();
+    const Query query = page_query(Sort::id, {}, 1'000);
+    json::BookPage shown;
+    const FoundPage first = page(query);
+    for (const shop::StoredBook* book : first.books)
+        shown.books.push_back(book->book());
+    CHECK(shown.books.size() < 1'000);
+    CHECK(record::to_json(shown).size() <= page_bytes_max);
+    CHECK(all(query).size() == 1'000);
+}
+
+TEST_CASE("only a cursor of the same order is accepted", "[roles][search]") {
+    const PagePosition position{0, "emma", 7};
+    const std::string cursor = position.cursor(Sort::title);
+    CHECK(PagePosition::parse(cursor, Sort::title) == position);
+    CHECK_FALSE(PagePosition::parse(cursor, Sort::price));
+    for (const std::string& bad :
+         {std::string("7"), std::string("2-0-7"), std::string("2-0-0-"), std::string("2-1-7-"),
+          std::string("2-0-x-"), std::string("2-0-99999999999999999999-"), cursor + "6", cursor + "zz",
+          cursor + std::string(400, '6')}) {
+        INFO(bad);
+        CHECK_FALSE(PagePosition::parse(bad, Sort::title));
+    }
+}
+
+} // namespace
+} // namespace bookstore::roles::catalog
