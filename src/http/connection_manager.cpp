@@ -212,6 +212,12 @@ void ConnectionManager::remove(UnsentResponse& response) {
     if (unsent_responses_.erase(&response) == 1) unsent_bytes_ -= response.bytes;
 }
 
+bool ConnectionManager::add_upload(std::size_t bytes) {
+    if (uploads_bytes_ > 0 && uploads_bytes_ + bytes > limits.uploads_bytes_max) return false;
+    uploads_bytes_ += bytes;
+    return true;
+}
+
 void ConnectionManager::check_deadlines() {
     check_timer_.reset();
     metrics.flush();

@@ -136,6 +136,10 @@ public:
     /// Does nothing for one that was cut off.
     void remove(UnsentResponse& response);
 
+    /// Counts a request's body for Limits::uploads_bytes_max. False when it does not fit.
+    bool add_upload(std::size_t bytes);
+    void remove_upload(std::size_t bytes) { uploads_bytes_ -= bytes; }
+
     /// See Server::drain().
     void drain();
     void resume();
@@ -176,6 +180,7 @@ private:
     std::unordered_set<Session*> parked_, between_polls_; ///< those that have a place for long polls
     std::unordered_set<UnsentResponse*> unsent_responses_;
     std::size_t unsent_bytes_ = 0; ///< of unsent_responses_
+    std::size_t uploads_bytes_ = 0;
     std::unique_ptr<base::Timer> check_timer_;
     std::unique_ptr<base::Timer> idle_timer_; ///< while draining
     base::Duration check_period_;

@@ -134,7 +134,7 @@ private:
 constexpr CharSet target_chars([](char c) { return c > ' ' && c < '\x7f' && c != '%' && c != '#'; });
 constexpr CharSet value_chars([](char c) { return (c >= ' ' && c < '\x7f') || c == '\t'; });
 
-/// Fields that no handler reads.
+/// Fields that no handler reads. Cookie counts only beside Authorization, which this parser does not take.
 constexpr auto ignored_fields = std::to_array<std::string_view>({
     "Accept",
     "Accept-Language",
@@ -379,7 +379,11 @@ private:
 
 class RequestMessage final : public MessageParser<true> {
 public:
-    using MessageParser::MessageParser;
+    /// `own_limit` outlives the message.
+    RequestMessage(ParserLimits limits, const RequestParser::BodyLimit& own_limit)
+        : MessageParser(limits), body_bytes_max_(limits.body_bytes_max), own_limit_(own_limit) {
+        body_limit(boost::none); // until limit_body()
+    }
 
     Request request;
     int hosts = 0;
@@ -407,7 +411,24 @@ private:
     void on_header_impl(error_code& ec) override {
         // RFC 9112, section 3.2: exactly one Host in HTTP/1.1.
         if (hosts > 1 || (hosts == 0 && !version_1_0)) ec = beast::error::bad_field;
+        if (!ec && !limit_body()) ec = beast::error::body_limit;
     }
+    /// False when the body is refused.
+    bool limit_body() {
+        const std::uint64_t length = content_length().value_or(0);
+        if (own_limit_ && (chunked() || length > body_bytes_max_)) {
+            request.headers = headers;
+            const auto limit = own_limit_(request, chunked() ? std::nullopt : std::optional(length));
+            if (!limit) return false;
+            body_bytes_max_ = std::max(body_bytes_max_, *limit);
+            if (length <= *limit) body.reserve(static_cast<std::size_t>(length));
+        }
+        body_limit(body_bytes_max_);
+        return length <= body_bytes_max_;
+    }
+
+    std::size_t body_bytes_max_;
+    const RequestParser::BodyLimit& own_limit_;
 };
 
 class ResponseMessage final : public MessageParser<false> {
@@ -429,19 +450,22 @@ private:
 
 struct RequestParser::Impl {
     ParserLimits limits;
+    BodyLimit body_limit;
     std::optional<RequestMessage> message;
     error_code failure;
     bool consumed = false; ///< a part of this request
     bool is_head = false;
 };
 
-RequestParser::RequestParser(ParserLimits limits) : impl_(std::make_unique<Impl>(Impl{limits, {}, {}})) {
+RequestParser::RequestParser(ParserLimits limits, BodyLimit body_limit) : impl_(std::make_unique<Impl>()) {
+    impl_->limits = limits;
+    impl_->body_limit = std::move(body_limit);
     start();
 }
 RequestParser::~RequestParser() = default;
 
 void RequestParser::start() {
-    impl_->message.emplace(impl_->limits);
+    impl_->message.emplace(impl_->limits, impl_->body_limit);
     impl_->consumed = impl_->is_head = false;
 }
 

@@ -4,6 +4,8 @@
 /// which are nearly all, out of the buffer in one pass; RequestParser, on top of Beast's parser, takes
 /// everything else.
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -46,7 +48,13 @@ enum class ParseState { need_more, done, failed };
 /// not consumed again, with more behind it.
 class RequestParser {
 public:
-    explicit RequestParser(ParserLimits limits);
+    /// Called after the header of a request whose body is longer than ParserLimits::body_bytes_max, or is
+    /// chunked and has no `length`. Returns the limit for this body, 0 for the usual one, or nothing to
+    /// refuse the body.
+    using BodyLimit =
+        std::function<std::optional<std::size_t>(Request& head, std::optional<std::uint64_t> length)>;
+
+    explicit RequestParser(ParserLimits limits, BodyLimit body_limit = {});
     ~RequestParser();
 
     /// Forgets everything and begins a message.

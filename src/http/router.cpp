@@ -8,6 +8,7 @@
 #include <openssl/crypto.h>
 
 #include "http/parser.hpp"
+#include "http/token_guard.hpp"
 #include "http/wire.hpp"
 #include <bookstore/base/log.hpp>
 #include <bookstore/http/problem.hpp>
@@ -258,6 +259,10 @@ Router::Router(std::vector<Route> routes, Credentials credentials) : credentials
     exact_count_ = static_cast<std::size_t>(first - routes_.begin());
 }
 
+void Router::limit_wrong_tokens(base::Scheduler& scheduler) {
+    guard_ = std::make_shared<TokenGuard>(scheduler);
+}
+
 const Router::Entry* Router::find(Request& request) const {
     for (std::size_t at = 0; at < routes_.size(); ++at) {
         const auto& route = routes_[at].route;
@@ -333,7 +338,28 @@ std::optional<Response> Router::refuse(const Entry& entry, const Request& reques
     return std::nullopt;
 }
 
+Router::BodyAllowance Router::allow_body(Request& head) const {
+    const Entry* found = find(head);
+    if (found == nullptr || found->route.body_bytes_max == 0) return {};
+    if (auto refusal = guard_ ? guard_->check(credentials_, head) : std::nullopt)
+        return {0, std::move(refusal)};
+    if (!admits(found->route, head))
+        return {0, bearer(head.headers) ? credential_wrong() : credential_missing()};
+    return {found->route.body_bytes_max};
+}
+
 void Router::handle(Request& request, Responder responder) const {
+    // Before any route: open ones accept tokens, too, and their answers tell whether a token is right.
+    if (guard_) {
+        if (auto refusal = guard_->check(credentials_, request))
+            return std::move(responder).send(std::move(*refusal));
+        if (auto cookie = guard_->new_cookie(credentials_, request)) {
+            responder = std::move(responder).edited_by([cookie = std::move(*cookie)](Response& response) {
+                const bool may_be_cached = response.header("Cache-Control").has_value();
+                if (!may_be_cached) response.with("Set-Cookie", cookie);
+            });
+        }
+    }
     const Entry* found = find(request);
     if (found == nullptr) return std::move(responder).send(not_served(request));
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));

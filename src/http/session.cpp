@@ -46,13 +46,19 @@ bool is_broken(error_code ec) {
     return ec && ec != asio::error::would_block;
 }
 
+/// Assigning an empty string would keep the memory.
+void free_memory(std::string& text) {
+    std::string().swap(text);
+}
+
 } // namespace
 
 Session::Session(net::Stream stream, std::shared_ptr<ConnectionManager> manager, bool in_reserve)
     : manager_(std::move(manager)),
       stream_(std::move(stream)),
       in_reserve_(in_reserve),
-      parser_({manager_->limits.header_bytes_max, manager_->limits.body_bytes_max}) {
+      parser_({manager_->limits.header_bytes_max, manager_->limits.body_bytes_max},
+              std::bind_front(&Session::limit_body, this)) {
     error_code ignored; // a socket that is dead already fails its first read
     stream_.socket().non_blocking(true, ignored);
     stream_.socket().set_option(tcp::no_delay(true), ignored);
@@ -63,6 +69,7 @@ Session::Session(net::Stream stream, std::shared_ptr<ConnectionManager> manager,
 }
 
 Session::~Session() {
+    manager_->remove_upload(upload_bytes_);
     manager_->remove(*this);
 }
 
@@ -143,6 +150,7 @@ bool Session::serve_fast(const FastRequest& fast) {
     }
     if (!flush()) return false;
     fast.copy_to(request_);
+    request_.client.clear();
     used_ += fast.bytes;
     options_ = {};
     // A POST takes little time here: its work is done by other processes. A GET that is not cached may take
@@ -161,10 +169,12 @@ bool Session::parse() {
     if (state == ParseState::done) {
         parsing_ = false;
         request_ = parser_.take();
+        name_client(request_);
         options_ = {parser_.keep_alive(), parser_.is_http_1_0(), parser_.is_upgrade()};
         return begin_request();
     }
     if (state == ParseState::failed) {
+        if (body_refusal_) return reject(*body_refusal_, Rejection::body_bytes);
         const int status = parser_.failure_status();
         const auto why = status == 431   ? Rejection::header_bytes
                          : status == 413 ? Rejection::body_bytes
@@ -181,9 +191,39 @@ bool Session::parse() {
     return receive();
 }
 
+std::optional<std::size_t> Session::limit_body(Request& head, std::optional<std::uint64_t> length) {
+    if (in_reserve_) return 0;
+    name_client(head);
+    auto [bytes_max, refusal] = manager_->router.allow_body(head);
+    body_refusal_ = std::move(refusal);
+    if (body_refusal_) return std::nullopt;
+    if (bytes_max <= manager_->limits.body_bytes_max) return 0;
+    may_upload_ = true;
+    const std::uint64_t bytes = length.value_or(bytes_max);
+    if (bytes > bytes_max) {
+        body_refusal_ =
+            problem(413, "The request's body is longer than " + std::to_string(bytes_max) + " bytes.");
+    } else if (!manager_->add_upload(bytes)) {
+        body_refusal_ = problem(503, "Too many uploads at once; try again later.").with("Retry-After", "1");
+    } else {
+        upload_bytes_ = bytes;
+        return bytes_max;
+    }
+    return std::nullopt;
+}
+
+void Session::name_client(Request& request) {
+    if (!request.header("Authorization")) return;
+    error_code gone;
+    const auto peer = stream_.socket().remote_endpoint(gone);
+    if (!gone) request.client = peer.address().to_string();
+}
+
 /// The header is complete and the body is not. Sends 100 Continue if the client waits for it.
 bool Session::begin_body() {
-    enter(Phase::body, manager_->limits.body_time);
+    const auto& limits = manager_->limits;
+    enter(Phase::body,
+          limits.body_time + base::seconds(static_cast<std::int64_t>(upload_bytes_ / limits.write_rate_min)));
     if (!parser_.expects_continue() || filled_ > used_) return true;
     static constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
     error_code ec;
@@ -430,10 +470,12 @@ bool Session::written() {
     else
         manager_->metrics.answered(std::exchange(status_, 0),
                                    long_poll_ ? std::nullopt : std::optional(took));
-    if (out_.capacity() > kept_out_bytes_max) out_ = std::string();
-    if (request_.body.capacity() > kept_body_bytes_max) request_.body = std::string();
+    if (out_.capacity() > kept_out_bytes_max) free_memory(out_);
+    if (request_.body.capacity() > kept_body_bytes_max) free_memory(request_.body);
+    manager_->remove_upload(std::exchange(upload_bytes_, 0));
+    may_upload_ = false;
     out_.clear();
-    if (!body_.empty()) body_ = std::string();
+    if (!body_.empty()) free_memory(body_);
     sent_ = 0;
     to_head_ = long_poll_ = false;
     held_.reset();
@@ -469,10 +511,13 @@ bool Session::reject(const Response& response, Rejection why) {
 /// Reads what the client still sends, for a while: closing with unread bytes resets the connection, and the
 /// reset may overtake the response.
 void Session::drain_input() {
-    enter(Phase::draining_input, manager_->draining() ? discarding_time_draining : discarding_time);
+    // Browsers read the response only when they have sent their whole file.
+    const base::Duration time = may_upload_ ? manager_->limits.body_time : discarding_time;
+    enter(Phase::draining_input, manager_->draining() ? discarding_time_draining : time);
+    manager_->remove_upload(std::exchange(upload_bytes_, 0));
     error_code failed;
     stream_.shutdown_send(failed);
-    if (!failed) discard_input(discarded_bytes_max);
+    if (!failed) discard_input(may_upload_ ? SIZE_MAX : discarded_bytes_max);
 }
 
 void Session::discard_input(std::size_t bytes_max) {

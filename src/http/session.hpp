@@ -77,6 +77,9 @@ private:
     bool yield();
     bool reject(const Response& response, Rejection why);
 
+    /// See RequestParser::BodyLimit.
+    std::optional<std::size_t> limit_body(Request& head, std::optional<std::uint64_t> length);
+    void name_client(Request& request);
     void on_received(error_code ec, std::size_t bytes);
     void on_expired();
     bool make_room();
@@ -103,7 +106,10 @@ private:
     std::size_t used_ = 0;
     std::size_t filled_ = 0;
     RequestParser parser_;
-    bool parsing_ = false; ///< `parser_` has the beginning of a request
+    bool parsing_ = false;                 ///< `parser_` has the beginning of a request
+    std::optional<Response> body_refusal_; ///< of limit_body()
+    std::size_t upload_bytes_ = 0; ///< counted for Limits::uploads_bytes_max until the response is written
+    bool may_upload_ = false;      ///< the request has the credential of a route with a body limit of its own
 
     Request request_; ///< the one being handled; kept for its memory
     ConnectionOptions options_;

@@ -73,15 +73,16 @@ http::Limits within_descriptors(const cluster::Config& config) {
     const rlim_t needed = descriptors_reserved + servers * (limits.closing_max + limits.reserve_max);
     const rlim_t available = limit.rlim_cur > needed + servers ? limit.rlim_cur - needed : servers;
 
-    // The public listener has no long polls.
+    // Only the staff's routes have long polls.
+    const rlim_t polled = config.public_office ? servers : 1;
     const rlim_t left = available - std::min<rlim_t>(available, servers * limits.connections_max);
-    const rlim_t readers = std::max(left, std::min(long_polls_min, available / 8));
+    const rlim_t readers = std::max(left, std::min(long_polls_min, available / 8)) / polled;
     if (readers < limits.long_polls_max) {
         base::log::warning("the limit of open files is low: fewer readers may wait for the journal",
                            {{"files", limit.rlim_cur}, {"readers", readers}});
         limits.long_polls_max = readers;
     }
-    const rlim_t room = (available - limits.long_polls_max) / servers;
+    const rlim_t room = (available - polled * limits.long_polls_max) / servers;
     if (room >= limits.connections_max) return limits;
     base::log::warning("the limit of open files is low: fewer connections are served",
                        {{"files", limit.rlim_cur}, {"connections", room}});
@@ -222,13 +223,14 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       nodes_(roles::make_nodes(context(), roles::open_files_in(directory, *scheduler_),
                                roles::http_probe(client_, config_.credentials.cluster))),
       router_(routes(), config_.credentials),
-      public_router_(http::public_routes(routes()), {}),
+      public_router_(http::public_routes(routes(), config_.public_office), config_.credentials),
       server_(loop_, *scheduler_, router_, config_.http, metrics_),
       public_server_(loop_, *scheduler_, public_router_, config_.http, metrics_),
       signals_(loop_, SIGTERM, SIGINT, SIGHUP),
       reload_socket_(loop_, *scheduler_, [this] { return reload(); }),
       systemd_(*scheduler_) {
     set_limits();
+    if (config_.public_office) public_router_.limit_wrong_tokens(*scheduler_);
     metrics_.gauge("process_start_time_seconds", "When this process was started.")
         .Set(base::unix_seconds(scheduler_->wall_now()));
     transport_.attach(server_);
@@ -374,6 +376,7 @@ void Process::apply(cluster::Config config, Certificates certificates) {
 
     config_.credentials = std::move(config.credentials);
     router_.set_credentials(config_.credentials);
+    public_router_.set_credentials(config_.credentials);
     transport_.set_credential(config_.credentials.cluster);
     transport_.attach(server_);
 
