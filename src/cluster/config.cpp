@@ -219,6 +219,10 @@ void check_public_certificate(const Config& config, const AsWritten& as_written)
 void check(const Config& config, const AsWritten& as_written, bool place_given) {
     check_replicas(config, as_written);
     if (const auto address = reachable_address(config)) require_credentials(config, *address);
+    if (config.public_office && config.credentials.administrators.empty())
+        throw ConfigError(
+            as_written("frontend.public-office") +
+            ": allowed is no without cluster.admin-secret-file, or anybody could change the shop");
     check_times(config, as_written);
     check_tls(config, as_written);
     check_public_certificate(config, as_written);

@@ -117,6 +117,22 @@ void set_allowed_origins(Config& config, const std::vector<std::string>& values)
     if (std::count(values.begin(), values.end(), "*") > 0) config.allowed_origins = {"*"};
 }
 
+/// They become part of a content security policy, in which other characters have a meaning.
+void set_cover_origins(Config& config, const std::vector<std::string>& values) {
+    constexpr std::size_t origins_max = 20, origin_bytes_max = 100; // proxies limit the size of headers
+    config.cover_origins.clear();
+    if (values == std::vector<std::string>{""}) return;
+    if (values.size() > origins_max) throw std::invalid_argument(values.back());
+    for (const std::string& value : values) {
+        const std::string origin = parse_origin(value);
+        if (!(origin.starts_with("https://") || origin.starts_with("http://")) ||
+            origin.size() > origin_bytes_max ||
+            origin.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-:/") != std::string::npos)
+            throw std::invalid_argument(value);
+        config.cover_origins.push_back(origin);
+    }
+}
+
 template <bool Config::* member>
 void set_flag(Config& config, const std::string& text) {
     if (text != "yes" && text != "no") throw std::invalid_argument(text);
@@ -215,10 +231,19 @@ const std::array keys{
         &set_file<&Config::public_cert_file>},
     Key{"frontend", "public-key-file", "FILE", "", "", {}, "the name of a PEM file",
         "The private key of that certificate, without a passphrase.", &set_file<&Config::public_key_file>},
+    Key{"frontend", "public-office", "yes|no", "no", "", {}, "yes or no",
+        "Whether the public listener also serves the back office and the staff's routes, with a limit on wrong tokens. "
+        "It needs cluster.admin-secret-file.", &set_flag<&Config::public_office>},
     Key{"frontend", "allowed-origins", "ORIGINS", "", "", {},
         "* or at most 100 origins as browsers send them, SCHEME://HOST[:PORT] without a path, e.g. https://shop.example",
         "Web pages of these origins may read and buy from their scripts (CORS); *: all web pages. Without it: none.",
         &set_allowed_origins},
+    Key{"frontend", "cover-origins", "ORIGINS", "", "", {},
+        "at most 20 origins, http://HOST[:PORT] or https://HOST[:PORT] without a path, e.g. https://covers.example",
+        "The web pages show covers from these origins. Without it: none; they draw a cover.", &set_cover_origins},
+    Key{"frontend", "upload-mb", "MB", "16", "MiB", {1, 1'024}, "",
+        "Largest file of books that the staff may upload (POST /v1/book-files); beyond it 413.",
+        [](Config& c, uint64_t v) { c.upload_bytes_max = v * mebibyte; }},
     Key{"frontend", "get-buy", "yes|no", "yes", "", {}, "yes or no",
         "Whether GET /buy buys, as the original's clients expect. no: only POST /buy does, and GET gets 405.",
         &set_flag<&Config::get_buy>},
@@ -347,6 +372,9 @@ const std::array keys{
         "The currency of all prices on the web page. Costs are in its smallest unit.", &set_currency},
     Key{"shop", "locale", "TAG", "en-US", "", {}, "a language tag of BCP 47, e.g. en-GB, de-DE or fr",
         "The language of the shop's web page, and how it writes prices and dates.", &set_locale},
+    Key{"shop", "start-empty", "yes|no", "no", "", {}, "yes or no",
+        "Whether a new shop without a catalog-file opens without books. no: with the seven books of the original.",
+        &set_flag<&Config::empty_catalog>},
 
     Key{"unsafe", "no-cache", "WORDS", "", "", {}, unsafe_allowed,
         "Unsafe. Given as \"for-measurement-only\", frontends cache nothing.", &set_no_cache},

@@ -31,6 +31,7 @@ shop::CatalogFile open_rows(const std::filesystem::path& file, std::string_view 
     shop::CatalogFileOptions options;
     options.first_id = 1;
     options.decimals = base::decimals_of(currency);
+    options.currency = currency;
     try {
         return {shop::open_file(file), options};
     } catch (const shop::CatalogFileError& e) {
@@ -47,12 +48,13 @@ void require_known_columns(const std::string& file, const shop::CatalogFile& row
 
 } // namespace
 
-CatalogLoader::CatalogLoader(const std::filesystem::path& file, std::string_view currency) : file_(file) {
-    if (file_.empty()) {
+CatalogLoader::CatalogLoader(const std::filesystem::path& file, std::string_view currency, bool start_empty)
+    : file_(file) {
+    if (!file_.empty()) {
+        rows_.emplace(open_rows(file, currency));
+    } else if (!start_empty) {
         defaults_ = shop::default_catalog();
         std::reverse(defaults_.begin(), defaults_.end());
-    } else {
-        rows_.emplace(open_rows(file, currency));
     }
 }
 
@@ -60,7 +62,7 @@ std::optional<shop::LoadCatalog> CatalogLoader::next() {
     if (finished_) return std::nullopt;
     if (number_ == 0) {
         ahead_ = read_book();
-        if (!ahead_) reject(file_, "there is no book in it");
+        if (!ahead_ && rows_) reject(file_, "there is no book in it");
     }
     shop::LoadCatalog part;
     part.part = number_++;
@@ -90,6 +92,10 @@ std::optional<shop::Book> CatalogLoader::read_book() {
     if (!row->problems.empty())
         reject(file_, to_string(row->problems.front()) +
                           "; `bookstorectl import --dry-run --first-id=1 FILE` lists all problems");
+    const shop::Book& book = row->book;
+    if (!book.isbn.empty() && !editions_.insert(book.isbn + book.variant).second)
+        reject(file_, "line " + std::to_string(row->line) + ": an earlier book has the ISBN " + book.isbn +
+                          ", too; remove one, or give them different variants");
     return std::move(row->book);
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include <bookstore/import/catalog_file.hpp>
@@ -18,9 +19,9 @@ namespace bookstore::roles::catalog {
 /// plus 1.
 class CatalogLoader {
 public:
-    /// An empty `file` stands for the default catalogue. Prices are in `currency`. Throws std::runtime_error
-    /// for an invalid file.
-    CatalogLoader(const std::filesystem::path& file, std::string_view currency);
+    /// An empty `file` stands for the default catalogue, or with `start_empty` for one without books. Prices
+    /// are in `currency`. Throws std::runtime_error for an invalid file.
+    CatalogLoader(const std::filesystem::path& file, std::string_view currency, bool start_empty = false);
 
     /// The next part; nothing after the last. Throws std::runtime_error "FILE: line N: problem" for an
     /// invalid row, and for a file without books.
@@ -33,8 +34,9 @@ private:
 
     std::string file_;
     std::optional<shop::CatalogFile> rows_;
-    std::vector<shop::Book> defaults_; ///< of the default catalogue, in reverse
-    std::optional<shop::Book> ahead_;  ///< read already, to know whether a part is the last
+    std::vector<shop::Book> defaults_;         ///< of the default catalogue, in reverse
+    std::optional<shop::Book> ahead_;          ///< read already, to know whether a part is the last
+    std::unordered_set<std::string> editions_; ///< ISBN and variant of the books so far
     std::uint64_t number_ = 0;
     bool finished_ = false;
 };

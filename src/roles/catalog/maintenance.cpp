@@ -15,6 +15,7 @@ namespace {
 constexpr base::Duration interval = base::seconds(1);
 constexpr base::Duration interval_until_open = base::milliseconds(20);
 constexpr base::Duration proposal_time = base::seconds(5);
+constexpr base::Duration level_time = base::seconds(3); ///< for a new group to raise its feature level
 constexpr base::Duration key_age_interval_min = base::seconds(10);
 constexpr std::size_t keys_per_command = 1'000; ///< more would delay other commands
 
@@ -112,13 +113,32 @@ boost::asio::awaitable<void> CatalogMaintenance::load_catalog() {
 
 /// Loaded parts cannot be taken back, and the correction of a later row could move books between parts.
 boost::asio::awaitable<bool> CatalogMaintenance::check_file() {
+    std::uint64_t level = 1;
     try {
         CatalogLoader loader(context_.config.catalog_file, context_.config.currency);
-        while (active() && loader.next())
+        for (auto part = loader.next(); part && active(); part = loader.next()) {
+            const std::string command = encode(shop::CatalogCommand(std::move(*part)));
+            level = std::max(level, replica_.state().feature_level_of(command).value_or(level));
             co_await net::sleep_until(context_.scheduler, context_.scheduler.now());
+        }
     } catch (const std::exception& failure) {
         set_problem(failure.what());
         co_return false;
+    }
+    co_return co_await wait_for_level(level);
+}
+
+boost::asio::awaitable<bool> CatalogMaintenance::wait_for_level(std::uint64_t level) {
+    const base::TimePoint deadline = context_.scheduler.now() + level_time;
+    while (active() && replica_.feature_level() < level) {
+        if (context_.scheduler.now() >= deadline) {
+            set_problem(context_.config.catalog_file.string() +
+                        ": details of books, such as authors, need feature level " + std::to_string(level) +
+                        ", but the shop uses level " + std::to_string(replica_.feature_level()) +
+                        "; start and upgrade all processes, and raise consensus.feature-level-max");
+            co_return false;
+        }
+        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + interval_until_open);
     }
     co_return true;
 }
@@ -126,7 +146,8 @@ boost::asio::awaitable<bool> CatalogMaintenance::check_file() {
 shop::LoadCatalog CatalogMaintenance::read_part(std::uint64_t number) {
     // A leader that was deposed and elected again may have read further than the shop has applied.
     if (!loader_ || loader_->next_number() > number)
-        loader_ = std::make_unique<CatalogLoader>(context_.config.catalog_file, context_.config.currency);
+        loader_ = std::make_unique<CatalogLoader>(context_.config.catalog_file, context_.config.currency,
+                                                  context_.config.empty_catalog);
     for (auto part = loader_->next(); part; part = loader_->next())
         if (part->part == number) return std::move(*part);
     throw std::runtime_error(

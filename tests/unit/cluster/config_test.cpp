@@ -63,6 +63,9 @@ TEST_CASE("the table's defaults are those of the structures", "[cluster][config]
     CHECK(read_in.shop_name == built_in.shop_name);
     CHECK(read_in.currency == built_in.currency);
     CHECK(read_in.locale == built_in.locale);
+    CHECK(read_in.empty_catalog == built_in.empty_catalog);
+    CHECK(read_in.public_office == built_in.public_office);
+    CHECK(read_in.upload_bytes_max == built_in.upload_bytes_max);
 }
 
 TEST_CASE("the command line wins over the environment, and that over the file", "[cluster][config]") {
@@ -287,6 +290,26 @@ TEST_CASE("allowed origins are written as browsers send them", "[cluster][config
         many += ",http://a:" + std::to_string(n + 1);
     CHECK_THAT(complaint_with({"--frontend.allowed-origins=" + many}),
                Catch::Contains("at most 100 origins"));
+}
+
+TEST_CASE("origins of covers cannot add anything else to a content security policy", "[cluster][config]") {
+    const TemporaryFile file(one_host +
+                             "[frontend]\ncover-origins = https://Covers.example:443, http://a:81\n");
+    CHECK(read({"--role=frontend", "--id=0", "--config=" + file.name()}).cover_origins ==
+          std::vector<std::string>{"https://covers.example", "http://a:81"});
+    std::string many = "http://a";
+    for (int n = 0; n < 20; ++n)
+        many += ",http://a:" + std::to_string(n + 1);
+    for (const std::string& wrong :
+         std::vector<std::string>{"*", "https://a;script-src", "https://a'", "data://a", "https://a/b",
+                                  "https://" + std::string(100, 'a'), many})
+        CHECK_THAT(complaint_with({"--frontend.cover-origins=" + wrong}),
+                   Catch::Contains("at most 20 origins"));
+}
+
+TEST_CASE("a public back office needs an administrator", "[cluster][config]") {
+    CHECK_THAT(complaint_with({"--frontend.public-office=yes"}),
+               Catch::Contains("allowed is no without cluster.admin-secret-file"));
 }
 
 TEST_CASE("the shop's page has a name, a currency and a language", "[cluster][config]") {

@@ -57,6 +57,21 @@ TEST_CASE("without a file the shop opens with the default catalogue", "[roles][c
     CHECK_FALSE(loader.next());
 }
 
+TEST_CASE("a shop that starts empty opens without books, unless it has a file", "[roles][catalog_loader]") {
+    const auto stock = CatalogLoader({}, "USD", true).next();
+    REQUIRE(stock);
+    CHECK(stock->last);
+    CHECK(stock->books.empty());
+    const CatalogFile file(book("a"));
+    CHECK(CatalogLoader(file.path(), "USD", true).next().value().books.size() == 1);
+}
+
+TEST_CASE("a first catalogue with one edition twice is refused", "[roles][catalog_loader]") {
+    check_rejected("title,topic,price,isbn,variant\nKim,a,1,0141183632,\nKim,a,1,0141183632,signed\n"
+                   "Emma,a,1,9780141183633,\n",
+                   "line 4");
+}
+
 TEST_CASE("a book without an id gets the one after the highest before it", "[roles][catalog_loader]") {
     const CatalogFile file(book("a") + "\n  \r\n" + book("b", 10) + book("c") + book("d", 3) + book("e"));
     CatalogLoader loader(file.path(), "USD");
