@@ -122,8 +122,9 @@ std::vector<http::Route> FrontendNode::routes() {
         // /v1.
         {Verb::get, "/v1/shop",
          [&config = context_.config](Request) {
-             return http::json_response(record::to_json(json::Shop{
-                 config.shop_name, config.currency, base::decimals_of(config.currency), config.locale}));
+             return http::json_response(record::to_json(json::Shop{config.shop_name, config.currency,
+                                                                   base::decimals_of(config.currency),
+                                                                   config.locale, config.cover_origins}));
          }},
         {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed",
          read(&parse_books)},
@@ -156,7 +157,7 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/openapi.json",
          [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
     };
-    for (http::Route& route : frontend::web_routes(context_.config)) {
+    for (http::Route& route : frontend::web_routes(context_, reads_)) {
         route.pattern += "?*"; // other sites add parameters to their links
         routes.push_back(std::move(route));
     }

@@ -1,14 +1,17 @@
 #pragma once
 /// \file
-/// The shop at / and the console at /ui, from files inside the program. Their sources are in src/web.
+/// The shop at /, the back office at /office and the console at /ui, from files inside the program. Their
+/// sources are in src/web.
 #include <vector>
 
-#include <bookstore/cluster/config.hpp>
 #include <bookstore/http/router.hpp>
+#include <bookstore/roles/node.hpp>
+
+#include "roles/frontend/read_handler.hpp"
 
 namespace bookstore::roles::frontend {
 
-/// The routes own what they serve.
-std::vector<http::Route> web_routes(const cluster::Config& config);
+/// `reads` outlives the routes. It supplies the book for the head of /?book=N.
+std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads);
 
 } // namespace bookstore::roles::frontend
