@@ -1,22 +1,16 @@
 """The pages behind a proxy, which serves them under a path, shares their origin with other programs, and sometimes
 answers in place of the shop."""
-import json
 import unittest
 import uuid
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
-from proxy import Held, Proxy, lost, page
+from proxy import Held, Proxy, lost, page, problem
 from support.shop import TIMEOUT_S, UNHURRIED, Shop, wait_until
 
 BOOKS = [{'id': 1, 'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 1000},
          {'id': 2, 'title': 'Moss', 'topic': 'Garden', 'cost': 200, 'stock': 1000}]
 LINE = {'item': 1, 'title': 'Salt', 'cost': 1300, 'quantity': 1}
-BUY, SAVE, COPIES = '.summary button', '.stock button', '.stock [name=copies]'
-
-
-def problem(status, kind='about:blank'):
-    document = {'type': kind, 'title': 'No', 'status': status, 'detail': 'Not this time.'}
-    return page(status, json.dumps(document), 'application/problem+json')
+BUY = '.summary button'
 
 
 class BehindProxy(unittest.TestCase):
@@ -45,10 +39,6 @@ class BehindProxy(unittest.TestCase):
         self.browser.find('h1', 'Thank you for your order')
         self.assertEqual((-1, 1), (self.stock_change(), len(set(self.proxy.keys))))
 
-    def open_console(self):
-        self.browser.open('/books/ui')
-        self.browser.click('summary')
-
     # Paths
 
     def test_shop_and_console_work_under_a_path(self):
@@ -63,15 +53,16 @@ class BehindProxy(unittest.TestCase):
         self.assertEqual(self.proxy.page + '/books/', browser.driver.current_url)
         self.assertEqual(1, browser.run('return document.fonts.load("500 1em Newsreader").then(all => all.length)'))
 
-        self.open_console()
+        browser.open('/books/ui')
+        browser.click('summary')
         browser.find('h1', 'All is well')
-        browser.type(COPIES, '3\n')
-        browser.find('.stock .good', 'Saved.')
         browser.type('.find input', f'{browser.stored("orders", "/books/")[0]["order"]}\n')
         browser.find('.order', '1 × Salt')
-        browser.click('.top a', 'Shop')
+        browser.click('.top a', 'Back office')
+        browser.find('.books', 'Salt')
+        browser.click('.leave a', 'Web shop')
         browser.find('.book-title', 'Salt')
-        self.assertEqual((2, []), (self.stock_change(), browser.errors()))
+        self.assertEqual((-1, []), (self.stock_change(), browser.errors()))
 
     # Storage
 
@@ -196,56 +187,6 @@ class BehindProxy(unittest.TestCase):
         self.browser.run('history.pushState(null, "", "?book=2"); dispatchEvent(new PopStateEvent("popstate"))')
         self.browser.find('h1', 'Moss')
         self.assertEqual([], self.browser.errors(EXPECTED_FAILURES))
-
-    # Changes in the console
-
-    def test_a_change_under_way_is_not_sent_again(self):
-        browser, held = self.browser, Held()
-        self.addCleanup(held.release)
-        self.proxy.faults['PATCH'].append(held)
-        self.open_console()
-        browser.type(COPIES, '10')
-        browser.run('arguments[0].click(); arguments[0].click()', browser.find(SAVE))
-        self.assertTrue(held.arrived.wait(TIMEOUT_S))
-        browser.click(SAVE)
-        browser.find(COPIES).send_keys('\n')
-        for words, shown in (('moss', 'Moss'), ('salt', 'Salt')):       # the form goes and comes back
-            browser.type('.tools [type=search]', words)
-            wait_until(lambda: [e.text.split()[0] for e in browser.all('.stock .title')] == [shown], what='the search')
-        browser.click(SAVE)
-        held.release()
-        browser.find('.stock .good', 'Saved.')
-        browser.click(SAVE)
-        self.assertEqual((10, 1), (self.stock_change(), len(set(self.proxy.keys))))
-
-        browser.type(COPIES, '10\n')        # a second delivery of the same size
-        browser.find('.stock .good', 'Saved.')
-        self.assertEqual(20, self.stock_change())
-
-    def test_a_change_without_an_answer_is_repeated_with_its_key(self):
-        browser = self.browser
-        self.proxy.faults['PATCH'].extend([lost, page(404), page(200), page(200, '{}', 'application/json'), page(403),
-                                           problem(401)])
-        self.open_console()
-        browser.type(COPIES, '10\n')
-        browser.find('.stock .bad', 'The shop has not answered. The change may have been made.')
-        self.assertTrue(browser.find(COPIES).get_property('readOnly'))
-        browser.click(SAVE)
-        browser.find('.stock .bad', 'Not this time. The change may have been made.')
-        browser.click(SAVE)
-        browser.find('.stock .good', 'Saved.')
-        self.assertEqual((10, 1), (self.stock_change(), len(set(self.proxy.keys))))
-
-    def test_a_change_that_the_shop_has_forgotten_is_not_repeated(self):
-        browser = self.browser
-        self.proxy.faults['PATCH'].extend([lost, problem(401)])
-        self.open_console()
-        browser.type(COPIES, '10\n')
-        browser.find('.stock .bad', 'The change may have been made.')
-        browser.run('const now = Date.now; Date.now = () => now() + 24 * 3600 * 1000')
-        browser.click(SAVE)
-        browser.find('.stock .bad', 'The shop no longer knows this change.')
-        self.assertEqual(2, len(self.proxy.keys))
 
 
 if __name__ == '__main__':

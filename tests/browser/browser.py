@@ -91,7 +91,7 @@ class Browser:
     def forget(self):
         """Leaves the page, and empties the storage of the origin and the list of errors."""
         self.open('/healthz')
-        self.run('localStorage.clear()')
+        self.run('localStorage.clear(); sessionStorage.clear()')
         self.errors()
 
     def stored(self, name, path='/'):

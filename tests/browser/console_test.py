@@ -1,4 +1,4 @@
-"""The console at /ui: says whether all is well, what happened, and lets an administrator change books."""
+"""The console at /ui: says whether all is well, what happened, and lets an administrator look up orders."""
 import re
 import unittest
 from pathlib import Path
@@ -39,30 +39,17 @@ class Console(unittest.TestCase):
         browser.find('h1', 'All is well')
         self.assertEqual([], browser.errors())
 
-    def test_an_administrator_changes_a_book(self):
+    def test_an_administrator_looks_up_an_order(self):
         browser = self.browser
         token = re.sub('^Bearer ', '', self.shop.administrator['Authorization'])
-        browser.click('summary', 'Administration')
-        browser.find('.tools [type=search]').send_keys('marmalade')
-        wait_until(lambda: len(browser.all('.stock li')) == 1, what='the search')
-        row = browser.find('.stock li', 'The Patient Marmalade')
-        self.assertIn('26 in stock', row.text)
-
-        browser.find('.stock [name=copies]').send_keys('4')
-        browser.find('.stock [name=price]').send_keys('16.25')
-        browser.click('.stock button')
-        browser.find('.stock .bad', 'This request needs a credential')
+        browser.click('summary', 'Orders')
+        browser.find('.find input').send_keys(str(self.shop.bought((22, 2))['order']))
+        browser.click('.find button')
+        browser.find('.lookup .bad')
         browser.find('[type=password]').send_keys(token)
-        browser.click('.stock button')
-        browser.find('.stock .good', 'Saved.')
-        book = self.shop.get('/v1/books/22').json()
-        self.assertEqual((30, 1625), (book['stock'], book['cost']))
-        self.assertNotIn(token, browser.run('return JSON.stringify([localStorage, sessionStorage, document.cookie])'))
-
-        number = self.shop.bought((22, 2))['order']
-        browser.find('.find input').send_keys(str(number))
         browser.click('.find button')
         browser.find('.order', '2 × The Patient Marmalade')
+        self.assertNotIn(token, browser.run('return JSON.stringify([localStorage, sessionStorage, document.cookie])'))
         self.assertEqual([], browser.errors(EXPECTED_FAILURES))
 
     def test_a_frontend_that_is_away(self):

@@ -1,4 +1,4 @@
-"""What both pages owe to every browser: accessibility, a strict content security policy, few bytes, and caching."""
+"""What all pages owe to every browser: accessibility, a strict content security policy, few bytes, and caching."""
 import gzip
 import re
 import unittest
@@ -27,8 +27,8 @@ class Pages(unittest.TestCase):
         page = self.shop.get('/')
         self.assertEqual('no-cache', page.headers['Cache-Control'])
         self.assertEqual(304, self.shop.get('/', headers={'If-None-Match': page.headers['ETag']}).status)
-        assets = self.assets('/') + self.assets('/ui')
-        self.assertEqual(6, len(assets))
+        assets = self.assets('/') + self.assets('/ui') + self.assets('/office')
+        self.assertEqual(9, len(assets))
         for asset in assets:
             plain = self.shop.get(asset)
             self.assertEqual((200, 'public, max-age=31536000, immutable'), (plain.status, plain.headers['Cache-Control']))
@@ -43,10 +43,10 @@ class Pages(unittest.TestCase):
 
     def test_the_first_view_is_small(self):
         require_browser()
-        for path in ('/', '/ui'):
+        for path in ('/', '/ui', '/office'):
             with self.subTest(path=path), Browser(self.page) as browser:
                 browser.open(path)
-                browser.find('h1' if path == '/ui' else '.book')
+                browser.find('.book' if path == '/' else 'h1')
                 sizes = browser.run('return performance.getEntriesByType("resource").concat(performance.getEntriesByType("navigation"))'
                                     '.map(entry => [entry.name, entry.transferSize])')
                 self.assertGreater(len(sizes), 3)
@@ -54,13 +54,13 @@ class Pages(unittest.TestCase):
 
     def test_the_content_security_policy(self):
         require_browser()
-        for path in ('/', '/ui'):
+        for path in ('/', '/ui', '/office'):
             policy = self.shop.get(path).headers['Content-Security-Policy']
             self.assertIn("default-src 'none'", policy)
             self.assertNotIn('unsafe', policy)
             with Browser(self.page) as browser:
                 browser.open(path)
-                browser.find('h1' if path == '/ui' else '.book')
+                browser.find('.book' if path == '/' else 'h1')
                 self.assertEqual([], browser.errors())      # it forbids nothing that the page needs
                 browser.run('const script = document.createElement("script"); script.textContent = "window.foreign = 1"; document.body.append(script);')
                 self.assertIsNone(browser.run('return window.foreign'))
@@ -85,7 +85,8 @@ class Pages(unittest.TestCase):
         for dark in (False, True):
             with Browser(self.page, dark=dark) as browser:
                 for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),
-                                    ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes')):
+                                    ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office', '.books'),
+                                    ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'), ('/office?upload', '.drop')):
                     with self.subTest(path=path, dark=dark):
                         browser.open(path)
                         browser.run('localStorage.cart = arguments[0]', CART)
@@ -93,7 +94,7 @@ class Pages(unittest.TestCase):
                         browser.find(shown)
                         if path == '/ui':
                             browser.click('summary')
-                            browser.find('.stock li')
+                            browser.find('.find')
                         browser.run(axe)
                         found = browser.driver.execute_async_script('axe.run().then(arguments[0])')
                         self.assertEqual([], [(v['id'], [n['html'] for n in v['nodes']]) for v in found['violations']])

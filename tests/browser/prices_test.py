@@ -100,25 +100,25 @@ class Currencies(unittest.TestCase):
     def setUpClass(cls):
         cls.browser = cls.enterClassContext(Browser(''))
 
-    def check(self, currency, locale, shown, accepted, refused, in_console=None):
-        """`shown` is how the pages write the cost 1500. Returns the shop, with the first book in the console."""
+    def check(self, currency, locale, shown, accepted, refused):
+        """`shown` is how the pages write the cost 1500. Returns the shop, with the first book in the back office."""
         browser, shop = self.browser, self.enterContext(new_shop(f'[shop]\ncurrency = {currency}\nlocale = {locale}\n'))
         shop.start()
         browser.page = f'http://{shop.frontend().address}'
         browser.open('/?book=1')
         self.assertEqual(shown, browser.find('.price').text)
-        browser.open('/ui')
-        browser.click('summary')
-        self.assertIn(in_console or shown, browser.find('.stock li', 'Salt').text.splitlines())
+        browser.open('/office')
+        browser.find('.books td', shown)
+        browser.open('/office?book=1')
         for text in refused:
             with self.subTest(refused=text):
-                browser.type('.stock [name=price]', text + '\n')
-                browser.find('.stock .bad', f'“{text}”')
+                browser.type('[name=cost]', text + '\n')
+                browser.find('.invalid', text)
         self.assertEqual(1500, shop.get('/v1/books/1').json()['cost'])
         for text, cost in accepted.items():
             with self.subTest(accepted=text):
-                browser.type('.stock [name=price]', text + '\n')
-                browser.find('.stock .good', 'Saved.')
+                browser.type('[name=cost]', text + '\n')
+                browser.find('.save-bar [role=status]')
                 self.assertEqual(cost, shop.get('/v1/books/1').json()['cost'])
         return shop
 
@@ -127,18 +127,21 @@ class Currencies(unittest.TestCase):
         refused = ('1,250', '1.250', '1,250.00', '1 250', '1.0051', '1e3', '-1', '$5', '100000000.01')
         browser, shop = self.browser, self.check('USD', 'en-US', '$15.00', accepted, refused)
         for text in ('1,5', '1.000', '1e3', '10000000001'):
-            browser.type('.stock [name=copies]', text + '\n')
-            browser.find('.stock .bad', f'“{text}” is not a number of copies')
-        for text, stock in (('+5', 105), ('-7', 98)):
-            browser.type('.stock [name=copies]', text + '\n')
-            browser.find('.stock li', f'{stock} in stock')
+            browser.type('[name=copies]', text)
+            browser.click('button', '+ Add')
+            browser.find('.invalid', f'“{text}” is not a number of copies')
+        for button, text, stock in (('+ Add', '5', 105), ('Take out', '7', 98)):
+            browser.type('[name=copies]', text)
+            browser.click('button', button)
+            browser.find('.figure', f'{stock} copies')
         self.assertEqual(98, shop.get('/v1/books/1').json()['stock'])
 
     def test_yen_have_no_decimals(self):
         self.check('JPY', 'en-US', '¥1,500', {'1600': 1600, '1700.00': 1700}, ('1,500', '1.000', '12.5'))
 
     def test_forints_have_two_decimals_although_browsers_show_none(self):
-        self.check('HUF', 'de-DE', '15,00 HUF', {'4990': 499_000, '12,50': 1250}, ('4.990', '1.250,00'), 'HUF 15.00')
+        self.check('HUF', 'de-DE', '15,00 HUF', {'4990': 499_000, '12,50': 1250}, ('4.990', '1.250,00'))
+        self.browser.find('.save-bar', 'Gespeichert.')
 
     def test_iraqi_dinars_have_three_decimals_although_browsers_show_none(self):
         self.check('IQD', 'en-US', 'IQD 1.500', {'1,250': 1250, '2.5': 2500, '3': 3000}, ('1.2345',))

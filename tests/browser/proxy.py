@@ -1,6 +1,7 @@
 """A reverse proxy that serves shops under paths, and that loses, holds or replaces answers on request."""
 import collections
 import http.server
+import json
 import threading
 
 from support.http import request
@@ -12,6 +13,12 @@ HOP_BY_HOP = ('connection', 'content-length', 'date', 'keep-alive')
 def page(status, body='<h1>A page of the proxy</h1>', content_type='text/html'):
     """A fault: the proxy answers by itself."""
     return lambda forward: (status, {'Content-Type': content_type}, body.encode())
+
+
+def problem(status, kind='about:blank'):
+    """A fault: the proxy answers with a problem document, as the shop does."""
+    document = {'type': kind, 'title': 'No', 'status': status, 'detail': 'Not this time.'}
+    return page(status, json.dumps(document), 'application/problem+json')
 
 
 def lost(forward):

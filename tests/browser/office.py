@@ -1,0 +1,54 @@
+"""A browser at the back office, used as the staff uses it."""
+from browser import Browser
+from support.shop import wait_until
+
+
+def isbn(number):
+    """An ISBN-13 with the right check digit."""
+    digits = f'9786{number:08}'
+    return digits + str(-sum(int(digit) * (3 if index % 2 else 1) for index, digit in enumerate(digits)) % 10)
+
+
+class Office(Browser):
+    """`page` is the address of a shop, with its path but without the last slash."""
+
+    def sign_in(self, token):
+        self.type('#token', token + '\n')
+        self.find('.office nav')
+
+    def go(self, label):
+        self.click('.office nav a', label)
+
+    def open_book(self, item):
+        self.open(f'/office?book={item}')
+        self.find('.movements tbody tr')
+
+    def fill(self, **texts):
+        for name, text in texts.items():
+            self.type(f'[name={name}]', text)
+
+    def value(self, name):
+        return self.find(f'[name={name}]').get_property('value')
+
+    def scan(self, *codes):
+        """Types as a scanner does: without a pause, into whatever has the focus."""
+        self.driver.switch_to.active_element.send_keys(''.join(f'{code}\n' for code in codes))
+
+    def wait_lines(self, expected):
+        """Waits until the scanned list has these (first line of text, copies), the latest first."""
+        script = '''return [...document.querySelectorAll('.scanned li')].map(
+            line => [line.querySelector('a, strong, p').textContent, Number(line.querySelector('input').value)])'''
+        wait_until(lambda: [tuple(line) for line in self.run(script)] == expected, what=f'the lines {expected}')
+
+    def upload(self, file):
+        self.go('Upload')
+        self.find('.drop').find_element('css selector', 'input').send_keys(str(file))
+
+    def counts(self):
+        """The preview's numbers of new, different, same and refused rows."""
+        self.find('.counts')
+        return [int(figure.text.replace(',', '')) for figure in self.all('.counts .figure')]
+
+    def double_click(self, selector, text):
+        script = 'for (const detail of [1, 1, 2]) arguments[0].dispatchEvent(new MouseEvent("click", {detail}))'
+        self.run(script, self.find(selector, text))

@@ -1,0 +1,336 @@
+"""The back office at /office, behind a proxy that serves it under a path: a working day, and days that go wrong."""
+import itertools
+import tempfile
+import unittest
+from pathlib import Path
+
+from browser import EXPECTED_FAILURES, require_browser
+from office import Office, isbn
+from proxy import Held, Proxy, lost, page, problem
+from support.shop import TIMEOUT_S, UNHURRIED, Shop, wait_until
+
+SAVE = '.save-bar .main'
+BOOK = '.summary .main'
+isbns = map(isbn, itertools.count(1000))
+
+
+class BackOffice(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        require_browser()
+        books = [{'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 10}]
+        settings = UNHURRIED + '[frontend]\nupload-mb = 2\n'
+        cls.shop = cls.enterClassContext(Shop(3, 1, 1, books=books, credentials=True, settings=settings))
+        cls.shop.start()
+        cls.token = cls.shop.administrator['Authorization'].split()[1]
+        cls.proxy = cls.enterClassContext(Proxy({'/books/': cls.shop.frontend().address}))
+        cls.office = cls.enterClassContext(Office(cls.proxy.page + '/books'))
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+
+    def setUp(self):
+        self.proxy.faults.clear()
+        self.office.forget()
+        self.office.open('/office')
+        self.office.sign_in(self.token)
+        self.proxy.keys.clear()
+
+    def tearDown(self):
+        self.assertEqual([], self.office.errors(EXPECTED_FAILURES))
+
+    def staff(self, method, target, *body):
+        """The JSON of a request, which is repeated with its key while the shop has no leader."""
+        headers = {**self.shop.administrator, 'Idempotency-Key': next(isbns)}
+
+        def decided():
+            answer = getattr(self.shop, method)(target, *body, headers=headers)
+            return answer if answer.status != 503 else None
+        answer = wait_until(decided, what=f'an answer to {target}')
+        self.assertLess(answer.status, 300, answer.text)
+        return answer.json()
+
+    def add(self, title, **members):
+        book = {'title': title, 'topic': 'Sea', 'cost': 900, 'stock': 10, 'isbn': next(isbns), **members}
+        return self.staff('post', '/v1/books', book)
+
+    def now(self, book):
+        return self.staff('get', f'/v1/books/{book["id"]}')
+
+    def by_isbn(self, *codes):
+        return self.staff('get', '/v1/books?isbn=' + ','.join(codes))['books']
+
+    def upload(self, text, encoding='utf-8'):
+        file = self.folder / 'list.csv'
+        file.write_text(text, encoding=encoding)
+        self.office.upload(file)
+
+    def hold(self, method):
+        held = Held()
+        self.addCleanup(held.release)
+        self.proxy.faults[method].append(held)
+        return held
+
+    def test_a_working_day(self):
+        office, shop = self.office, self.shop
+        codes = [isbn(number) for number in range(1, 21)]
+        titles = [f'Almanac {number}' for number in range(1, 20)] + ['The Hobit']
+        rows = [f'{title},{code},12.50,2\n' for title, code in zip(titles, codes)]
+        self.upload('Title,ISBN,Price,Stock\n' + ''.join(rows))
+        office.type('[name=topic]', 'Tales, old and new\n')
+        self.assertEqual([20, 0, 0, 0], office.counts())
+        self.assertEqual([], self.by_isbn(*codes))
+        office.double_click('.confirm button', 'Save 20 books')
+        office.find('.notice', 'New books: 20.')
+
+        office.go('Books')
+        office.type('[type=search]', 'hobit')
+        wait_until(lambda: len(office.all('.books tbody tr')) == 1, what='the search')
+        office.click('.books a', 'The Hobit')
+        office.fill(title='The Hobbit', authors='J. R. R. Tolkien')
+        office.click(SAVE)
+        office.find('h1', 'The Hobbit')
+
+        # One leader dies during the scans. The next dies after it has booked them, and its answer is lost.
+        office.go('Delivery')
+        office.scan(*codes[:10])
+        first = shop.wait_leader('catalog')
+        first.kill()
+        office.scan(*codes[10:])
+        office.find('.summary', '20 copies')
+        shop.restart('catalog', first.id)
+        second = shop.wait_leader('catalog')
+        self.proxy.faults['POST'].append(lambda forward: lost(lambda: (forward(), second.kill())))
+        office.fill(note='4711')
+        office.click(BOOK, 'Book the delivery')
+        office.find('.notice', 'The delivery is booked: 20 copies of 20 books.')
+        self.assertFalse(second.running())
+        shop.restart('catalog', second.id)
+
+        office.go('Count')
+        office.scan(codes[0], codes[1], codes[1])
+        office.wait_lines([('Almanac 2', 2), ('Almanac 1', 1)])
+        office.click(BOOK, 'Save the count')
+        office.find('.notice', 'The count is saved: 3 copies of 2 books.')
+
+        office.go('Running out')
+        office.click('.books a', 'Almanac 1')
+        office.find('.movements tbody tr', 'Count')
+        movements = [[cell.text.split('\n')[0] for cell in row.find_elements('css selector', 'td')]
+                     for row in office.all('.movements tbody tr')]
+        self.assertEqual([['Count', 'alice', '−2', '1'], ['Delivery 4711', 'alice', '+1', '3'],
+                          ['Added to the shop', 'alice', '+2', '2']], movements)
+        office.click('button', 'Stop selling')
+        office.find('.listing', 'Not for sale')
+
+        expected = [(title, 'Tales, old and new', 1250, stock, number > 0) for number, (title, stock)
+                    in enumerate(zip(titles[:19] + ['The Hobbit'], [1, 2] + [3] * 18))]
+        books = self.by_isbn(*codes)
+        self.assertEqual(expected, [(b['title'], b['topic'], b['cost'], b['stock'], b.get('listed', True))
+                                    for b in books])
+        self.assertEqual(['J. R. R. Tolkien'], books[-1]['authors'])
+        self.assertEqual(404, shop.order((books[0]['id'], 1)).status)
+
+    # Signing in
+
+    def test_a_tab_signs_in_once(self):
+        office = self.office
+        office.driver.refresh()
+        office.find('.books')
+        self.assertNotIn(self.token, office.run('return JSON.stringify([localStorage, document.cookie])'))
+        office.click('button', 'Sign out')
+        office.driver.refresh()
+        for wrong in ('0' * 32, 'Schlüssel…'):
+            office.type('#token', wrong + '\n')
+            office.find('[role=alert]', 'The shop does not know this token.')
+        office.sign_in(f'alice: {self.token}')
+
+    # One book
+
+    def test_a_new_book_is_checked_added_unlisted_and_listed_again(self):
+        office, other, code = self.office, self.add('Moss'), next(isbns)
+        office.click('a', 'Add a book')
+        office.fill(title='<b>Fern</b>', cost='9,5', stock='4', published='April', isbn='9786000000000', variant='ü' * 51)
+        office.click(SAVE)
+        office.find('.invalid')
+        invalid = [field.get_attribute('name') for field in office.all('[aria-invalid=true]')]
+        self.assertEqual(['topic', 'isbn', 'variant', 'published'], invalid)
+        office.fill(topic='Garden', published='1988-04', isbn=other['isbn'], variant=' ')
+        office.click(SAVE)
+        office.find('[role=alert]', 'Another book has this ISBN already.')
+        office.fill(isbn=code + '\n')
+        office.click(SAVE)
+        office.find('h1', '<b>Fern</b>')
+        [book] = self.by_isbn(code)
+        self.assertEqual((950, 4, '1988-04'), (book['cost'], book['stock'], book['published']))
+
+        office.click('button', 'Stop selling')
+        office.run('arguments[0].dispatchEvent(new MouseEvent("click", {detail: 2}))', office.find('button', 'Sell again'))
+        office.go('Books')
+        office.click('.tabs a', 'Not for sale')
+        office.click('.books tr:has(.pill.warn) a', 'Fern')
+        office.click('button', 'Sell again')
+        office.find('.listing', 'For sale')
+        self.assertNotIn('listed', self.now(book))
+
+    def test_a_sale_is_no_conflict_but_another_correction_is(self):
+        office, book = self.office, self.add('Kelp', publisher='Harbour Press')
+        office.open_book(book['id'])
+        office.fill(title='Sea Kelp', publisher=' ')
+        self.shop.bought((book['id'], 1))
+        office.click(SAVE)
+        office.find('h1', 'Sea Kelp')
+        self.assertNotIn('publisher', self.now(book))
+
+        office.fill(title='My Kelp', cost='11')
+        self.staff('patch', f'/v1/books/{book["id"]}', {'title': 'Their Kelp', 'topic': 'Shore'})
+        office.click(SAVE)
+        office.find('[role=alert]', 'Title Their Kelp')
+        self.assertEqual(900, self.now(book)['cost'])
+        office.driver.refresh()
+        self.assertEqual(['My Kelp', '11', 'Shore'], [office.value(name) for name in ('title', 'cost', 'topic')])
+        office.click(SAVE)
+        office.find('h1', 'My Kelp')
+        self.assertEqual([1100, 'Shore', 9], [self.now(book)[name] for name in ('cost', 'topic', 'stock')])
+
+    def test_a_change_keeps_its_key_until_the_shop_answers(self):
+        office, book = self.office, self.add('Tide')
+        office.open_book(book['id'])
+        held = self.hold('POST')
+        self.proxy.faults['POST'].extend([page(404), page(200, '{}', 'application/json'), problem(401), problem(400)])
+        office.fill(copies='3', reason='damaged')
+        office.double_click('button', 'Take out')
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        self.assertTrue(office.find('[name=copies]').get_property('readOnly'))
+        office.driver.refresh()
+        office.sign_in(self.token)
+        office.find('[role=alert]', 'Not this time.')
+        office.click('button', 'Take out')
+        office.find('.movements tr', 'damaged')
+        office.find('.notice', 'Saved.')
+        self.assertEqual((7, 6, 1), (self.now(book)['stock'], len(self.proxy.keys), len(set(self.proxy.keys))))
+
+        office.fill(copies='8')
+        office.click('button', 'Take out')
+        office.find('[role=alert]', 'There are not that many copies in stock.')
+        office.click('button', '+ Add')
+        office.find('.figure', '15 copies')
+
+    def test_a_change_that_the_shop_has_forgotten_is_not_repeated(self):
+        office, book = self.office, self.add('Ebb')
+        office.open_book(book['id'])
+        self.proxy.faults['POST'].extend([lost, problem(401)])
+        office.fill(copies='3')
+        office.click('button', '+ Add')
+        office.find('#token')
+        office.run('const now = Date.now; Date.now = () => now() + 24 * 3600 * 1000')
+        office.sign_in(self.token)
+        office.find('[role=alert]', 'this may have been saved')
+        self.assertEqual((13, 2), (self.now(book)['stock'], len(self.proxy.keys)))
+
+    # Scanning
+
+    def test_no_scan_is_lost(self):
+        office, one, two = self.office, self.add('Oar'), self.add('Sail', isbn='0-306-40615-2')
+        office.go('Delivery')
+        held = self.hold('GET')
+        office.scan(one['isbn'], '0306406152', one['isbn'] + '51299')
+        office.wait_lines([(one['isbn'], 2), (two['isbn'], 1)])
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        office.driver.refresh()
+        office.wait_lines([('Oar', 2), ('Sail', 1)])
+
+        # The focus is on a button, in a number of copies, and in the note.
+        office.click('.scanned [aria-label="One copy more"]')
+        office.scan(two['isbn'])
+        office.wait_lines([('Sail', 2), ('Oar', 3)])
+        office.type('.scanned input', '12')
+        office.scan(one['isbn'])
+        office.click('.scanned input')
+        office.scan(two['isbn'])
+        office.fill(note='box 2')
+        office.scan(two['isbn'])
+        office.wait_lines([('Sail', 14), ('Oar', 4)])
+        self.assertEqual('box 2', office.value('note'))
+
+        held = self.hold('POST')
+        office.double_click(BOOK, 'Book the delivery')
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        office.scan(one['isbn'])
+        office.driver.refresh()
+        office.find('.notice', 'The delivery is booked: 18 copies of 2 books.')
+        office.wait_lines([('Oar', 1)])
+        self.assertEqual((14, 24, 1), (self.now(one)['stock'], self.now(two)['stock'], len(set(self.proxy.keys))))
+
+    def test_unknown_books_variants_misreadings_and_books_without_a_barcode(self):
+        office, plain, unknown = self.office, self.add('Reef'), next(isbns)
+        signed = self.add('Reef', isbn=plain['isbn'], variant='signed')
+        office.go('Delivery')
+        office.scan(plain['isbn'], plain['isbn'], unknown, '9786000000000')
+        office.click('.question button', 'signed')
+        office.scan(plain['isbn'])
+        office.click('.question button', 'standard')
+        office.click('.question a', 'Add this book')
+        office.fill(title='Buoy', topic='Sea', cost='5')
+        office.click(SAVE)
+        office.type('#scan', 'salt\n')
+        office.click('.matches button', 'Salt')
+        office.wait_lines([('Salt', 1), ('Reef', 1), ('9786000000000', 1), ('Buoy', 1), ('Reef', 2)])
+        office.click(BOOK, 'Book the delivery')
+        office.find('.notice', '5 copies of 4 books')
+        office.find('.scanned li', 'This is not an ISBN.')
+        books = [self.now(plain), self.now(signed), *self.by_isbn(unknown), self.now({'id': 1})]
+        self.assertEqual([11, 12, 1, 11], [book['stock'] for book in books])
+
+    # Files
+
+    def test_the_preview_shows_what_a_file_would_change(self):
+        office, same, dearer, new = self.office, self.add('Gull'), self.add('Tern'), next(isbns)
+        self.upload(f'title;isbn;topic;price;stock\nGull;{same["isbn"]};Sea;9,00;10\nTern;{dearer["isbn"]};Sea;9,90;4\n'
+                    f'Möwe und Küste;{new};Sea;5,00;1\nMöwe;{new};Sea;6,00;1\nSkua;;Sea;dear;1\n', 'windows-1252')
+        office.find('#encoding')
+        office.click('button', 'Continue')
+        self.assertEqual([1, 1, 1, 2], office.counts())
+        office.find('.difference:not(.kept)', 'Price $9.00 → $9.90')
+        office.find('.difference.kept', 'Stock 10 → 4')
+        office.find('.rows.refused tr', 'Row 4 has this book already.')
+        office.find('.rows.refused tr', 'dear')
+        self.proxy.faults['POST'].append(lost)
+        office.click('.confirm button', 'Save 2 books')
+        office.find('.notice', 'New books: 1. Changed books: 1.')
+        books = self.by_isbn(dearer['isbn'], new)
+        self.assertEqual([('Tern', 990, 10), ('Möwe und Küste', 500, 1)],
+                         [(book['title'], book['cost'], book['stock']) for book in books])
+
+        office.click('button', 'Choose another file')
+        self.upload(f'isbn,price,stock\n{dearer["isbn"]},1.00,4\n')
+        office.click('button', 'Only change books that the shop has')
+        office.click('[name=update]')
+        office.find('.confirm', 'There is nothing to save.')
+        office.click('[name=update_stock]')
+        office.click('.confirm button', 'Save 1 book')
+        office.find('.notice', 'Changed books: 1.')
+        self.assertEqual([990, 4], [self.now(dearer)[name] for name in ('cost', 'stock')])
+
+    def test_more_than_one_request_takes(self):
+        office, codes = self.office, [next(isbns) for _ in range(540)]
+        self.upload('title\n' + 'x' * (2 << 20))
+        office.find('[role=alert]', 'The shop takes files of up to 2 MB.')
+        office.click('button', 'Choose another file')
+        rows = [f'Log {number},{code},Logs,5,9,{"word " * 3800 if number >= 510 else ""}\n'
+                for number, code in enumerate(codes)]
+        self.upload('title,isbn,topic,price,stock,description\n' + ''.join(rows))
+        office.click('.confirm button', 'Save 540 books')
+        office.find('.notice', 'New books: 540.')
+        self.assertEqual(3, len(set(self.proxy.keys) - {None}))
+
+        lines = [{'id': code, 'code': code, 'copies': 1} for code in codes[:501]]
+        office.store('bookstored:/books/office-delivery', {'lines': lines, 'note': ''})
+        office.open('/office?delivery')
+        for booked in ('500 copies of 500 books', '1 copy of 1 book'):
+            office.click(BOOK, 'Book the delivery')
+            office.find('.notice', booked)
+        stocks = [book['stock'] for book in self.staff('get', '/v1/books?topic=Logs&limit=1000')['books']]
+        self.assertEqual([10] * 501 + [9] * 39, stocks)
+
+
+if __name__ == '__main__':
+    unittest.main()
