@@ -148,7 +148,8 @@ class BackOffice(unittest.TestCase):
     def test_a_new_book_is_checked_added_unlisted_and_listed_again(self):
         office, other, code = self.office, self.add('Moss'), next(isbns)
         office.click('a', 'Add a book')
-        office.fill(title='<b>Fern</b>', cost='9,5', stock='4', published='April', isbn='9786000000000', variant='ü' * 51)
+        office.fill(title='<b>Fern</b>', cost='9,5', stock='4')
+        office.fill(published='April', isbn='9786000000000', variant='ü' * 51)
         office.click(SAVE)
         office.find('.invalid')
         invalid = [field.get_attribute('name') for field in office.all('[aria-invalid=true]')]
@@ -163,7 +164,8 @@ class BackOffice(unittest.TestCase):
         self.assertEqual((950, 4, '1988-04'), (book['cost'], book['stock'], book['published']))
 
         office.click('button', 'Stop selling')
-        office.run('arguments[0].dispatchEvent(new MouseEvent("click", {detail: 2}))', office.find('button', 'Sell again'))
+        relist = office.find('button', 'Sell again')
+        office.run('arguments[0].dispatchEvent(new MouseEvent("click", {detail: 2}))', relist)    # of a double click
         office.go('Books')
         office.click('.tabs a', 'Not for sale')
         office.click('.books tr:has(.pill.warn) a', 'Fern')
@@ -183,7 +185,7 @@ class BackOffice(unittest.TestCase):
         office.fill(title='My Kelp', cost='11')
         self.staff('patch', f'/v1/books/{book["id"]}', {'title': 'Their Kelp', 'topic': 'Shore'})
         office.click(SAVE)
-        office.find('[role=alert]', 'Title Their Kelp')
+        office.find('[role=alert]', 'Title → Their Kelp')
         self.assertEqual(900, self.now(book)['cost'])
         office.driver.refresh()
         self.assertEqual(['My Kelp', '11', 'Shore'], [office.value(name) for name in ('title', 'cost', 'topic')])

@@ -100,7 +100,8 @@ export function Cover({id, title, topic, cover}: {id: number; title: string; top
     next();
     const {paper, ink, shapes} = schemes[id % schemes.length]!;
     const pattern = patterns[Math.floor(next() * patterns.length)]!;
-    const size = title.length < 16 ? 'short' : title.length < 36 ? 'medium' : 'long';
+    const word = Math.max(...title.split(/[\s-]/).map(part => part.length));
+    const size = title.length < 16 && word < 11 ? 'short' : title.length < 36 && word < 15 ? 'medium' : 'long';
     return (
         <div class={`cover ${size}`} aria-hidden="true" style={{'--cover-paper': paper, '--cover-ink': ink}}>
             <span class="cover-topic">{topic}</span>

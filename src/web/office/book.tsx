@@ -25,7 +25,7 @@ function SaveReport({id}: {id: DraftId}) {
     return (
         <Notice kind="warn">
             <p>{t.conflict}</p>
-            {conflicts.map(name => <p key={name}><strong>{t.fields[name]}</strong> {shown_value(draft.base!, name)}</p>)}
+            {conflicts.map(name => <p key={name}>{t.fields[name]} → <strong>{shown_value(draft.base!, name)}</strong></p>)}
             <p>{t.conflict_advice}</p>
         </Notice>
     );
@@ -116,7 +116,7 @@ export function BookPage({id}: {id: number}) {
     if (!book) return trouble ? <Notice kind="warn">{t.trouble}</Notice> : null;
     return (
         <>
-            <PageHead title={book.title} hint={t.book_number(book.id)}>
+            <PageHead title={book.title} hint={`${t.book_number(book.id)} · ${t.copies(book.stock, count_text(book.stock))}`}>
                 <a class="button" href={`./${link({book: book.id})}`} target="_blank">{t.view_in_shop}</a>
             </PageHead>
             <div class="columns">

@@ -66,7 +66,7 @@ export function BookName({book}: {book: Book}) {
                 <a href={link({book: book.id})}>{book.title}</a>
                 {book.variant && <> <span class="pill">{book.variant}</span></>}
                 {book.listed === false && <> <span class="pill warn">{t.unlisted}</span></>}
-                <p class="soft small">{[book.authors?.join(', '), book.isbn].filter(Boolean).join(' · ')}</p>
+                <p class="soft small">{book.authors?.join(', ')}<span class="wide">{book.authors && book.isbn && ' · '}{book.isbn}</span></p>
             </div>
         </div>
     );

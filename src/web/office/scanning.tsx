@@ -22,7 +22,7 @@ function Matches({words, choose}: {words: string; choose: (book: Book) => void})
     if (trouble) return <Notice kind="warn">{t.trouble}</Notice>;
     if (value?.books.length === 0) return <Notice kind="warn">{t.nothing_found_for(words)}</Notice>;
     return (
-        <div class="buttons matches">
+        <div class="matches">
             <Explained problem={refused} />
             {value?.books.map(book => (
                 <button key={book.id} type="button" class="button" onClick={() => choose(book)}>

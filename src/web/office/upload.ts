@@ -90,10 +90,10 @@ function preview_of(contents: Contents, judged: Row[]): Preview {
         return row;
     });
     const having = (result: Result['result']) => rows.filter(row => row.result === result);
-    const unread = (contents.problems ?? []).map(({line, field, reason}) => ({line, reason, title: field && label_of(field)}));
+    const unread = (contents.problems ?? []).map(({line, field, reason}) => ({line, reason, title: field && label_of(field === 'price' ? 'cost' : field)}));
     return {
         added: having('added'),
-        differing: having('differs'),
+        differing: having('updated'),
         same: having('same').length,
         refused: [...unread, ...having('refused').map(refusal_of)].sort((a, b) => a.line - b.line),
         refused_count: (contents.refused ?? 0) + having('refused').length,
@@ -113,7 +113,7 @@ export async function examine(file: File, answers: Answers = {}) {
         for (const batch of batches(contents.rows)) {
             if (upload.value?.answers !== answers) return;
             show({name: 'comparing', done: judged.length, total: contents.rows.length});
-            const body = {books: batch.map(row => row.book), defaults: contents.defaults};
+            const body = {books: batch.map(row => row.book), defaults: contents.defaults, update: true, update_stock: true};
             const {results} = await persist(() => staff_request<{results: Result[]}>('v1/book-batches?dry_run=true', {method: 'POST', body, timeout_ms: 20_000}));
             judged.push(...batch.map((row, index) => ({...row, ...results[index]})));
         }

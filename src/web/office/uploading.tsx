@@ -129,13 +129,14 @@ function Differences({rows, choice}: {rows: Row[]; choice: Choice}) {
 function RefusedRows({rows}: {rows: Refused[]}) {
     return (
         <Paged title={t.refused_rows} kind="refused" all={rows} heads={[t.row, t.why]}
-            draw={page => page.map(({line, title, reason}, index) => <tr key={index}><td class="number">{line}</td><td>{title && <strong>{title}<br /></strong>}{reason}</td></tr>)} />
+            draw={page => page.map(({line, title, reason}, index) => <tr key={index}><td class="number">{line}</td><td><strong>{title}</strong><p class="reason">{reason}</p></td></tr>)} />
     );
 }
 
 function Previewed({preview}: {preview: Preview}) {
-    const [choice, setChoice] = useState<Choice>({update: true, update_stock: false});
     const {added, differing, same, refused, refused_count, contents: {defaults, notes = [], ignored_columns = []}} = preview;
+    // Other titles may mean that the file has the ids of another system, so they need a deliberate choice.
+    const [choice, setChoice] = useState<Choice>({update: !differing.some(row => row.changed?.includes('title')), update_stock: false});
     const count = rows_to_save(preview, choice).length;
     const counts = {added: added.length, differing: differing.length, same, refused: refused_count};
     const option = (name: keyof Choice) => {
