@@ -1,5 +1,5 @@
 /** The page of one book, and that of a new one. */
-import {useEffect, useLayoutEffect} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
 import {Cover, useAllowed} from '../common/cover';
@@ -131,13 +131,14 @@ export function BookPage({id}: {id: number}) {
 /** `from`: the delivery or the count in which the ISBN was scanned. That list brings the copies, so the form asks for none. */
 export function NewBookPage({isbn, from}: {isbn: string | null; from?: string}) {
     const {report} = useDraft('new');
+    const [earlier] = useState(report); // of a book that was added while another page was shown
     useLayoutEffect(() => {
         if (isbn) type_into('new', undefined, 'isbn', isbn);
         if (from) type_into('new', undefined, 'stock', '');
         set_report('new', {});
     }, []);
     useEffect(() => {
-        if (!report.done || !report.book) return;
+        if (report === earlier || !report.done || !report.book) return;
         set_report('new', {});
         set_report(report.book.id, report);
         go(from ? `?${from}` : link({book: report.book.id}), {replace: true});

@@ -51,7 +51,8 @@ export function set_report(id: DraftId, report: Report) {
 
 export function type_into(id: DraftId, book: Book | undefined, name: FieldName, text: string) {
     const {typed, base = book} = draft_of(id);
-    change_draft(id, {typed: {...typed, [name]: text}, base});
+    const next = {typed: {...typed, [name]: text}, base};
+    change_draft(id, edited_fields(next).length > 0 ? next : {typed: {}, base: undefined});
     if (reports.value[id]?.done) set_report(id, {});
 }
 

@@ -146,7 +146,7 @@ export function ScanPage({list}: {list: ScanList}) {
     const {lines, sent} = list.state.use();
     const {booked, problem} = list.report.use();
     const texts = t[list.kind];
-    useEffect(() => list.resume(), []);
+    useEffect(() => list.resume(), [sent !== undefined]); // also for a booking of another tab, which may be closed
     return (
         <>
             <PageHead title={texts.title} hint={texts.hint} />
