@@ -304,13 +304,30 @@ class BackOffice(unittest.TestCase):
 
         office.click('button', 'Choose another file')
         self.upload(f'isbn,price,stock\n{dearer["isbn"]},1.00,4\n')
-        office.click('button', 'Only change books that the shop has')
+        office.find('.notice', 'it only changes books that the shop has')
         office.click('[name=update]')
         office.find('.confirm', 'There is nothing to save.')
         office.click('[name=update_stock]')
         office.click('.confirm button', 'Save 1 book')
         office.find('.notice', 'Changed books: 1.')
         self.assertEqual([990, 4], [self.now(dearer)[name] for name in ('cost', 'stock')])
+
+    def test_a_file_that_lacks_something(self):
+        office = self.office
+        self.upload('alpha,beta\n1,2\n')
+        self.assertIn('no column is named title; it names', office.find('[role=alert]').text)
+        self.assertNotIn('--', office.find('main').text)
+        office.click('button', 'Choose another file')
+
+        self.upload('title,price\nSalt,14.00\nPepper,\n')
+        office.click('button', 'Only change books that the shop has')
+        self.assertEqual([0, 1, 0, 1], office.counts())
+        office.click('button', 'Choose another file')
+
+        self.upload('title,topic,price\nSalt,Sea,14.00\nPepper,Sea,\n')
+        office.type('[name=price]', '7,5\n')
+        office.find('.rows.added tr', '$7.50')
+        self.assertEqual([1, 1, 0, 0], office.counts())
 
     def test_more_than_one_request_takes(self):
         office, codes = self.office, [next(isbns) for _ in range(540)]

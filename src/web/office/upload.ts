@@ -19,6 +19,7 @@ interface Contents {
     refused?: number;
     notes?: string[];
     ignored_columns?: string[];
+    lacks_titles?: boolean; ///< set by this page: the file could only be read as a list of changes
 }
 
 /** The staff's answers to questions about the file. `partial`: it only changes books that the shop has. */
@@ -72,6 +73,30 @@ function read_file(file: File, {topic, price, encoding, partial}: Answers) {
     return staff_request<Contents>(`v1/book-files?${query}`, {method: 'POST', body: file, timeout_ms: 300_000});
 }
 
+/** A file without titles may be a price list. If it is not, the first refusal has the better reason. */
+async function read_books_or_changes(file: File, answers: Answers): Promise<Contents> {
+    try {
+        return await read_file(file, answers);
+    } catch (failure) {
+        const problem: Unreadable | undefined = failure instanceof Refusal ? failure.problem : undefined;
+        if (answers.partial || problem?.status !== 422 || problem.missing || problem.encoding) throw failure;
+        const changes = await read_file(file, {...answers, partial: true}).catch((second: unknown) => {
+            throw second instanceof Refusal && (second.problem as Unreadable).encoding ? second : failure;
+        });
+        return {...changes, lacks_titles: true};
+    }
+}
+
+/** The readers end some sentences with advice for the command line. */
+export function without_options(sentence: string): string {
+    const before = /^(.*)(?:; |\. |, or |, and ).*--(?:columns|defaults|encoding|update)\b/s.exec(sentence)?.[1];
+    return before === undefined ? sentence : without_options(before);
+}
+
+/** The fields that some rows leave empty. An answer gives those rows a value. */
+export const empty_fields = ({problems = []}: Contents) =>
+    ['topic', 'price'].filter(name => problems.some(({field, reason}) => field === name && /is missing|must not be blank/.test(reason)));
+
 /** Equal for two rows that name the same book. */
 function identity({item, book: {id, isbn, variant = '', title = '', authors}}: Row) {
     return item ?? id ?? JSON.stringify(isbn ? [isbn, variant] : [title, authors ?? [], variant]).toLowerCase();
@@ -108,7 +133,7 @@ export async function examine(file: File, answers: Answers = {}) {
     // The shop would close the connection, and a browser that is still sending shows no reason.
     if (file.size > file_bytes_max) return show({name: 'too large'});
     try {
-        const contents = await read_file(file, answers);
+        const contents = await read_books_or_changes(file, answers);
         const judged: Row[] = [];
         for (const batch of batches(contents.rows)) {
             if (upload.value?.answers !== answers) return;

@@ -9,7 +9,8 @@ import {FieldName, label_of, parse_field, shown_value} from './fields';
 import {count_text} from './numbers';
 import {Card, Explained, Field, More, PageHead, TopicList} from './parts';
 import {t} from './texts';
-import {Answers, Choice, Preview, Refused, Row, Step, Unreadable, examine, file_bytes_max, is_taken, rows_to_save, save_upload, upload} from './upload';
+import {Answers, Choice, Preview, Refused, Row, Step, Unreadable, empty_fields, examine, file_bytes_max, is_taken, rows_to_save, save_upload, upload,
+    without_options} from './upload';
 
 /** At most the 100 ids that one look-up takes. */
 const page_rows = 20;
@@ -63,7 +64,7 @@ function Questions({missing, likely}: {missing: string[]; likely?: string}) {
 function NotRead({problem}: {problem?: Unreadable}) {
     const {file, answers} = upload.value!;
     const missing = problem?.missing ?? [];
-    const can_answer = problem?.encoding !== undefined || (missing.length > 0 && missing.every(name => name === 'topic' || name === 'price'));
+    const can_answer = problem?.encoding !== undefined || missing.length > 0;
     const is_unreadable = problem?.type.endsWith(':unreadable-file');
     if (!is_unreadable) {
         return (
@@ -77,7 +78,7 @@ function NotRead({problem}: {problem?: Unreadable}) {
         <>
             {can_answer
                 ? <Card title={t.asks.title}><Questions missing={missing} likely={problem!.encoding} /></Card>
-                : <Notice kind="bad"><p>{missing.includes('title') ? t.no_titles : t.unreadable}</p>{!missing.includes('title') && <p lang="en">{problem!.detail}</p>}</Notice>}
+                : <Notice kind="bad"><p>{t.unreadable}</p><p class="reason" lang="en">{without_options(problem!.detail)}</p></Notice>}
             {missing.length > 0 && !answers.partial && (
                 <Card title={t.partial_title}>
                     <p class="soft">{t.partial_hint}</p>
@@ -129,12 +130,13 @@ function Differences({rows, choice}: {rows: Row[]; choice: Choice}) {
 function RefusedRows({rows}: {rows: Refused[]}) {
     return (
         <Paged title={t.refused_rows} kind="refused" all={rows} heads={[t.row, t.why]}
-            draw={page => page.map(({line, title, reason}, index) => <tr key={index}><td class="number">{line}</td><td><strong>{title}</strong><p class="reason">{reason}</p></td></tr>)} />
+            draw={page => page.map(({line, title, reason}, index) => <tr key={index}><td class="number">{line}</td><td><strong>{title}</strong><p class="reason">{without_options(reason)}</p></td></tr>)} />
     );
 }
 
 function Previewed({preview}: {preview: Preview}) {
-    const {added, differing, same, refused, refused_count, contents: {defaults, notes = [], ignored_columns = []}} = preview;
+    const {added, differing, same, refused, refused_count, contents: {defaults, notes = [], ignored_columns = [], lacks_titles}} = preview;
+    const empty = empty_fields(preview.contents);
     // Other titles may mean that the file has the ids of another system, so they need a deliberate choice.
     const [choice, setChoice] = useState<Choice>({update: !differing.some(row => row.changed?.includes('title')), update_stock: false});
     const count = rows_to_save(preview, choice).length;
@@ -161,6 +163,8 @@ function Previewed({preview}: {preview: Preview}) {
                     <li key={name} class={number > 0 ? `card ${name}` : 'card'}><p class="figure number">{count_text(number)}</p><p class="soft">{t.counts[name as keyof typeof counts]}</p></li>
                 ))}
             </ul>
+            {lacks_titles && <Notice kind="info">{t.no_titles}</Notice>}
+            {empty.length > 0 && <Card title={t.asks.some_rows}><Questions missing={empty} /></Card>}
             <Card>
                 {option('update')}
                 {option('update_stock')}
@@ -172,7 +176,7 @@ function Previewed({preview}: {preview: Preview}) {
             {notes.length + ignored_columns.length > 0 && (
                 <Card title={t.notes}>
                     <ul class="notes soft">
-                        {notes.map(note => <li key={note} lang="en">{note}</li>)}
+                        {notes.map(note => <li key={note} class="reason" lang="en">{without_options(note)}</li>)}
                         {ignored_columns.length > 0 && <li>{t.ignored_columns(ignored_columns.join(', '))}</li>}
                     </ul>
                 </Card>
