@@ -51,7 +51,7 @@ struct ObsoleteOption {
 };
 
 constexpr ObsoleteOption obsolete_options[] = {
-    {"import", {"format", "NAME", "import recognises CSV and JSON by the contents of the file"}},
+    {"import", {"format", "NAME", "import recognises the format by the contents of the file"}},
 };
 
 // Help
@@ -233,14 +233,21 @@ std::string read_secret_of(std::string_view option, const std::string& file) {
     }
 }
 
-/// In some commands, --key is that of a purchase.
+/// True when --key is an idempotency key: that of a purchase, or of the stock changes in --file.
+bool has_own_key(const Options& options, const Command& command) {
+    const auto takes = [&](std::string_view name) {
+        return std::ranges::find(command.options, name, &CommandOption::name) != command.options.end();
+    };
+    return takes("key") && (!takes("file") || options.has("file"));
+}
+
 void read_tls_options(Options& options, const Command& command) {
     net::TlsFiles& files = options.tls;
     files.authority = options.shop.tls.authority;
     if (const auto file = take(options.settings, "cacert")) files.authority = *file;
     files.certificate = take(options.settings, "cert").value_or("");
     files.key = files.certificate;
-    if (std::ranges::find(command.options, "key", &CommandOption::name) == command.options.end())
+    if (!has_own_key(options, command))
         if (const auto file = take(options.settings, "key")) files.key = *file;
     if (files.certificate.empty() && !files.key.empty())
         throw UsageError("--cert is missing: --key=" + files.key.string() + " belongs to a certificate");

@@ -13,6 +13,7 @@
 #include <bookstore/net/loop.hpp>
 
 #include "ctl/command.hpp"
+#include "ctl/shop/books.hpp"
 
 namespace bookstore::ctl {
 
@@ -21,7 +22,8 @@ std::span<const CommandGroup> command_groups() {
         CommandGroup{"to find and buy books",
                      {&search_command, &lookup_command, &buy_command, &order_command}},
         CommandGroup{"to keep the catalogue",
-                     {&import_command, &restock_command, &price_command, &journal_command}},
+                     {&import_command, &export_command, &set_command, &price_command, &unlist_command,
+                      &restock_command, &count_command, &journal_command}},
         CommandGroup{"to set up and watch a shop",
                      {&init_command, &status_command, &doctor_command, &audit_command, &member_command}},
         CommandGroup{

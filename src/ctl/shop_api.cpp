@@ -1,7 +1,10 @@
 #include "ctl/shop_api.hpp"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
+
+#include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/money.hpp>
@@ -34,11 +37,34 @@ std::string show_stock(std::int64_t stock, const Style& style) {
 }
 
 std::string show_book(const Book& book, int decimals, const Style& style) {
-    return style.bold(printable(book.title)) + "\n" +         //
-           "  item   " + decimal(book.id) + "\n" +            //
-           "  topic  " + printable(book.topic) + "\n" +       //
-           "  price  " + amount(book.cost, decimals) + "\n" + //
-           "  stock  " + show_stock(book.stock, style) + "\n";
+    std::vector<std::pair<std::string, std::string>> lines{
+        {"item", decimal(book.id)},
+        {"authors", printable(boost::join(book.authors, "; "))},
+        {"isbn", printable(book.isbn)},
+        {"variant", printable(book.variant)},
+        {"publisher", printable(book.publisher)},
+        {"published", printable(book.published)},
+        {"topic", printable(book.topic)},
+        {"price", amount(book.cost, decimals)},
+        {"tax_class", printable(book.tax_class)},
+        {"stock", show_stock(book.stock, style)},
+        {"listed", book.listed ? "" : style.red("no")},
+        {"cover", printable(book.cover)},
+    };
+    std::erase_if(lines, [](const auto& line) { return line.second.empty(); });
+    std::size_t width = 0;
+    for (const auto& line : lines)
+        width = std::max(width, line.first.size());
+    std::string text = style.bold(printable(book.title)) + "\n";
+    for (const auto& [name, value] : lines)
+        text += "  " + padded(name, width) + "  " + value + "\n";
+    return book.description.empty() ? text : text + "\n" + printable_lines(book.description) + "\n";
+}
+
+/// The first author stands for many.
+std::string show_authors(const Book& book) {
+    return printable(book.authors.size() > 2 ? book.authors.front() + " and others"
+                                             : boost::join(book.authors, "; "));
 }
 
 std::string show_order(const Order& order, int decimals, const Style& style) {
@@ -130,14 +156,24 @@ boost::json::object new_book_json(const Book& book) {
 
 std::string show_books(const std::vector<Book>& books, int decimals, const Style& style) {
     if (books.empty()) return "no such books\n";
-    TextTable table({{"ID", Align::right},
-                     {"TITLE", Align::left},
-                     {"TOPIC", Align::left},
-                     {"PRICE", Align::right},
-                     {"STOCK", Align::right}});
-    for (const Book& book : books)
-        table.add({decimal(book.id), printable(book.title), printable(book.topic),
-                   amount(book.cost, decimals), show_stock(book.stock, style)});
+    const bool with_authors =
+        std::ranges::any_of(books, [](const Book& book) { return !book.authors.empty(); });
+    constexpr std::ptrdiff_t authors_column = 2;
+    std::vector<TextColumn> columns{{"ID", Align::right},
+                                    {"TITLE", Align::left},
+                                    {"TOPIC", Align::left},
+                                    {"PRICE", Align::right},
+                                    {"STOCK", Align::right}};
+    if (with_authors) columns.insert(columns.begin() + authors_column, {"AUTHORS", Align::left});
+    TextTable table(std::move(columns));
+    for (const Book& book : books) {
+        std::vector<std::string> cells{
+            book.id == ItemId{} ? "new" : decimal(book.id),
+            printable(book.variant.empty() ? book.title : book.title + " (" + book.variant + ")"),
+            printable(book.topic), amount(book.cost, decimals), show_stock(book.stock, style)};
+        if (with_authors) cells.insert(cells.begin() + authors_column, show_authors(book));
+        table.add(std::move(cells));
+    }
     return table.text(style);
 }
 

@@ -188,10 +188,17 @@ private:
     static std::string members(const std::string& one, const std::string& other) {
         const auto ours = boost::json::parse(one), theirs = boost::json::parse(other);
         std::string text;
-        for (const auto& [name, value] : ours.as_object())
-            if (const auto* there = theirs.as_object().if_contains(name); there != nullptr && *there != value)
-                text += (text.empty() ? "" : "; ") + std::string(name) + " " + boost::json::serialize(value) +
-                        ", not " + boost::json::serialize(*there);
+        boost::json::object all = ours.as_object(); // a book leaves out the details that it lacks
+        all.insert(theirs.as_object().begin(), theirs.as_object().end());
+        for (const auto& member : all) {
+            const auto shown = [&](const boost::json::value& in) {
+                const auto* value = in.as_object().if_contains(member.key());
+                return value == nullptr ? "absent" : boost::json::serialize(*value);
+            };
+            if (shown(ours) != shown(theirs))
+                text += (text.empty() ? "" : "; ") + std::string(member.key()) + " " + shown(ours) +
+                        ", not " + shown(theirs);
+        }
         return text;
     }
 

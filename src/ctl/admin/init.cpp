@@ -160,7 +160,8 @@ int renew(Context& context, const std::vector<std::string>& hosts) {
 boost::asio::awaitable<int> init(Context& context) {
     const std::vector<std::string> hosts = parse_hosts(context.options.arguments);
     if (context.options.has("renew")) co_return renew(context, hosts);
-    const InitPlan plan = make_plan(hosts, context.options.has("tls"));
+    InitPlan plan = make_plan(hosts, context.options.has("tls"));
+    if (context.options.has("empty")) plan.config += "\n[shop]\nstart-empty = yes\n";
     write_all(top_folder, plan);
     const std::vector<std::string> commands = commands_for(plan);
     if (context.json()) {
@@ -185,6 +186,7 @@ boost::asio::awaitable<int> init(Context& context) {
 }
 
 constexpr CommandOption init_options[] = {
+    {"empty", "", "The shop begins without the seven sample books."},
     {"tls", "", "Also creates an authority and certificates, for TLS."},
     {"renew", "", "Only renews the certificates in the folder, or adds\nthose of new hosts."},
 };

@@ -1,23 +1,15 @@
 #include <algorithm>
-#include <chrono>
-#include <cmath>
-#include <filesystem>
-#include <limits>
-#include <map>
-#include <set>
+#include <span>
+#include <utility>
 
 #include <boost/algorithm/string/case_conv.hpp>
-#include <boost/algorithm/string/classification.hpp>
-#include <boost/algorithm/string/split.hpp>
-#include <boost/asio/this_coro.hpp>
-#include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/json/value_from.hpp>
 
 #include <bookstore/base/money.hpp>
-#include <bookstore/import/catalog_file.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "ctl/shop/book_file.hpp"
+#include "ctl/shop/books.hpp"
+#include "ctl/shop/import_report.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -25,360 +17,319 @@ namespace {
 using boost::asio::awaitable;
 using shop::BookRow;
 using shop::CatalogFile;
-using shop::RowProblem;
+using shop::ImportBooks;
+using ImportKind = ImportReport::Kind;
 
-constexpr std::int64_t any = std::numeric_limits<std::int64_t>::max();
+/// Reading so many rows takes some milliseconds.
+constexpr std::uint64_t rows_between_signals = 250;
 
-/// The outcome of each row.
-struct Counters {
-    static constexpr std::size_t problems_max = 1'000;
+bool takes_values(const Options& options) {
+    return options.has("update") || options.has("update-stock");
+}
 
-    std::uint64_t added = 0;
-    std::uint64_t present = 0; ///< in the shop already, with the same id, title and topic
-    std::uint64_t refused = 0;
-    std::vector<RowProblem> problems;
-    std::uint64_t problems_not_shown = 0;
+Progress progress_of(Context& context) {
+    return {context.live() ? context.out : context.err, context.live(), context.scheduler.now()};
+}
 
-    std::uint64_t rows() const { return added + present + refused; }
-
-    void refuse(std::vector<RowProblem> reasons) {
-        ++refused;
-        for (RowProblem& reason : reasons) {
-            if (problems.size() < problems_max)
-                problems.push_back(std::move(reason));
-            else
-                ++problems_not_shown;
-        }
-    }
-};
-
-/// Sends the books of a file, several at a time. Loop thread only. References outlive it.
+/// Sends the rows of a file in batches. Only one batch is under way, so new books get their ids in the order
+/// of the file. References outlive it.
 class Importer {
 public:
-    /// Skips the first `skip` rows.
-    Importer(CatalogFile& rows, std::uint64_t skip) : rows_(rows), skip_(skip) {}
+    /// Throws UsageError.
+    Importer(Context& context, ImportReport& report)
+        : context_(context),
+          report_(report),
+          skip_(static_cast<std::uint64_t>(context.options.number("skip", 0, 0, INT64_MAX))),
+          batch_books_(static_cast<std::size_t>(
+              context.options.number("clients", ImportBooks::books_max, 1, ImportBooks::books_max))) {}
 
-    /// Sends rows until none is left or stop() is called. Runs in several tasks at a time. Counts refused
-    /// rows and goes on; throws CommandFailed and CatalogFileError for problems that every row would have.
-    awaitable<void> run(ShopClient client) {
-        try {
-            while (auto row = next_row()) {
-                const std::uint64_t number = row->number;
-                co_await add(client, std::move(*row));
-                pending_.erase(number);
-            }
-        } catch (...) {
-            stopped_ = true; // the other tasks finish their rows
-            throw;
+    /// `total`: the number of rows. Counts refused rows and goes on; throws CommandFailed and
+    /// CatalogFileError for problems that every row would have.
+    awaitable<void> run(CatalogFile& rows, std::uint64_t total) {
+        Progress progress = progress_of(context_);
+        opening_ = R"({"defaults":)" + record::to_json(rows.defaults()) + R"(,"update":)" +
+                   record::to_json(takes_values(context_.options)) + R"(,"update_stock":)" +
+                   record::to_json(context_.options.has("update-stock")) + R"(,"books":[)";
+        report_.answered = std::min(skip_, total);
+        while (auto row = rows.next()) {
+            const std::uint64_t number = row->number;
+            if (number > skip_) co_await take(std::move(*row));
+            if (number % std::min<std::uint64_t>(rows_between_signals, batch_books_) != 0) continue;
+            progress.show(context_.scheduler.now(), "rows", number, total);
+            co_await check_interruption(context_);
         }
-    }
-
-    void stop() { stopped_ = true; }
-
-    const Counters& counters() const { return counters_; }
-
-    /// Number of rows, from the beginning of the file, that are all in the shop.
-    std::uint64_t done() const {
-        return std::min(pending_.empty() ? last_read_ : *pending_.begin() - 1, first_refused_ - 1);
+        co_await flush();
+        report_.answered = total;
+        if (repeated_.overflowed())
+            context_.warn("the file is too long to find all repeated rows; some may count as new books");
     }
 
 private:
-    std::optional<BookRow> next_row() {
-        while (!stopped_) {
-            auto row = rows_.next();
-            if (!row) return std::nullopt;
-            last_read_ = row->number;
-            if (row->number <= skip_) continue;
-            if (row->problems.empty()) {
-                pending_.insert(row->number);
-                return row;
-            }
-            refuse(*row, std::move(row->problems));
+    struct Waiting {
+        BookRow row;
+        std::string json;
+    };
+
+    bool is_dry() const { return report_.kind != ImportKind::import; }
+
+    awaitable<void> take(BookRow row) {
+        if (!row.problems.empty()) {
+            report_.refuse(row, row.problems);
+            co_return;
         }
-        return std::nullopt;
+        if (++report_.valid <= ImportReport::books_max) report_.first_valid.push_back(row.book);
+        // In a dry run the shop judges each book alone.
+        if (is_dry() && repeated_.is_repeated(row)) {
+            ++report_.repeated;
+            co_return;
+        }
+        std::string json = record::to_json(shop::to_patch(row));
+        if (opening_.size() + batch_bytes_ + json.size() + 2 > ImportBooks::json_bytes_max) co_await flush();
+        batch_bytes_ += json.size() + 1;
+        batch_.push_back({std::move(row), std::move(json)});
+        if (batch_.size() == batch_books_) co_await flush();
     }
 
-    void refuse(const BookRow& row, std::vector<RowProblem> reasons) {
-        first_refused_ = std::min(first_refused_, row.number);
-        counters_.refuse(std::move(reasons));
+    awaitable<void> flush() {
+        if (batch_.empty()) co_return;
+        if (report_.kind != ImportKind::check) co_await send(batch_);
+        if (report_.kind == ImportKind::check) // send() may have found that the shop gives no preview
+            for (const Waiting& one : batch_)
+                count_new(one.row);
+        report_.answered = batch_.back().row.number;
+        batch_.clear();
+        batch_bytes_ = 0;
     }
 
-    /// Can be repeated, because each book has an id. There is no Idempotency-Key: the shop remembers only
-    /// some hundred thousand of these.
-    awaitable<void> add(ShopClient& client, BookRow row) {
-        constexpr int created = 201, unauthorized = 401, forbidden = 403, conflict = 409, server_error = 500;
-        const shop::Book& book = row.book;
+    http::ClientRequest request_for(std::span<const Waiting> batch) {
         http::ClientRequest request;
         request.verb = http::Verb::post;
-        request.target = "/v1/books";
-        request.body = boost::json::serialize(new_book_json(book));
-        const http::Response response = co_await client.send(std::move(request), Repeat::always);
-        const int status = response.status;
-        if (status == created) {
-            ++counters_.added;
-            co_return;
+        request.target = is_dry() ? "/v1/book-batches?dry_run=true" : "/v1/book-batches";
+        if (!is_dry()) request.headers.emplace_back("Idempotency-Key", context_.random.uuid());
+        request.body = opening_;
+        for (const Waiting& one : batch)
+            (request.body += one.json) += ',';
+        request.body.back() = ']';
+        request.body += '}';
+        return request;
+    }
+
+    /// Returns nothing when a dry run has to go on without the shop.
+    awaitable<std::optional<http::Response>> post(std::span<const Waiting> batch) {
+        std::string refusal;
+        try {
+            http::Response response = co_await send_to_upgraded(context_.shop, request_for(batch));
+            if (!is_dry() || has_answers_ || (response.status != 401 && response.status != 403))
+                co_return response;
+            refusal = "it needs the credential that --admin-secret-file names";
+        } catch (const NotUpgraded& e) {
+            if (!is_dry() || has_answers_) throw;
+            refusal = e.what();
         }
-        if (status == unauthorized || status == forbidden || status >= server_error)
-            require_success(response);
-        std::string reason = problem_text(response);
-        if (status == conflict) {
-            const bool present = co_await is_present(client, book);
-            if (present) {
-                ++counters_.present;
-                co_return;
+        context_.warn("the shop gives no preview, so each book counts as new: " + refusal);
+        report_.kind = ImportKind::check;
+        co_return std::nullopt;
+    }
+
+    awaitable<void> send(std::span<const Waiting> batch) {
+        const auto response = co_await post(batch);
+        if (!response) co_return;
+        has_answers_ = true;
+        // One book can make the whole batch invalid, and a proxy can have a lower limit than the shop.
+        if (response->status == 400 || response->status == 413) {
+            if (batch.size() == 1) {
+                refuse(batch.front().row, "", problem_text(*response));
+            } else {
+                co_await send(batch.first(batch.size() / 2));
+                co_await check_interruption(context_);
+                co_await send(batch.subspan(batch.size() / 2));
             }
-            reason = "the shop has another book with the id " + decimal(book.id);
-        }
-        std::vector<RowProblem> reasons;
-        reasons.push_back({row.line, status == conflict ? "id" : "", std::move(reason)});
-        refuse(row, std::move(reasons));
-    }
-
-    static awaitable<bool> is_present(ShopClient& client, const shop::Book& book) {
-        const http::Response response = co_await fetch(client, "/v1/books/" + decimal(book.id));
-        const Book found = parse<Book>(response);
-        co_return found.title == book.title&& found.topic == book.topic;
-    }
-
-    CatalogFile& rows_;
-    std::uint64_t skip_;
-    Counters counters_;
-    std::set<std::uint64_t>
-        pending_; ///< numbers of rows that were read and have no outcome yet, or have failed
-    std::uint64_t last_read_ = 0;
-    std::uint64_t first_refused_ = std::numeric_limits<std::uint64_t>::max();
-    bool stopped_ = false;
-};
-
-/// "title=Titel,stock=Bestand"
-std::map<std::string, std::string> parse_pairs(const Options& options, const std::string& name) {
-    std::map<std::string, std::string> pairs;
-    const auto given = options.setting(name);
-    if (!given) return pairs;
-    std::vector<std::string> parts;
-    boost::split(parts, *given, boost::is_any_of(","));
-    for (const std::string& part : parts) {
-        const std::size_t equals = part.find('=');
-        if (equals == std::string::npos ||
-            !pairs.emplace(part.substr(0, equals), part.substr(equals + 1)).second)
-            throw UsageError("--" + name + "=" + *given +
-                             ": allowed is FIELD=TEXT[,FIELD=TEXT]..., each field once");
-    }
-    return pairs;
-}
-
-/// The decimals of the prices in a file.
-struct Decimals {
-    int number = 2;
-    std::string unknown; ///< why the shop could not be asked; `number` is then a guess
-};
-
-awaitable<Decimals> find_decimals(Context& context) {
-    Decimals decimals;
-    if (auto currency = context.options.setting("currency")) {
-        boost::to_upper(*currency, std::locale::classic());
-        if (!context.options.has("dry-run") || !base::is_currency(*currency))
-            throw UsageError("--currency=" + *currency +
-                             ": allowed is a code of ISO 4217, e.g. JPY, with --dry-run");
-        decimals.number = base::decimals_of(*currency);
-        co_return decimals;
-    }
-    try {
-        decimals.number = co_await fetch_decimals(context.shop);
-    } catch (const CommandFailed& e) {
-        decimals.unknown = e.what();
-    }
-    co_return decimals;
-}
-
-CatalogFile open_rows(const Options& options, int decimals) {
-    const std::string& file = options.arguments.front();
-    shop::CatalogFileOptions wanted;
-    wanted.decimals = decimals;
-    wanted.encoding = options.setting("encoding").value_or("");
-    wanted.columns = parse_pairs(options, "columns");
-    wanted.defaults = parse_pairs(options, "defaults");
-    if (options.has("first-id"))
-        wanted.first_id = static_cast<std::uint64_t>(options.number("first-id", 0, 1, any / 2));
-    try {
-        return {shop::open_file(file == "-" ? "/dev/stdin" : file), std::move(wanted)};
-    } catch (const std::invalid_argument& e) {
-        throw UsageError(e.what());
-    }
-}
-
-/// Clients with consecutive numbers prefer different frontends.
-ShopClient make_client(Context& context, std::size_t number) {
-    auto endpoints = context.options.endpoints;
-    std::ranges::rotate(endpoints,
-                        endpoints.begin() + static_cast<std::ptrdiff_t>(number % endpoints.size()));
-    return ShopClient(context.http, context.scheduler, std::move(endpoints), context.options.timeout,
-                      context.options.admin_secret);
-}
-
-std::string progress_bar(double share) {
-    constexpr int width = 30;
-    const int full = static_cast<int>(std::lround(share * width));
-    return "[" + std::string(static_cast<std::size_t>(full), '#') +
-           std::string(static_cast<std::size_t>(width - full), '.') + "] " +
-           std::to_string(std::lround(share * 100)) + " %";
-}
-
-/// Shows the progress until all tasks have ended or the user interrupts them.
-awaitable<void> watch(Context& context, Importer& importer, const CatalogFile& rows, const TaskGroup& tasks) {
-    std::error_code no_size; // of a pipe, for example
-    const auto bytes = std::filesystem::file_size(context.options.arguments.front(), no_size);
-    const auto start = context.scheduler.now();
-    while (!tasks.idle()) {
-        const bool interrupted = co_await context.interruption.sleep(base::milliseconds(200));
-        if (interrupted) {
-            importer.stop();
             co_return;
         }
-        if (!context.live()) continue;
-        const auto seconds = std::chrono::duration<double>(context.scheduler.now() - start).count();
-        const double share =
-            no_size || bytes == 0 ? 0 : static_cast<double>(rows.bytes_read()) / static_cast<double>(bytes);
-        const std::uint64_t done = importer.counters().rows();
-        context.out << "\r" << progress_bar(std::min(share, 1.0)) << "  " << done << " books, "
-                    << std::lround(static_cast<double>(done) / seconds) << " a second\x1b[K" << std::flush;
+        require_success(*response);
+        const auto results = parse<shop::Imported>(*response).results;
+        if (results.size() != batch.size()) fail_shape("it has not one result for each book");
+        for (std::size_t i = 0; i < batch.size(); ++i)
+            co_await count(batch[i].row, results[i]);
     }
-}
 
-std::string counted(std::uint64_t number, const char* one, const char* many) {
-    return std::to_string(number) + " " + (number == 1 ? one : many);
-}
-
-/// Prints the problems, and `result` as JSON or `summary` as text.
-void report(Context& context, Counters counters, const CatalogFile& rows, boost::json::object result,
-            const std::string& summary) {
-    std::ranges::stable_sort(counters.problems, {}, &RowProblem::line);
-    if (context.json()) {
-        boost::json::array problems;
-        for (const RowProblem& problem : counters.problems)
-            problems.push_back(boost::json::object{
-                {"line", problem.line}, {"field", problem.field}, {"reason", problem.reason}});
-        result["refused"] = counters.refused;
-        result["problems"] = std::move(problems);
-        result["ignored_columns"] = boost::json::value_from(rows.ignored_columns());
-        context.out << boost::json::serialize(result) << "\n";
-        return;
-    }
-    if (context.interactive) context.out << "\r\x1b[K";
-    for (const RowProblem& problem : counters.problems)
-        context.out << printable(to_string(problem)) << "\n";
-    if (counters.problems_not_shown > 0)
-        context.out << "and " << counted(counters.problems_not_shown, "more problem", "more problems")
-                    << "\n";
-    std::string ignored;
-    for (const std::string& column : rows.ignored_columns())
-        ignored += (ignored.empty() ? "" : ", ") + printable(column);
-    if (!ignored.empty()) context.out << "ignored columns: " << ignored << "\n";
-    context.out << summary;
-    if (counters.refused > 0) context.out << ", " << counted(counters.refused, "row", "rows") << " refused";
-    context.out << "\n" << std::flush;
-}
-
-int check_only(Context& context, CatalogFile& rows, const Decimals& decimals) {
-    constexpr std::size_t shown_max = 5;
-    Counters counters;
-    std::uint64_t valid = 0;
-    std::vector<Book> shown;
-    boost::json::array first_books;
-    while (auto row = rows.next()) {
-        if (!row->problems.empty()) {
-            counters.refuse(std::move(row->problems));
-        } else if (++valid <= shown_max) {
-            shown.push_back(row->book);
-            first_books.push_back(new_book_json(row->book));
+    awaitable<void> count(const BookRow& row, const shop::ImportResult& result) {
+        namespace is = shop::import_result;
+        const bool taken = result.result == is::updated;
+        if (result.result == is::added) {
+            count_new(row);
+        } else if (result.result == is::same) {
+            ++report_.same;
+        } else if (!taken && result.result != is::differs) {
+            refuse(row, gives(row, "id") && result.item == row.book.id ? "id" : "", result.problem);
+        } else {
+            (taken ? report_.updated : report_.kept).add(result.changed);
+            const bool shop_has_old_values = !taken || is_dry();
+            if (!shop_has_old_values || report_.differences.size() == ImportReport::differences_max)
+                co_return;
+            const http::Response old = co_await fetch(context_.shop, "/v1/books/" + decimal(result.item));
+            report_.differences.push_back({row.line, parse<Book>(old), row.book, result.changed, taken});
         }
     }
-    if (valid + counters.refused == 0) throw CommandFailed("there is no book in it");
-    const bool all_valid = counters.refused == 0;
-    std::string summary = shown.empty() ? "" : show_books(shown, decimals.number, context.style);
-    if (!decimals.unknown.empty())
-        summary += "no shop has named its currency, so prices have two decimals; see --currency\n";
-    report(context, std::move(counters), rows,
-           {{"books", valid}, {"decimals", decimals.number}, {"first_books", std::move(first_books)}},
-           summary + counted(valid, "book", "books") + " could be added; nothing was sent");
-    return all_valid ? 0 : 1;
+
+    void count_new(const BookRow& row) {
+        if (++report_.added <= ImportReport::books_max) report_.first_added.push_back(row.book);
+    }
+
+    void refuse(const BookRow& row, std::string field, std::string reason) {
+        // With --update the reader cannot know which books are new, so the shop asks for these values.
+        if (reason.ends_with("needs a topic")) reason += "; --defaults=topic=books gives it one";
+        if (reason.ends_with("needs a price")) reason += "; --defaults=price=AMOUNT gives it one";
+        report_.refuse(row, {{row.line, std::move(field), std::move(reason)}});
+    }
+
+    Context& context_;
+    ImportReport& report_;
+    std::uint64_t skip_;
+    std::size_t batch_books_;
+    std::string opening_; ///< of each request's body, up to its first book
+    std::vector<Waiting> batch_;
+    std::size_t batch_bytes_ = 0;
+    RepeatedRows repeated_;
+    bool has_answers_ = false;
+};
+
+/// Sets the currency and its decimals. Returns why the shop could not be asked; the decimals are then a
+/// guess.
+awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions& into) {
+    if (const auto given = context.options.setting("currency")) {
+        into.currency = boost::to_upper_copy(*given, std::locale::classic());
+        if (!context.options.has("dry-run") || !base::is_currency(into.currency))
+            throw UsageError("--currency=" + into.currency +
+                             ": allowed is a code of ISO 4217, e.g. JPY, with --dry-run");
+        into.decimals = base::decimals_of(into.currency);
+        co_return std::string();
+    }
+    try {
+        into.decimals = co_await fetch_decimals(context.shop);
+        http::ClientRequest request;
+        request.target = "/v1/shop";
+        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+        if (response.status == 200) into.currency = parse<roles::json::Shop>(response).currency;
+    } catch (const CommandFailed& e) {
+        co_return std::string(e.what());
+    }
+    co_return std::string();
 }
 
-awaitable<int> send_books(Context& context, CatalogFile& rows, std::uint64_t skip, std::size_t clients) {
-    Importer importer(rows, skip);
-    TaskGroup tasks(co_await boost::asio::this_coro::executor);
-    for (std::size_t i = 0; i < clients; ++i) {
-        const auto task = [&context, &importer, i] { return importer.run(make_client(context, i)); };
-        tasks.start(task);
+/// The result of reading a file to its end.
+struct FileSurvey {
+    std::uint64_t rows = 0;
+    std::uint64_t highest_id = 0;
+};
+
+awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& report) {
+    Progress progress = progress_of(context);
+    FileSurvey found;
+    while (const auto row = rows.next()) {
+        found.highest_id = std::max(found.highest_id, number(row->book.id));
+        if (++found.rows % rows_between_signals != 0) continue;
+        progress.show(context.scheduler.now(), "rows read", found.rows);
+        co_await check_interruption(context);
     }
-    co_await watch(context, importer, rows, tasks);
-    std::string failure = context.interruption.happened() ? "interrupted" : "";
+    co_await check_interruption(context); // Ctrl-C also ends the writer of a pipe, which cuts the file short
+    if (found.rows == 0) throw CommandFailed("there is no book in it");
+    report.notes = rows.notes();
+    report.ignored_columns = rows.ignored_columns();
+    co_return found;
+}
+
+awaitable<int> import_file(Context& context) {
+    const Options& options = context.options;
+    const bool dry = options.has("dry-run");
+    ImportReport report;
+    Importer importer(context, report);
+    shop::CatalogFileOptions wanted = file_options(options);
+    wanted.partial = takes_values(options);
+    const std::string no_shop = co_await find_currency(context, wanted);
+    report.decimals = wanted.decimals;
+    if (dry)
+        report.kind = no_shop.empty() && !options.has("currency") ? ImportKind::preview : ImportKind::check;
+
+    RepeatableInput input(options.arguments.front());
+    CatalogFile first_reading = open_rows(input.open(), wanted);
+    if (!dry && !no_shop.empty())
+        throw CommandFailed(first_reading.next() ? no_shop : "there is no book in it");
+    const FileSurvey file = co_await survey(context, std::move(first_reading), report);
+    if (!no_shop.empty())
+        report.notes.emplace_back(
+            "no shop has named its currency, so prices have two decimals; see --currency");
+    if (!context.json())
+        for (const std::string& note : report.notes)
+            context.out << printable(note) << std::endl;
+    // A row without an id must not take the id of a later row.
+    if (!wanted.first_id && file.highest_id > 0 && file.highest_id < shop::item_number_max / 2)
+        wanted.first_id = file.highest_id + 1;
+
+    CatalogFile rows = open_rows(input.open(), wanted);
+    std::string failure;
     try {
-        co_await tasks.wait();
+        co_await importer.run(rows, file.rows);
     } catch (const std::exception& e) {
+        if (dry) throw;
         failure = e.what();
     }
-    const Counters& counters = importer.counters();
-    std::string summary = counted(counters.added, "book", "books") + " added";
-    if (counters.present > 0) summary += ", " + counted(counters.present, "was", "were") + " there already";
-    report(context, counters, rows,
-           {{"added", counters.added}, {"there_already", counters.present}, {"done", importer.done()}},
-           summary);
-    if (!failure.empty())
-        throw CommandFailed(failure +
-                            "; to continue from there, add --skip=" + std::to_string(importer.done()));
-    if (counters.rows() == 0 && skip == 0) throw CommandFailed("there is no book in it");
-    if (counters.refused > 0)
+    context.out << (context.json() ? boost::json::serialize(report.json()) + "\n"
+                                   : report.text(context.style))
+                << std::flush;
+    if (!failure.empty() && report.done() > 0)
+        failure += "; to continue from there, add --skip=" + std::to_string(report.done());
+    if (!failure.empty()) throw CommandFailed(failure);
+    if (report.refused > 0 && !dry)
         throw CommandFailed("some rows were refused; correct them and import the file again, which adds only "
                             "missing books");
-    co_return 0;
+    co_return report.refused > 0 ? 1 : 0;
 }
 
 awaitable<int> import_books(Context& context) {
-    const auto clients = static_cast<std::size_t>(context.options.number("clients", 64, 1, 256));
-    const auto skip = static_cast<std::uint64_t>(context.options.number("skip", 0, 0, any));
     const std::string file = context.options.arguments.front() + ": ";
     try {
-        const Decimals decimals = co_await find_decimals(context);
-        CatalogFile rows = open_rows(context.options, decimals.number);
-        if (context.options.has("dry-run")) co_return check_only(context, rows, decimals);
-        if (!decimals.unknown.empty())
-            throw CommandFailed(rows.next() ? decimals.unknown : "there is no book in it");
-        co_return co_await send_books(context, rows, skip, clients);
+        co_return co_await import_file(context);
     } catch (const shop::CatalogFileError& e) {
-        throw CommandFailed(file + e.what());
+        const std::string problem = e.what();
+        const bool lacks_values = !e.missing.empty() || problem.find("is named title;") != std::string::npos;
+        throw CommandFailed(file + problem +
+                            (lacks_values ? ". For a list of changes to known books, add --update" : ""));
     } catch (const CommandFailed& e) {
         throw CommandFailed(file + e.what());
     }
 }
 
 constexpr CommandOption import_options[] = {
-    {"dry-run", "", "Only checks the file, and shows its first books."},
-    {"currency", "CODE", "For --dry-run without a shop, e.g. JPY."},
+    {"dry-run", "", "Only shows what would change."},
+    {"update", "", "Known books take the file's prices and details."},
+    {"update-stock", "", "As --update, and they also take the file's stock."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},
-    {"defaults", "FIELD=TEXT,...", "Values for empty fields, e.g.\ntopic=books,price=9.90,stock=1."},
-    {"first-id", "N", "Numbers books without an id: N, N + 1 and so on."},
+    {"defaults", "FIELD=TEXT,...", "Values that new books lack, e.g.\ntopic=books,price=9.90,stock=1."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
+    {"first-id", "N", "Numbers new books without an id: N, N + 1 and so on."},
+    {"currency", "CODE", "For --dry-run without a shop, e.g. JPY."},
     {"skip", "N", "Begins after the first N books."},
-    {"clients", "N", "Sends N books at a time: 64."},
+    {"clients", "N", "Sends N books at a time: 500."},
 };
 
 } // namespace
 
 const Command import_command{
     .name = "import",
-    .synopsis = "FILE",
-    .summary = "Adds the books in a file.",
+    .synopsis = "FILE [--update]",
+    .summary = "Adds the books in a file, or updates them.",
     .details =
-        "FILE is CSV, as spreadsheets and tills write it, or JSON, an object for each book; - is the\n"
-        "standard input. Columns are id, title, topic, stock, and price (12.50 or 12,50) or cost (1250, in\n"
-        "the smallest unit). A price has the decimals of the shop's currency: 1500 is 1,500 yen. Other\n"
-        "columns are ignored, and listed.\n"
+        "FILE is CSV, xlsx, JSON or ONIX; - is the standard input. Usual names of columns and the exports\n"
+        "of Shopify, WooCommerce, Square and Goodreads need no options. A new book needs a title, a topic\n"
+        "and a price. A file that cannot be read to its end imports nothing. Rows that cannot be imported\n"
+        "are listed with line and reason, at most 1,000 problems of them; all others are imported.\n"
         "\n"
-        "Rows that cannot be added are listed with line and reason, at most 1,000 problems of them; all\n"
-        "others are added. Importing a file again adds missing books and changes nothing else: a book that\n"
-        "the shop has, by id, title and topic, keeps its price and stock. After an interruption, --skip\n"
-        "saves the time of asking for those. Needs the admin credential when the shop has one.\n"
+        "The shop recognises a book by its id, else by ISBN and variant, else by title, authors and "
+        "variant,\n"
+        "so a second import adds only missing books. Known books keep their values, and the command names\n"
+        "those that differ. With --update they take the file's, and a list of ISBNs and prices is enough.\n"
+        "Empty cells change nothing. Needs the admin credential when the shop has one.\n"
         "\n"
         "Exit status: 0 all books are in the shop; 1 some are not; 2 bad usage.\n",
     .options = import_options,

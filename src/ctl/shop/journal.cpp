@@ -36,7 +36,11 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
         if (entry.stock.empty()) parts.push_back("item " + decimal(book->id));
         parts.push_back("\"" + book->title + "\" (" + book->topic + ") at " + amount(book->cost, decimals));
     }
-    if (!entry.changed.empty()) parts.push_back("new " + boost::join(entry.changed, " and "));
+    std::vector<std::string> changed = entry.changed;
+    if (entry.book && std::erase(changed, "listed") > 0)
+        parts.emplace_back(entry.book->listed ? "listed again" : "unlisted");
+    if (!changed.empty()) parts.push_back("new " + boost::join(changed, " and "));
+    if (!entry.reason.empty()) parts.push_back("reason \"" + entry.reason + "\"");
     if (entry.kept) parts.push_back("continues after entry " + decimal(*entry.kept));
     if (!entry.by.empty()) parts.push_back("by " + entry.by);
     return decimal(entry.number) + "  " + style.dim(utc_text(entry.at)) + "  " +

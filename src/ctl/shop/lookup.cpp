@@ -1,10 +1,10 @@
-#include "ctl/shop_api.hpp"
+#include "ctl/shop/books.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
 boost::asio::awaitable<int> lookup(Context& context) {
-    const ItemId item = parse_item(context.options.arguments.front());
+    const ItemId item = co_await find_item(context.shop, context.options.arguments.front());
     const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await fetch(context.shop, "/v1/books/" + decimal(item));
     print_book(context, response, decimals);
@@ -16,8 +16,8 @@ boost::asio::awaitable<int> lookup(Context& context) {
 const Command lookup_command{
     .name = "lookup",
     .synopsis = "ITEM",
-    .summary = "Shows a book: title, topic, price, stock.",
-    .details = "ITEM is the book's number, as `search` shows it.\n",
+    .summary = "Shows a book with its price, stock and details.",
+    .details = "ITEM is the book's number, as `search` shows it, or its ISBN.\n",
     .options = {},
     .arguments_min = 1,
     .arguments_max = 1,

@@ -1,6 +1,6 @@
 #include <bookstore/base/money.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "ctl/shop/books.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -20,7 +20,7 @@ std::int64_t parse_price(const std::string& text, int decimals) {
 }
 
 boost::asio::awaitable<int> price(Context& context) {
-    const ItemId item = parse_item(context.options.arguments[0]);
+    const ItemId item = co_await find_item(context.shop, context.options.arguments[0]);
     const int decimals = co_await fetch_decimals(context.shop);
     const std::int64_t cost = parse_price(context.options.arguments[1], decimals);
     const http::Response response = co_await change_book(context, item, "cost", cost);
@@ -35,6 +35,7 @@ const Command price_command{
     .synopsis = "ITEM COST",
     .summary = "Sets the price of a book.",
     .details =
+        "ITEM is the book's number or its ISBN.\n"
         "COST is a whole number of the smallest unit, as the interface has it (250), or an amount with all\n"
         "decimals of the shop's currency (2.50). Needs the admin credential when the shop has one.\n",
     .options = {},

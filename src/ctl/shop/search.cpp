@@ -1,54 +1,116 @@
 #include <algorithm>
+#include <array>
 #include <iterator>
+
+#include <boost/json/serialize.hpp>
 
 #include <bookstore/base/limits.hpp>
 
-#include "ctl/shop_api.hpp"
+#include "ctl/shop/books.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
-std::string page_target(const Options& options, std::int64_t wanted, std::optional<ItemId> after) {
-    const auto limit = std::min(wanted, static_cast<std::int64_t>(base::limits::page_books_max));
-    std::string target = "/v1/books?limit=" + std::to_string(limit);
-    if (!options.arguments.empty()) target += "&topic=" + http::percent_encode(options.arguments.front());
-    if (const auto words = options.setting("query")) target += "&q=" + http::percent_encode(*words);
-    if (after) target += "&after=" + decimal(*after);
-    return target;
+struct FoundBooks {
+    std::vector<Book> books;
+    std::string corrected; ///< the words that the shop has used instead of the query
+    std::string next;      ///< value of ?after= for the next page; empty: there is none
+    static constexpr auto fields() {
+        return list(field("books", &FoundBooks::books),
+                    field("corrected", &FoundBooks::corrected, {.optional = true}));
+    }
+};
+
+/// The parameters that are the same for all pages. Throws UsageError.
+std::string search_parameters(const Options& options) {
+    std::string text;
+    if (!options.arguments.empty()) text += "&topic=" + http::percent_encode(options.arguments.front());
+    if (const auto words = options.setting("query")) text += "&q=" + http::percent_encode(*words);
+    if (options.has("in-stock")) text += "&in_stock=true";
+    if (options.has("unlisted")) text += "&listed=false";
+    if (const auto sort = options.setting("sort")) {
+        constexpr std::array orders{"id", "relevance", "title", "price", "newest"};
+        if (std::ranges::count(orders, *sort) == 0)
+            throw UsageError("--sort=" + *sort + ": allowed is id, relevance, title, price or newest");
+        text += "&sort=" + *sort;
+    }
+    return text;
+}
+
+/// It is a number for the order by id, and a text for the others.
+std::string next_in(const boost::json::value& page) {
+    const auto* next = page.as_object().if_contains("next");
+    if (next == nullptr || next->is_null()) return "";
+    return next->is_string() ? std::string(next->get_string()) : boost::json::serialize(*next);
+}
+
+/// Returns nothing if `may_be_refused` and the shop is too old for the parameters.
+boost::asio::awaitable<std::optional<FoundBooks>> find_books(Context& context, std::string parameters,
+                                                             bool may_be_refused) {
+    const auto limit = static_cast<std::size_t>(context.options.number("limit", 100, 1, 1'000'000));
+    FoundBooks found;
+    do {
+        const std::size_t wanted = std::min(limit - found.books.size(), base::limits::page_books_max);
+        http::ClientRequest request;
+        request.target = "/v1/books?limit=" + std::to_string(wanted) + parameters;
+        if (!found.next.empty()) request.target += "&after=" + http::percent_encode(found.next);
+        http::Response response;
+        try {
+            response = co_await send_to_upgraded(context.shop, std::move(request));
+        } catch (const NotUpgraded&) {
+            if (!may_be_refused) throw;
+            co_return std::nullopt;
+        }
+        if (may_be_refused && response.status == 400) co_return std::nullopt;
+        require_success(response);
+        auto page = parse<FoundBooks>(response);
+        found.next = page.books.empty() ? "" : with_json(response, next_in); // so that this always ends
+        if (found.books.empty()) found.corrected = page.corrected;
+        std::ranges::move(page.books, std::back_inserter(found.books));
+    } while (!found.next.empty() && found.books.size() < limit);
+    co_return found;
 }
 
 /// The argument is a topic, but people take it for a word of the title.
 void hint_at_query(Context& context) {
-    if (context.options.arguments.empty() || context.options.has("query")) return;
-    context.err << "No book has the topic '" << printable(context.options.arguments.front())
+    const Options& options = context.options;
+    if (options.arguments.empty() || options.has("query") || options.has("in-stock") ||
+        options.has("unlisted"))
+        return;
+    context.err << "No book has the topic '" << printable(options.arguments.front())
                 << "'; upper and lower case differ. To search the titles, use --query=WORDS.\n";
 }
 
 boost::asio::awaitable<int> search(Context& context) {
-    const std::int64_t limit = context.options.number("limit", 100, 1, 1'000'000);
-    Page found;
-    do {
-        const std::int64_t wanted = limit - static_cast<std::int64_t>(found.books.size());
-        const http::Response response =
-            co_await fetch(context.shop, page_target(context.options, wanted, found.next));
-        Page page = parse<Page>(response);
-        found.next = page.books.empty() ? std::nullopt : page.next; // so that this always ends
-        std::ranges::move(page.books, std::back_inserter(found.books));
-    } while (found.next && static_cast<std::int64_t>(found.books.size()) < limit);
+    const std::string parameters = search_parameters(context.options);
+    std::optional<FoundBooks> answer;
+    // People get the best book first. Programs get the order of the interface, and no corrected query.
+    if (context.options.has("query") && !context.options.has("sort") && !context.json())
+        answer = co_await find_books(context, parameters + "&sort=relevance", true);
+    if (!answer) answer = co_await find_books(context, parameters, false);
+    const FoundBooks found = std::move(answer).value_or(FoundBooks());
 
     if (context.json()) {
-        context.out << R"({"books":)" << record::to_json(found.books) << "}\n";
+        context.out << record::to_json(found) << "\n";
     } else {
         const int decimals = co_await fetch_decimals(context.shop);
+        if (!found.corrected.empty())
+            context.out << "no book has these words; showing those for \"" << printable(found.corrected)
+                        << "\"\n";
         context.out << show_books(found.books, decimals, context.style);
-        if (found.next) context.out << context.style.dim("there are more; --limit=N shows them") << "\n";
+        if (!found.next.empty())
+            context.out << context.style.dim("there are more; --limit=N shows them") << "\n";
     }
     if (found.books.empty()) hint_at_query(context);
     co_return 0;
 }
 
 constexpr CommandOption search_options[] = {
-    {"query", "WORDS", "Books whose titles contain these words."},
+    {"query", "WORDS", "Books with these words in title or authors, or\nwith this ISBN."},
+    {"sort", "ORDER",
+     "id, relevance, title, price or newest. Default:\nrelevance for a table with --query, else id."},
+    {"in-stock", "", "Only books that can be bought now."},
+    {"unlisted", "", "The unlisted books instead, for an administrator."},
     {"limit", "N", "Shows at most N books: 100."},
 };
 
@@ -57,9 +119,10 @@ constexpr CommandOption search_options[] = {
 const Command search_command{
     .name = "search",
     .synopsis = "[TOPIC] [--query=WORDS]",
-    .summary = "Lists books by topic, by words of the title, or all.",
-    .details = "Lists the books of a topic (ds, gs), those whose titles contain all the words, or, without\n"
-               "either, the whole catalogue. Prices are amounts; the interface has the smallest unit.\n",
+    .summary = "Lists books by topic, title, author or ISBN.",
+    .details = "Lists the books of a topic (ds, gs), those that have all the words, or, without either, the\n"
+               "whole catalogue. With the order by relevance, the shop corrects words that find nothing.\n"
+               "Prices are amounts; the interface has the smallest unit.\n",
     .options = search_options,
     .arguments_min = 0,
     .arguments_max = 1,

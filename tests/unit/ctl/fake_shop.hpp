@@ -58,7 +58,9 @@ private:
                                        std::to_string(decimals_) + "}");
         };
         return {{http::Verb::get, "/v1/shop", shop},
-                {http::Verb::get, "/v1/books?topic&q&limit&after", handler},
+                {http::Verb::get, "/v1/books?topic&q&limit&after&sort&in_stock&listed&isbn", handler},
+                {http::Verb::post, "/v1/book-batches?dry_run", handler},
+                {http::Verb::post, "/v1/stock-changes", handler},
                 {http::Verb::post, "/v1/books", handler},
                 {http::Verb::get, "/v1/books/{id}", handler},
                 {http::Verb::patch, "/v1/books/{id}", handler},

@@ -1,15 +1,20 @@
 // `bookstorectl import`: requests, and the outcome of each row. File formats are tested in
 // tests/unit/import/catalog_file_test.cpp.
-#include <atomic>
+#include <map>
 
 #include <catch2/catch.hpp>
 
 #include <boost/json/parse.hpp>
 
+#include <bookstore/roles/http_api.hpp>
+
+#include "ctl/shop/book_file.hpp"
+#include "ctl/shop/books.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
 using namespace bookstore;
 using Catch::Contains;
+using Catch::EndsWith;
 
 namespace {
 
@@ -19,71 +24,116 @@ constexpr auto three_books = R"({"id":1,"title":"a","topic":"t","cost":1,"stock"
 {"id":3,"title":"c","topic":"t","cost":1,"stock":5}
 )";
 
-int id_in(const http::Request& request) {
-    return boost::json::parse(request.body).at("id").to_number<int>();
+boost::json::array books_in(const http::Request& request) {
+    return boost::json::parse(request.body).at("books").as_array();
 }
 
-TEST_CASE("books are sent with their ids, given ones or counted ones", "[ctl][import]") {
-    ctl::FakeShop shop([](const http::Request&) { return http::json_response("{}", 201); });
-    const ctl::TempFile file(".CSV", "Title;Topic;Price;Stock\r\n\"a, b\";t;2,50;5\r\nc;t;0,01;2\r\n");
-    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--first-id=100", "--clients=1"});
-    CHECK(ran.out == "2 books added\n");
+/// Answers a batch with the result for each title, by default "added". Its books are all `ctl::rpcs`.
+ctl::FakeShop::Handler results_by_title(std::map<std::string, std::string> results = {}) {
+    return [results = std::move(results)](const http::Request& request) {
+        if (request.verb == http::Verb::get) return http::json_response(ctl::rpcs);
+        std::string all;
+        for (const auto& book : books_in(request)) {
+            const auto found = results.find(std::string(book.at("title").as_string()));
+            (all += all.empty() ? "" : ",") +=
+                found == results.end() ? R"({"result":"added"})" : found->second;
+        }
+        return http::json_response(R"({"results":[)" + all + "]}");
+    };
+}
+
+std::string rows_titled(int count, const std::string& description = "") {
+    std::string rows = "title,topic,price,description\n";
+    for (int i = 0; i < count; ++i)
+        rows += "Volume " + std::to_string(i) + ",t,1," + description + "\n";
+    return rows;
+}
+
+TEST_CASE("a batch has what the rows give, and numbered ids as wishes", "[ctl][import]") {
+    ctl::FakeShop shop(results_by_title());
+    const ctl::TempFile file(".CSV", "Title;Price;Stock\r\n\"a, b\";2,50;5\r\nc;0,01;\r\n");
+    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--first-id=100", "--defaults=topic=t"});
+    CHECK_THAT(ran.out, EndsWith("\n2 books added\n"));
     CHECK(ran.status == 0);
-    const auto requests = shop.requests();
-    REQUIRE(requests.size() == 2);
-    CHECK(boost::json::parse(requests[0].body) ==
-          boost::json::parse(R"({"title":"a, b","topic":"t","cost":250,"stock":5,"id":100})"));
-    CHECK(id_in(requests[1]) == 101);
+    REQUIRE(shop.requests().size() == 1);
+    CHECK(boost::json::parse(shop.requests()[0].body) ==
+          boost::json::parse(R"({"defaults":{"topic":"t"},"update":false,"update_stock":false,"books":[)"
+                             R"({"title":"a, b","cost":250,"stock":5,"new_id":100},)"
+                             R"({"title":"c","cost":1,"new_id":101}]})"));
 }
 
-TEST_CASE("a book whose answer was lost is not added twice", "[ctl][import]") {
-    std::atomic<int> tries = 0;
-    ctl::FakeShop shop([&](const http::Request& request) {
-        if (request.verb == http::Verb::get)
-            return http::json_response(R"({"id":2,"title":"b","topic":"t","cost":1,"stock":5,"version":1})");
-        if (id_in(request) != 2) return http::json_response("{}", 201);
-        return http::json_response("{}", ++tries == 1 ? 504 : 409); // it was added the first time
+TEST_CASE("a row without an id does not take the id of a later row", "[ctl][import]") {
+    ctl::FakeShop shop(results_by_title());
+    const ctl::TempFile file(".csv", "id,title,topic,price\n,a,t,1\n8,b,t,1\n");
+    CHECK(ctl::at(shop.address(), {"import", file.path()}).status == 0);
+    CHECK(books_in(shop.requests().at(0)).at(0).at("new_id") == 9);
+}
+
+TEST_CASE("batches keep the order of the file and the limits of the shop", "[ctl][import]") {
+    const auto [count, description, batches] =
+        GENERATE(table<int, std::string, std::size_t>({{1'001, "", 3}, {30, std::string(20'000, 'x'), 2}}));
+    ctl::FakeShop shop(results_by_title());
+    const ctl::TempFile file(".csv", rows_titled(count, description));
+    CHECK(ctl::at(shop.address(), {"import", file.path()}).status == 0);
+    CHECK(shop.requests().size() == batches);
+    int sent = 0, misplaced = 0;
+    for (const http::Request& request : shop.requests()) {
+        CHECK(request.body.size() <= shop::ImportBooks::json_bytes_max);
+        CHECK(std::ssize(books_in(request)) <= shop::ImportBooks::books_max);
+        for (const auto& book : books_in(request))
+            misplaced += book.at("title").as_string() == "Volume " + std::to_string(sent++) ? 0 : 1;
+    }
+    CHECK(sent == count);
+    CHECK(misplaced == 0);
+}
+
+TEST_CASE("a batch whose answer was lost is repeated with its key", "[ctl][import]") {
+    ctl::FakeShop shop([tries = 0](const http::Request& request) mutable {
+        return ++tries == 1 ? http::problem(503, "No leader.") : results_by_title()(request);
     });
     const ctl::TempFile file(".jsonl", three_books);
-    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--clients=1"});
-    CHECK(ran.out == "2 books added, 1 was there already\n");
-    CHECK(ran.status == 0);
-    CHECK(tries == 2);
+    CHECK_THAT(ctl::at(shop.address(), {"import", file.path(), "--clients=2"}).out,
+               EndsWith("3 books added\n"));
+    const auto requests = shop.requests();
+    REQUIRE(requests.size() == 3);
+    CHECK(requests[0].header("Idempotency-Key") == requests[1].header("Idempotency-Key"));
+    CHECK(requests[1].header("Idempotency-Key") != requests[2].header("Idempotency-Key"));
 }
 
-TEST_CASE("a file that is imported again adds what is missing", "[ctl][import]") {
-    ctl::FakeShop shop([](const http::Request& request) {
-        if (request.verb == http::Verb::get)
-            return http::json_response(R"({"id":2,"title":"b","topic":"t","cost":9,"stock":0,"version":1})");
-        return http::json_response("{}", id_in(request) == 2 ? 409 : 201);
-    });
+TEST_CASE("a file that is imported again names the values that differ", "[ctl][import]") {
+    ctl::FakeShop shop(results_by_title({{"a", R"({"result":"same","item":1})"},
+                                         {"b", R"({"result":"differs","item":2,"changed":["cost"]})"}}));
     const ctl::TempFile file(".jsonl", three_books);
     const auto again = ctl::at(shop.address(), {"import", file.path()});
-    CHECK(again.out == "2 books added, 1 was there already\n");
+    CHECK_THAT(again.out,
+               EndsWith("line 2, item 2 \"RPCs for Dummies\": price 2.00 in the shop, 0.01 in the file\n"
+                        "the shop has other values for 1 book (price: 1) and keeps them; --update takes "
+                        "those of the file\n1 book added, 2 were there already\n"));
     CHECK(again.status == 0);
 
-    const auto rest = ctl::at(shop.address(), {"--output=json", "import", file.path(), "--skip=2"});
-    CHECK(boost::json::parse(rest.out) ==
-          boost::json::parse(
-              R"({"added":1,"there_already":0,"done":3,"refused":0,"problems":[],"ignored_columns":[]})"));
+    auto rest =
+        boost::json::parse(ctl::at(shop.address(), {"--output=json", "import", file.path(), "--skip=1"}).out);
+    CHECK(rest.as_object().erase("notes") == 1);
+    CHECK(rest ==
+          boost::json::parse(R"({"added":1,"updated":0,"there_already":1,"differing":1,"done":3,"refused":0,)"
+                             R"("problems":[],"ignored_columns":[],"first_differences":[)"
+                             R"({"line":2,"item":2,"taken":false,"shop":{"cost":200},"file":{"cost":1}}]})"));
 }
 
 TEST_CASE("bad rows are named, and all others are added", "[ctl][import]") {
     ctl::FakeShop shop([](const http::Request& request) {
-        if (request.verb == http::Verb::get)
-            return http::json_response(
-                R"({"id":3,"title":"other","topic":"t","cost":9,"stock":0,"version":1})");
-        if (id_in(request) == 4) return http::problem(400, "No such luck.");
-        return http::json_response("{}", id_in(request) == 3 ? 409 : 201);
+        if (request.body.find(R"("title":"d")") != std::string::npos)
+            return http::problem(400, "No such luck.");
+        return results_by_title({{"c", R"({"result":"refused","item":3,"problem":"id taken"})"},
+                                 {"f", R"({"result":"refused","problem":"ISBN taken"})"}})(request);
     });
-    const ctl::TempFile file(
-        ".csv", "id,title,topic,cost,stock\n1,a,t,1,5\n2,,t,1,x\n3,c,t,1,5\n4,d,t,1,5\n5,e,t,1,5\n");
+    const ctl::TempFile file(".csv",
+                             "id,title,topic,cost\n1,a,t,1\n2,,t,1\n3,c,t,1\n4,d,t,1\n5,e,t,1\n6,f,t,1\n");
     const auto ran = ctl::at(shop.address(), {"import", file.path()});
-    CHECK(ran.out == "line 3: title must not be blank\n"
-                     "line 3: stock 'x': allowed is a whole number, without thousands separator\n"
-                     "line 4: the shop has another book with the id 3\n"
-                     "line 5: No such luck.\n"
-                     "2 books added, 3 rows refused\n");
+    CHECK_THAT(ran.out, Contains("line 3: title") && EndsWith("line 4: id taken\n"
+                                                              "line 5: No such luck.\n"
+                                                              "line 7: ISBN taken\n"
+                                                              "2 books added, 4 rows refused\n"));
     CHECK_THAT(ran.err, Contains(file.path() + ": some rows were refused"));
     CHECK(ran.status == 1);
     // Only the first row is certainly there, with all before it.
@@ -91,36 +141,124 @@ TEST_CASE("bad rows are named, and all others are added", "[ctl][import]") {
         boost::json::parse(ctl::at(shop.address(), {"--output=json", "import", file.path()}).out);
     CHECK(json.at("done") == 1);
     CHECK(json.at("problems").as_array().size() == 4);
-    CHECK(json.at("problems").at(0) ==
-          boost::json::parse(R"({"line":3,"field":"title","reason":"title must not be blank"})"));
+    CHECK(json.at("problems").at(1) == boost::json::parse(R"({"line":4,"field":"id","reason":"id taken"})"));
 }
 
 TEST_CASE("an import that no row could survive ends at once, and says how to go on", "[ctl][import]") {
     ctl::FakeShop shop([](const http::Request& request) {
-        return id_in(request) == 3 ? http::problem(403, "Wrong credential.") : http::json_response("{}", 201);
+        return books_in(request).at(0).at("id") == 3 ? http::problem(403, "Wrong credential.")
+                                                     : results_by_title()(request);
     });
     const ctl::TempFile file(".jsonl", three_books);
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--clients=1"});
-    CHECK(ran.out == "2 books added\n");
+    CHECK_THAT(ran.out, EndsWith("2 books added\n"));
     CHECK_THAT(ran.err, Contains("Wrong credential.") && Contains("add --skip=2"));
     CHECK(ran.status == 1);
 }
 
-TEST_CASE("a dry run lists what is wrong and sends nothing", "[ctl][import]") {
-    ctl::FakeShop shop([](const http::Request&) { return http::json_response("{}", 201); });
-    std::string rows = "id,title,topic,cost,stock,author\n1,a,t,1,5,x\n";
+TEST_CASE("a file that cannot be read to its end imports nothing", "[ctl][import]") {
+    ctl::FakeShop shop(results_by_title());
+    const ctl::TempFile file(".csv", rows_titled(6'000) + "B\xe4ren,t,1,\n");
+    const auto ran = ctl::at(shop.address(), {"import", file.path()});
+    CHECK(ran.status == 1);
+    CHECK_THAT(ran.err, Contains("--encoding="));
+    CHECK(shop.requests().empty());
+}
+
+TEST_CASE("a shop that is not upgraded gets no import, and a dry run only checks the file", "[ctl][import]") {
+    const http::Response refusal =
+        GENERATE(http::problem(404, "No such route."), roles::feature_level_response(shop::details_level));
+    ctl::FakeShop shop([&](const http::Request&) { return refusal; });
+    const ctl::TempFile file(".jsonl", three_books);
+    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--timeout=1"});
+    CHECK(ran.status == 1);
+    CHECK_THAT(ran.err, Contains("finish the upgrade"));
+    if (refusal.status != 404) return;
+    const auto dry = ctl::at(shop.address(), {"import", file.path(), "--dry-run"});
+    CHECK(dry.status == 0);
+    CHECK_THAT(dry.out, EndsWith("3 books could be added; nothing was sent\n"));
+    CHECK_THAT(dry.err, Contains("no preview"));
+}
+
+TEST_CASE("a dry run shows old and new values, and counts a repeated row once", "[ctl][import]") {
+    ctl::FakeShop shop(
+        results_by_title({{"b", R"({"result":"updated","item":2,"changed":["cost","authors"]})"}}));
+    const ctl::TempFile file(".csv", "title,authors,topic,price\na,,t,1\nb,Homer,t,2.50\na,,t,1\n");
+    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--dry-run", "--update"});
+    CHECK_THAT(
+        ran.out,
+        EndsWith(" ID  TITLE  TOPIC  PRICE  STOCK\n"
+                 "new  a      t       1.00      0\n"
+                 "line 3, item 2 \"RPCs for Dummies\": price 2.00 -> 2.50; authors none -> \"Homer\"\n"
+                 "would update 1 book (authors: 1, price: 1)\n"
+                 "1 book could be added, 1 updated, 1 row repeats an earlier one; nothing was changed\n"));
+    CHECK(ran.status == 0);
+    CHECK(shop.requests().at(0).parameter("dry_run") == "true");
+}
+
+TEST_CASE("a dry run lists what is wrong, also without the credential", "[ctl][import]") {
+    ctl::FakeShop shop([](const http::Request&) { return http::problem(401, "A credential is needed."); });
+    std::string rows = "id,title,topic,cost,stock,colour\n1,a,t,1,5,x\n";
     for (int line = 3; line < 1'503; ++line)
         rows += "0,a,t,1,5,x\n";
     const ctl::TempFile file(".csv", rows);
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--dry-run"});
-    CHECK_THAT(ran.out, Catch::StartsWith("line 3: id must be a positive number\nline 4: "));
-    CHECK_THAT(ran.out, Catch::EndsWith("line 1002: id must be a positive number\nand 500 more problems\n"
-                                        "ignored columns: author\n"
-                                        "ID  TITLE  TOPIC  PRICE  STOCK\n"
-                                        " 1  a      t       0.01      5\n"
-                                        "1 book could be added; nothing was sent, 1500 rows refused\n"));
+    CHECK_THAT(ran.out, EndsWith("line 1002: id must be a positive number\nand 500 more problems\n"
+                                 "ignored columns: colour\n"
+                                 "ID  TITLE  TOPIC  PRICE  STOCK\n"
+                                 " 1  a      t       0.01      5\n"
+                                 "1 book could be added; nothing was sent, 1500 rows refused\n"));
+    CHECK_THAT(ran.err, Contains("--admin-secret-file"));
     CHECK(ran.status == 1);
-    CHECK(shop.requests().empty());
+}
+
+TEST_CASE("repeated rows are found as the shop finds them, in limited memory", "[ctl][import]") {
+    const auto row = [](std::string title, std::string isbn = "", std::string variant = "") {
+        shop::BookRow made;
+        made.book.title = std::move(title);
+        made.book.isbn = std::move(isbn);
+        made.book.variant = std::move(variant);
+        return made;
+    };
+    ctl::RepeatedRows rows(9);
+    CHECK_FALSE(rows.is_repeated(row("Emma", "9780141439587")));
+    CHECK(rows.is_repeated(row("", "9780141439587")));
+    CHECK(rows.is_repeated(row("Emma")));
+    CHECK_FALSE(rows.is_repeated(row("Emma", "9780199535521")));
+    CHECK_FALSE(rows.is_repeated(row("Emma", "9780141439587", "signed")));
+    CHECK_FALSE(rows.is_repeated(row("Dracula")));
+    CHECK(rows.is_repeated(row("Dracula", "9780141439846")));
+    CHECK_FALSE(rows.overflowed());
+    CHECK_FALSE(rows.is_repeated(row("Persuasion")));
+    CHECK_FALSE(rows.is_repeated(row("Persuasion")));
+    CHECK(rows.overflowed());
+}
+
+TEST_CASE("a stream is copied for its second reading, up to a limit", "[ctl][import]") {
+    std::string first(1 << 20, 'a'), second(2 << 20, 'b');
+    ctl::RepeatableInput input("/dev/urandom", 1);
+    const shop::ByteSource stream = input.open();
+    for (std::size_t at = 0; at < first.size();)
+        at += stream(first.data() + at, first.size() - at);
+    CHECK_THROWS_WITH(stream(second.data(), 1), Contains("at most 1 MiB"));
+    second.resize(input.open()(second.data(), second.size()));
+    CHECK((first == second));
+}
+
+TEST_CASE("progress is a line now and then, or a bar on a terminal", "[ctl][import]") {
+    const auto shown = [](bool terminal, base::Duration step) {
+        std::ostringstream out;
+        {
+            ctl::Progress progress(out, terminal, base::TimePoint());
+            for (int i = 1; i <= 4; ++i)
+                progress.show(base::TimePoint() + i * step, "rows", static_cast<std::uint64_t>(i), 4);
+        }
+        return out.str();
+    };
+    CHECK(shown(false, base::seconds(1)).empty());
+    CHECK(shown(false, base::seconds(3)) == "50 %: 2 of 4 rows\n100 %: 4 of 4 rows\n");
+    CHECK(shown(true, base::milliseconds(70)) ==
+          "\r[######################........] 75 %: 3 of 4 rows\x1b[K\r\x1b[K");
 }
 
 TEST_CASE("a dry run without a shop says which decimals it has used", "[ctl][import]") {

@@ -152,5 +152,12 @@ TEST_CASE("init refuses names that no host can have, and writes nothing", "[ctl]
     CHECK_FALSE(fs::exists("bookstore"));
 }
 
+TEST_CASE("only init --empty leaves out the sample books", "[ctl][init]") {
+    const bool empty = GENERATE(false, true);
+    const TemporaryFolder folder;
+    REQUIRE((empty ? init({"--empty", "h"}) : init({"h"})).status == 0);
+    CHECK(content_of("bookstore/h/bookstored.conf").ends_with("[shop]\nstart-empty = yes\n") == empty);
+}
+
 } // namespace
 } // namespace bookstore::ctl

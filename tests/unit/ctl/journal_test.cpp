@@ -88,5 +88,19 @@ TEST_CASE("journal explains bad options and refusals", "[ctl][journal]") {
     CHECK_THAT(at(earlier.address(), {"journal"}).err, Catch::Contains("upgrade all processes"));
 }
 
+TEST_CASE("the journal shows reasons, and that a book was unlisted", "[ctl][journal]") {
+    const std::string entries =
+        entry_json(
+            1, R"("type":"stock.changed","by":"alice","reason":"note 47","stock":[{"item":2,"delta":5}])") +
+        "," +
+        entry_json(
+            2, R"("type":"book.changed","stock":[],"changed":["listed"],)"
+               R"("book":{"id":2,"title":"A","topic":"ds","cost":1,"stock":5,"version":1,"listed":false})");
+    const FakeShop shop(in_turn({beyond_journal(2), entry_page(entries, 2)}));
+    CHECK_THAT(at(shop.address(), {"journal"}).out,
+               Catch::Contains("item 2 +5, reason \"note 47\", by alice\n") &&
+                   Catch::EndsWith(", unlisted\n"));
+}
+
 } // namespace
 } // namespace bookstore::ctl

@@ -91,8 +91,8 @@ TEST_CASE("secrets are sent only to addresses that the user has named", "[ctl][o
 TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({}) == "no command is given; see bookstorectl --help");
     CHECK(complaint({"sell"}) ==
-          "'sell': not a command; allowed are search, lookup, buy, order, import, restock, price, journal, "
-          "init, "
+          "'sell': not a command; allowed are search, lookup, buy, order, import, export, set, price, "
+          "unlist, restock, count, journal, init, "
           "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
           "torture, check-history, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");
@@ -122,6 +122,8 @@ TEST_CASE("TLS needs an authority; the key may be in the certificate's file", "[
     const Options buying = parse({"buy", "1", "--cacert=ca", "--cert=c", "--key=k"});
     CHECK(buying.tls == net::TlsFiles{"c", "c", "ca"});
     CHECK(buying.setting("key") == "k"); // the purchase's
+    CHECK(parse({"restock", "1", "2", "--cacert=ca", "--cert=c", "--key=k"}).tls.key == "k");
+    CHECK(parse({"restock", "--file=f", "--key=k"}).setting("key") == "k");
     CHECK(complaint({"status", "--cert=c"}) ==
           "--cacert is missing: with --cert it says which servers to trust");
     CHECK(complaint({"status", "--cacert=ca", "--key=k"}) ==
@@ -164,9 +166,8 @@ TEST_CASE("an option of an earlier release is accepted with a warning", "[ctl][o
     const TempFile books(".txt", "id,title,topic,cost,stock\n1,RPCs,ds,200,5\n");
     const Ran ran = at(nowhere, {"import", books.path(), "--format", "csv", "--dry-run"});
     CHECK(ran.status == 0);
-    CHECK(ran.err ==
-          "bookstorectl: warning: --format is obsolete and ignored: import recognises CSV and JSON "
-          "by the contents of the file\n");
+    CHECK(ran.err == "bookstorectl: warning: --format is obsolete and ignored: import recognises the format "
+                     "by the contents of the file\n");
     CHECK_THAT(complaint({"lookup", "1", "--format=csv"}),
                Catch::StartsWith("--format: not an option of lookup"));
 }

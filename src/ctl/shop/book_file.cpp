@@ -1,0 +1,166 @@
+#include "ctl/shop/book_file.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/split.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace bookstore::ctl {
+namespace {
+
+/// "title=Titel,stock=Bestand"
+std::map<std::string, std::string> parse_pairs(const Options& options, const std::string& name) {
+    std::map<std::string, std::string> pairs;
+    const auto given = options.setting(name);
+    if (!given) return pairs;
+    std::vector<std::string> parts;
+    boost::split(parts, *given, boost::is_any_of(","));
+    for (const std::string& part : parts) {
+        const std::size_t equals = part.find('=');
+        if (equals == std::string::npos ||
+            !pairs.emplace(part.substr(0, equals), part.substr(equals + 1)).second)
+            throw UsageError("--" + name + "=" + *given +
+                             ": allowed is FIELD=TEXT[,FIELD=TEXT]..., each field once");
+    }
+    return pairs;
+}
+
+} // namespace
+
+shop::CatalogFileOptions file_options(const Options& options) {
+    shop::CatalogFileOptions wanted;
+    wanted.encoding = options.setting("encoding").value_or("");
+    wanted.columns = parse_pairs(options, "columns");
+    wanted.defaults = parse_pairs(options, "defaults");
+    if (options.has("first-id"))
+        wanted.first_id = static_cast<std::uint64_t>(options.number("first-id", 0, 1, INT64_MAX / 2));
+    return wanted;
+}
+
+shop::CatalogFile open_rows(shop::ByteSource source, shop::CatalogFileOptions options) {
+    try {
+        return {std::move(source), std::move(options)};
+    } catch (const std::invalid_argument& e) {
+        throw UsageError(e.what());
+    }
+}
+
+shop::ByteSource open_input(const std::string& name) {
+    return shop::open_file(name == "-" ? "/dev/stdin" : name);
+}
+
+boost::asio::awaitable<void> check_interruption(Context& context) {
+    const auto executor = co_await boost::asio::this_coro::executor;
+    // The loop reads the signal in one round, and calls its handler in the next.
+    for (int round = 0; round < 3; ++round)
+        co_await boost::asio::post(executor, boost::asio::use_awaitable);
+    if (context.interruption.happened()) throw CommandFailed("interrupted");
+}
+
+class RepeatableInput::Copy {
+public:
+    Copy() {
+        const char* folder = std::getenv("TMPDIR");
+        folder_ = folder != nullptr && *folder != '\0' ? folder : "/tmp";
+        std::string name = folder_ + "/bookstorectl-XXXXXX";
+        descriptor_ = ::mkostemp(name.data(), O_CLOEXEC);
+        if (descriptor_ < 0) fail();
+        ::unlink(name.c_str());
+    }
+    ~Copy() { ::close(descriptor_); }
+    Copy(const Copy&) = delete;
+    Copy& operator=(const Copy&) = delete;
+
+    void append(std::string_view bytes) {
+        while (!bytes.empty()) {
+            const ssize_t written = ::write(descriptor_, bytes.data(), bytes.size());
+            if (written < 0) fail();
+            bytes.remove_prefix(static_cast<std::size_t>(written));
+        }
+    }
+
+    std::size_t read(std::size_t offset, char* buffer, std::size_t size) const {
+        const ssize_t bytes = ::pread(descriptor_, buffer, size, static_cast<off_t>(offset));
+        if (bytes < 0) fail();
+        return static_cast<std::size_t>(bytes);
+    }
+
+private:
+    [[noreturn]] void fail() const {
+        const std::string reason = std::generic_category().message(errno);
+        throw shop::CatalogFileError("cannot be copied to " + folder_ + ": " + reason +
+                                     "; name a file instead of a pipe, or another folder in TMPDIR");
+    }
+
+    std::string folder_;
+    int descriptor_ = -1;
+};
+
+RepeatableInput::RepeatableInput(std::string name, std::uint64_t mb_max)
+    : name_(std::move(name)), mb_max_(mb_max) {}
+
+shop::ByteSource RepeatableInput::open() {
+    if (copy_)
+        return [copy = copy_, offset = std::size_t{0}](char* buffer, std::size_t size) mutable {
+            const std::size_t bytes = copy->read(offset, buffer, size);
+            offset += bytes;
+            return bytes;
+        };
+    shop::ByteSource source = open_input(name_);
+    std::error_code unknown;
+    if (name_ != "-" && std::filesystem::is_regular_file(name_, unknown)) return source;
+    copy_ = std::make_shared<Copy>();
+    return [source = std::move(source), copy = copy_, mb_max = mb_max_,
+            copied = std::uint64_t{0}](char* buffer, std::size_t size) mutable {
+        const std::size_t bytes = source(buffer, size);
+        copied += bytes;
+        if (copied > mb_max << 20)
+            throw shop::CatalogFileError("a pipe may have at most " + std::to_string(mb_max) +
+                                         " MiB; save it as a file, and name that");
+        copy->append({buffer, bytes});
+        return bytes;
+    };
+}
+
+bool RepeatedRows::is_repeated(const shop::BookRow& row) {
+    const shop::Book& book = row.book;
+    std::string name = "\n" + book.title + "\n" + book.variant;
+    for (const std::string& author : book.authors)
+        (name += '\n') += author;
+    const bool same_name = !book.title.empty() && remember(name);
+    // Two ISBNs are two editions, but a row can give its ISBN to a book that has none.
+    const std::string without_isbn = "none" + name;
+    bool repeated = same_name;
+    if (book.isbn.empty())
+        remember(without_isbn);
+    else
+        repeated =
+            remember(book.isbn + book.variant) || hashes_.contains(std::hash<std::string>()(without_isbn));
+    return repeated && !gives(row, "id");
+}
+
+bool RepeatedRows::remember(const std::string& key) {
+    const std::size_t hash = std::hash<std::string>()(key);
+    if (hashes_.contains(hash)) return true;
+    if (hashes_.size() < capacity_)
+        hashes_.insert(hash);
+    else
+        overflowed_ = true;
+    return false;
+}
+
+bool gives(const shop::BookRow& row, std::string_view field) {
+    return std::ranges::find(row.members, field) != row.members.end();
+}
+
+} // namespace bookstore::ctl

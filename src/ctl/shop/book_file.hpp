@@ -1,0 +1,75 @@
+#pragma once
+/// \file
+/// A file of books that the command line names: the options for reading it, and reading it more than once.
+/// Loop thread only.
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include <boost/unordered/unordered_flat_set.hpp>
+
+#include <bookstore/import/catalog_file.hpp>
+
+#include "ctl/command.hpp"
+
+namespace bookstore::ctl {
+
+/// --columns, --defaults, --encoding and --first-id. Throws UsageError.
+shop::CatalogFileOptions file_options(const Options& options);
+
+/// Throws UsageError and CatalogFileError.
+shop::CatalogFile open_rows(shop::ByteSource source, shop::CatalogFileOptions options);
+
+/// The file with this name; "-" is the standard input. Throws CatalogFileError.
+shop::ByteSource open_input(const std::string& name);
+
+/// Lets the loop notice a signal. Throws CommandFailed after one.
+boost::asio::awaitable<void> check_interruption(Context& context);
+
+/// Gives the same bytes several times. The first reading of a pipe copies it to a temporary file without a
+/// name.
+class RepeatableInput {
+public:
+    static constexpr std::uint64_t copied_mb_max = 2'048;
+
+    /// `name`: as for open_input().
+    explicit RepeatableInput(std::string name, std::uint64_t mb_max = copied_mb_max);
+
+    /// From the beginning. A later source of a pipe ends where the first one has stopped. It and this
+    /// function throw CatalogFileError.
+    shop::ByteSource open();
+
+private:
+    class Copy;
+    std::string name_;
+    std::uint64_t mb_max_;
+    std::shared_ptr<Copy> copy_;
+};
+
+/// Notices rows that name the same book as an earlier row, by hashes. The reader itself refuses repeated ids.
+class RepeatedRows {
+public:
+    /// A book takes up to two. So many need less than 40 MB.
+    static constexpr std::size_t hashes_max = 3'000'000;
+
+    explicit RepeatedRows(std::size_t capacity = hashes_max) : capacity_(capacity) {}
+
+    /// Remembers the row.
+    bool is_repeated(const shop::BookRow& row);
+    /// True when some rows were not remembered.
+    bool overflowed() const { return overflowed_; }
+
+private:
+    /// Returns true if the key was known.
+    bool remember(const std::string& key);
+
+    std::size_t capacity_;
+    boost::unordered_flat_set<std::size_t> hashes_;
+    bool overflowed_ = false;
+};
+
+/// Whether the row itself has a value for the field.
+bool gives(const shop::BookRow& row, std::string_view field);
+
+} // namespace bookstore::ctl

@@ -1,0 +1,72 @@
+#pragma once
+/// \file
+/// Shared by the commands that keep the catalogue: names of books, requests that need feature level 7, and
+/// progress. Loop thread only.
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <ostream>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "ctl/shop_api.hpp"
+
+namespace bookstore::ctl {
+
+extern const Command set_command, unlist_command, count_command, export_command;
+
+/// The shop refuses a request because some of its processes are of an earlier release.
+class NotUpgraded : public CommandFailed {
+public:
+    NotUpgraded();
+};
+
+/// As ShopClient::send(), for a request that is safe to repeat and needs shop::details_level. Also throws
+/// NotUpgraded.
+boost::asio::awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest request);
+/// The same for a GET. Throws CommandFailed unless the status is 2xx.
+boost::asio::awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string target);
+
+/// The books with these ISBNs, unlisted ones too, without descriptions. Throws CommandFailed.
+boost::asio::awaitable<std::vector<Book>> find_by_isbn(ShopClient& shop, std::vector<std::string> isbns);
+
+/// The book that an argument names: by its number, or by its ISBN (see choose_variant()). Digits that could
+/// be both are a number if such a book exists. Asks the shop only about ISBNs. Throws UsageError and
+/// CommandFailed.
+boost::asio::awaitable<ItemId> find_item(ShopClient& shop, std::string argument);
+
+/// Among the books with one ISBN, the one with this variant. The variant of an only book may be left out.
+std::optional<ItemId> choose_variant(const std::vector<Book>& books, const std::string& variant);
+
+/// "item 3 (signed), item 4"
+std::string list_variants(const std::vector<Book>& books);
+
+/// "1 book", "2 books"
+std::string quantity_of(std::uint64_t number, std::string_view one, std::string_view many);
+
+/// Shows how far a long command is. `out` outlives it.
+class Progress {
+public:
+    static constexpr base::Duration period_in_place = base::milliseconds(200);
+    static constexpr base::Duration period_of_lines = base::seconds(5);
+
+    /// `in_place`: `out` is a terminal, and each report replaces the last one. Otherwise each is a line.
+    Progress(std::ostream& out, bool in_place, base::TimePoint now)
+        : out_(out), in_place_(in_place), shown_(now) {}
+    /// Erases the report on a terminal.
+    ~Progress();
+    Progress(const Progress&) = delete;
+    Progress& operator=(const Progress&) = delete;
+
+    /// Does nothing until a period has passed. `what`: "rows read". `total` 0: unknown.
+    void show(base::TimePoint now, std::string_view what, std::uint64_t done, std::uint64_t total = 0);
+
+private:
+    std::ostream& out_;
+    bool in_place_;
+    bool visible_ = false;
+    base::TimePoint shown_;
+};
+
+} // namespace bookstore::ctl

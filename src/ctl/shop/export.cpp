@@ -1,0 +1,145 @@
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include <boost/asio/this_coro.hpp>
+#include <boost/json/serialize.hpp>
+
+#include <bookstore/base/limits.hpp>
+#include <bookstore/base/output.hpp>
+#include <bookstore/import/catalog_file.hpp>
+
+#include "ctl/shop/books.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+
+/// The ids of one list of books, in rising order. `shop` outlives it.
+class IdCursor {
+public:
+    IdCursor(ShopClient& shop, const std::string& filter)
+        : shop_(shop), target_("/v1/books?limit=" + std::to_string(base::limits::page_books_max) + filter) {}
+
+    /// The lowest id above `after`; nothing at the end of the list.
+    awaitable<std::optional<ItemId>> first_after(ItemId after) {
+        while (!ids_.empty() && ids_.front() <= after)
+            ids_.pop_front();
+        if (ids_.empty() && more_) {
+            const std::string target = after == ItemId{} ? target_ : target_ + "&after=" + decimal(after);
+            const http::Response response = co_await fetch_from_upgraded(shop_, target);
+            const Page page = parse<Page>(response);
+            for (const Book& book : page.books)
+                if (book.id > after) ids_.push_back(book.id);
+            more_ = page.next && !ids_.empty();
+        }
+        if (ids_.empty()) co_return std::nullopt;
+        co_return ids_.front();
+    }
+
+private:
+    ShopClient& shop_;
+    std::string target_;
+    std::deque<ItemId> ids_;
+    bool more_ = true;
+};
+
+/// Reads all books by rising id, a page at a time. `context` outlives it.
+class BookPages {
+public:
+    explicit BookPages(Context& context)
+        : context_(context), listed_(context.shop, ""), unlisted_(context.shop, "&listed=false") {}
+
+    /// Empty at the end.
+    awaitable<std::vector<Book>> next() {
+        constexpr std::size_t readers = 16;
+        co_await find_ids();
+        next_ = 0;
+        TaskGroup tasks(co_await boost::asio::this_coro::executor);
+        const auto task = [this] { return read_books(); };
+        for (std::size_t i = 0; i < std::min(readers, page_.size()); ++i)
+            tasks.start(task);
+        co_await tasks.wait();
+        co_return std::exchange(page_, {});
+    }
+
+private:
+    awaitable<void> find_ids() {
+        while (page_.size() < base::limits::page_books_max) {
+            const auto listed = co_await listed_.first_after(last_);
+            const auto unlisted = co_await unlisted_.first_after(last_);
+            if (listed && (!unlisted || *listed < *unlisted))
+                last_ = *listed;
+            else if (unlisted)
+                last_ = *unlisted;
+            else
+                break;
+            page_.emplace_back().id = last_;
+        }
+    }
+
+    /// Only a single book has its description. Runs in several tasks at a time.
+    awaitable<void> read_books() {
+        const Options& options = context_.options;
+        ShopClient client(context_.http, context_.scheduler, options.endpoints, options.timeout,
+                          options.admin_secret);
+        while (next_ < page_.size()) {
+            Book& book = page_[next_++];
+            const http::Response response = co_await fetch(client, "/v1/books/" + decimal(book.id));
+            book = parse<Book>(response);
+        }
+    }
+
+    Context& context_;
+    IdCursor listed_, unlisted_;
+    ItemId last_{};
+    std::vector<Book> page_;
+    std::size_t next_ = 0; ///< index of the first book that no task has taken
+};
+
+awaitable<int> export_books(Context& context) {
+    if (context.options.arguments.front() != "books")
+        throw UsageError("'" + context.options.arguments.front() + "': allowed is books");
+    const std::string format = context.options.setting("format").value_or(context.json() ? "jsonl" : "csv");
+    if (format != "csv" && format != "jsonl")
+        throw UsageError("--format=" + format + ": allowed is csv or jsonl");
+    const bool csv = format == "csv";
+    const int decimals = co_await fetch_decimals(context.shop);
+    Progress progress(context.err, false, context.scheduler.now());
+    BookPages pages(context);
+    for (std::uint64_t written = 0;;) {
+        const std::vector<Book> books = co_await pages.next();
+        if (csv && written == 0) context.out << shop::book_csv_header();
+        if (books.empty()) co_return 0;
+        for (const Book& book : books)
+            context.out << (csv ? shop::book_csv_line(book, decimals)
+                                : boost::json::serialize(new_book_json(book)) + "\n");
+        base::finish(context.out);
+        written += books.size();
+        progress.show(context.scheduler.now(), "books written", written);
+        if (context.interruption.happened()) throw CommandFailed("interrupted; the output is incomplete");
+    }
+}
+
+constexpr CommandOption export_options[] = {
+    {"format", "csv|jsonl", "For a spreadsheet, which is the default, or a JSON\nobject on each line."},
+};
+
+} // namespace
+
+const Command export_command{
+    .name = "export",
+    .synopsis = "books [--format=NAME]",
+    .summary = "Writes all books to the standard output.",
+    .details =
+        "Writes every book with all its details, unlisted ones too, by rising id. `import` reads the\n"
+        "output back unchanged. The shop stays open meanwhile, so the books are not all of one moment;\n"
+        "`backup` makes such a copy. Needs the admin credential when the shop has one.\n",
+    .options = export_options,
+    .arguments_min = 1,
+    .arguments_max = 1,
+    .run = &export_books,
+};
+
+} // namespace bookstore::ctl

@@ -1,0 +1,177 @@
+#include "ctl/shop/import_report.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <boost/algorithm/string/join.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_from.hpp>
+
+#include "ctl/shop/books.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+/// Cuts between two characters.
+std::string cut_to(const std::string& text, std::size_t bytes_max) {
+    if (text.size() <= bytes_max) return text;
+    while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xc0) == 0x80)
+        --bytes_max;
+    return text.substr(0, bytes_max) + "...";
+}
+
+/// The value as the interface has it, also when it is empty.
+boost::json::value value_in(const Book& book, const std::string& member) {
+    boost::json::value value;
+    record::for_each_field<Book>([&]<typename F>(F) {
+        if (F::name == member) value = boost::json::parse(record::to_json(F::of(book)));
+    });
+    return value;
+}
+
+std::string show_value(const Book& book, const std::string& member, int decimals) {
+    constexpr std::size_t bytes_max = 80;
+    if (member == "cost") return amount(book.cost, decimals);
+    if (member == "listed") return book.listed ? "yes" : "no";
+    if (member == "stock") return std::to_string(book.stock);
+    const boost::json::value value = value_in(book, member);
+    const std::string text = member == "authors" ? boost::join(book.authors, "; ")
+                             : value.is_string() ? std::string(value.get_string())
+                                                 : boost::json::serialize(value);
+    return text.empty() ? "none" : "\"" + cut_to(text, bytes_max) + "\"";
+}
+
+/// People call the cost a price.
+std::string member_label(const std::string& member) {
+    return member == "cost" ? "price" : member;
+}
+
+/// `line 2, item 101 "Tides": price 12.50 -> 14.00`
+std::string show_difference(const BookDifference& one, int decimals) {
+    std::vector<std::string> parts;
+    for (const std::string& member : one.members) {
+        const std::string before = show_value(one.in_shop, member, decimals);
+        const std::string after = show_value(one.in_file, member, decimals);
+        std::string& part = parts.emplace_back(member_label(member));
+        part.append(" ").append(before).append(one.taken ? " -> " : " in the shop, ").append(after);
+        if (!one.taken) part += " in the file";
+    }
+    return printable("line " + std::to_string(one.line) + ", item " + decimal(one.in_shop.id) + " " +
+                     show_value(one.in_shop, "title", decimals) + ": " + boost::join(parts, "; "));
+}
+
+/// "3 books (price: 3, title: 1)"
+std::string show_changed(const ChangedBooks& books) {
+    std::vector<std::string> parts;
+    parts.reserve(books.members.size());
+    for (const auto& [member, count] : books.members)
+        parts.push_back(printable(member_label(member)) + ": " + std::to_string(count));
+    return quantity_of(books.count, "book", "books") + " (" + boost::join(parts, ", ") + ")";
+}
+
+std::string show_counts(const ImportReport& report) {
+    using Kind = ImportReport::Kind;
+    const bool dry = report.kind != Kind::import;
+    std::string text = quantity_of(report.added, "book", "books") + (dry ? " could be added" : " added");
+    if (report.updated.count > 0) text += ", " + std::to_string(report.updated.count) + " updated";
+    if (const std::uint64_t present = report.same + report.kept.count; present > 0)
+        text += ", " + quantity_of(present, dry ? "is" : "was", dry ? "are" : "were") + " there already";
+    if (report.repeated > 0)
+        text += ", " + quantity_of(report.repeated, "row repeats", "rows repeat") + " an earlier one";
+    if (dry) text += report.kind == Kind::check ? "; nothing was sent" : "; nothing was changed";
+    if (report.refused > 0) text += ", " + quantity_of(report.refused, "row", "rows") + " refused";
+    return text;
+}
+
+std::vector<shop::RowProblem> by_line(std::vector<shop::RowProblem> problems) {
+    std::ranges::stable_sort(problems, {}, &shop::RowProblem::line);
+    return problems;
+}
+
+boost::json::object difference_json(const BookDifference& one) {
+    boost::json::object in_shop, in_file;
+    for (const std::string& member : one.members) {
+        in_shop[member] = value_in(one.in_shop, member);
+        in_file[member] = value_in(one.in_file, member);
+    }
+    return {{"line", one.line},
+            {"item", number(one.in_shop.id)},
+            {"taken", one.taken},
+            {"shop", std::move(in_shop)},
+            {"file", std::move(in_file)}};
+}
+
+} // namespace
+
+void ChangedBooks::add(const std::vector<std::string>& changed) {
+    ++count;
+    for (const std::string& member : changed)
+        ++members[member];
+}
+
+void ImportReport::refuse(const shop::BookRow& row, std::vector<shop::RowProblem> reasons) {
+    ++refused;
+    first_refused = std::min(first_refused, row.number);
+    for (shop::RowProblem& reason : reasons) {
+        if (problems.size() < problems_max)
+            problems.push_back(std::move(reason));
+        else
+            ++problems_not_shown;
+    }
+}
+
+std::uint64_t ImportReport::done() const {
+    return std::min(answered, first_refused - 1);
+}
+
+std::string ImportReport::text(const Style& style) const {
+    std::string out;
+    for (const shop::RowProblem& problem : by_line(problems))
+        out += printable(to_string(problem)) + "\n";
+    if (problems_not_shown > 0)
+        out += "and " + quantity_of(problems_not_shown, "more problem", "more problems") + "\n";
+    if (!ignored_columns.empty())
+        out += "ignored columns: " + printable(boost::join(ignored_columns, ", ")) + "\n";
+    if (kind != Kind::import && !first_added.empty()) out += show_books(first_added, decimals, style);
+    for (const BookDifference& one : differences)
+        out += show_difference(one, decimals) + "\n";
+    if (updated.count > 0)
+        out += (kind == Kind::import ? "updated " : "would update ") + show_changed(updated) + "\n";
+    if (kept.count > 0)
+        out += "the shop has other values for " + show_changed(kept) +
+               " and keeps them; --update takes those of the file\n";
+    return out + show_counts(*this) + "\n";
+}
+
+boost::json::object ImportReport::json() const {
+    using boost::json::value_from;
+    boost::json::array listed_problems, listed_differences, books;
+    for (const shop::RowProblem& problem : by_line(problems))
+        listed_problems.push_back(boost::json::object{
+            {"line", problem.line}, {"field", problem.field}, {"reason", problem.reason}});
+    for (const BookDifference& one : differences)
+        listed_differences.push_back(difference_json(one));
+    boost::json::object out{{"added", added},
+                            {"updated", updated.count},
+                            {"there_already", same + kept.count},
+                            {"differing", kept.count},
+                            {"refused", refused},
+                            {"problems", std::move(listed_problems)},
+                            {"first_differences", std::move(listed_differences)},
+                            {"ignored_columns", value_from(ignored_columns)},
+                            {"notes", value_from(notes)}};
+    if (kind == Kind::import) {
+        out["done"] = done();
+        return out;
+    }
+    for (const Book& book : first_valid)
+        books.push_back(new_book_json(book));
+    out["books"] = valid;
+    out["repeated"] = repeated;
+    out["compared"] = kind == Kind::preview;
+    out["decimals"] = decimals;
+    out["first_books"] = std::move(books);
+    return out;
+}
+
+} // namespace bookstore::ctl

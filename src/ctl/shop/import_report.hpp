@@ -1,0 +1,69 @@
+#pragma once
+/// \file
+/// The outcome of an import or of its preview, as text and as JSON. No I/O. Its size does not depend on the
+/// number of rows.
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <boost/json/object.hpp>
+
+#include <bookstore/import/catalog_file.hpp>
+
+#include "ctl/output.hpp"
+
+namespace bookstore::ctl {
+
+/// Books that have other values in the shop than in the file.
+struct ChangedBooks {
+    std::uint64_t count = 0;
+    std::map<std::string, std::uint64_t> members; ///< the number of books for each
+
+    void add(const std::vector<std::string>& changed);
+};
+
+/// One of them.
+struct BookDifference {
+    std::uint64_t line = 0;
+    shop::Book in_shop, in_file;
+    std::vector<std::string> members;
+    bool taken = false; ///< the import would take the file's values
+};
+
+struct ImportReport {
+    static constexpr std::size_t problems_max = 1'000, books_max = 5, differences_max = 10;
+
+    enum class Kind {
+        import,
+        preview, ///< the shop has said what an import would do
+        check,   ///< only the file was read, so each book counts as new
+    };
+    Kind kind = Kind::import;
+    int decimals = 2;
+    std::vector<std::string> notes, ignored_columns;
+
+    std::uint64_t valid = 0; ///< rows in which the reader has found no problem
+    std::uint64_t added = 0, same = 0, refused = 0;
+    std::uint64_t repeated = 0; ///< in a dry run: rows about the book of an earlier row
+    ChangedBooks updated, kept;
+    std::uint64_t answered = 0; ///< all rows up to this one have an outcome
+    std::uint64_t first_refused = std::numeric_limits<std::uint64_t>::max();
+
+    std::vector<shop::RowProblem> problems; ///< the first ones
+    std::uint64_t problems_not_shown = 0;
+    std::vector<shop::Book> first_valid, first_added;
+    std::vector<BookDifference> differences; ///< the first ones
+
+    void refuse(const shop::BookRow& row, std::vector<shop::RowProblem> reasons);
+    /// The number of rows, from the beginning of the file, that are all in the shop.
+    std::uint64_t done() const;
+
+    /// Without the notes, which are shown before the import begins. The last line has the counts.
+    std::string text(const Style& style) const;
+    boost::json::object json() const;
+};
+
+} // namespace bookstore::ctl

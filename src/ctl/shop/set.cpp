@@ -1,0 +1,150 @@
+#include <utility>
+
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/split.hpp>
+#include <boost/algorithm/string/trim.hpp>
+#include <boost/json/serialize.hpp>
+
+#include <bookstore/base/money.hpp>
+
+#include "ctl/shop/books.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+
+template <typename F>
+constexpr bool is_settable = !F::rules.read_only && F::name != "id";
+
+/// "title, topic, price, ..."
+std::string settable_names() {
+    std::string names;
+    record::for_each_field<Book>([&]<typename F>(F) {
+        if (is_settable<F>) (names += ", ") += F::name == "cost" ? "price, cost" : F::name;
+    });
+    return names.substr(2);
+}
+
+boost::json::array split_names(const std::string& text) {
+    std::vector<std::string> parts;
+    boost::split(parts, text, boost::is_any_of(";"));
+    boost::json::array names;
+    for (std::string& part : parts) {
+        boost::trim_if(part, boost::is_any_of(" "));
+        if (!part.empty()) names.emplace_back(part);
+    }
+    return names;
+}
+
+/// The JSON of the field `F`. The shop checks texts. Throws UsageError.
+template <typename F>
+boost::json::value field_value(const std::string& text) {
+    using Type = F::Type;
+    const std::string name(F::name);
+    if constexpr (std::is_same_v<Type, bool>) {
+        if (text != "yes" && text != "no" && text != "true" && text != "false")
+            throw UsageError(name + " '" + text + "': allowed is yes or no");
+        return text == "yes" || text == "true";
+    } else if constexpr (record::Number<Type>) {
+        return parse_integer(name, text, F::rules.min, F::rules.max);
+    } else {
+        if (text.empty() && !F::rules.optional) throw UsageError(name + "=: each book needs a " + name);
+        if (text.empty()) return nullptr;
+        if (record::is_list<Type>) return split_names(text);
+        return boost::json::string(text);
+    }
+}
+
+/// Adds "title=Tides" to a patch. Throws UsageError.
+void add_assignment(boost::json::object& patch, const std::string& argument, int decimals) {
+    const std::size_t equals = argument.find('=');
+    if (equals == std::string::npos)
+        throw UsageError("'" + argument + "': allowed is FIELD=VALUE; a value with blanks needs quotes");
+    std::string name = argument.substr(0, equals);
+    const std::string text = argument.substr(equals + 1);
+    std::optional<boost::json::value> value;
+    record::for_each_field<Book>([&]<typename F>(F) {
+        if constexpr (is_settable<F>)
+            if (F::name == name) value = field_value<F>(text);
+    });
+    if (name == "price") {
+        const auto cost = base::parse_amount(text, decimals);
+        if (!cost || *cost < 0 || *cost > shop::amount_max)
+            throw UsageError("price '" + text + "': allowed is an amount such as " + amount(950, decimals) +
+                             ", without currency and thousands separator");
+        name = "cost";
+        value = *cost;
+    }
+    if (!value)
+        throw UsageError("'" + name + "' is no field that can be set; allowed are " + settable_names());
+    if (!patch.emplace(name, std::move(*value)).second)
+        throw UsageError("'" + argument + "': given twice; allowed is once");
+}
+
+/// Changes the book that the first argument names, and prints it.
+awaitable<int> patch_book(Context& context, std::string patch, int decimals) {
+    const ItemId item = co_await find_item(context.shop, context.options.arguments.front());
+    http::ClientRequest request;
+    request.verb = http::Verb::patch;
+    request.target = "/v1/books/" + decimal(item);
+    request.headers.emplace_back("Idempotency-Key", context.random.uuid());
+    request.body = std::move(patch);
+    try {
+        const http::Response response = co_await send_to_upgraded(context.shop, std::move(request));
+        print_book(context, response, decimals);
+    } catch (const OutcomeUnknown& e) {
+        throw OutcomeUnknown(std::string(e.what()) + "; it may have been done: see `bookstorectl lookup " +
+                             decimal(item) + "`");
+    }
+    co_return 0;
+}
+
+awaitable<int> set_members(Context& context) {
+    const int decimals = co_await fetch_decimals(context.shop);
+    boost::json::object patch;
+    for (const std::string& argument : std::span(context.options.arguments).subspan(1))
+        add_assignment(patch, argument, decimals);
+    co_return co_await patch_book(context, boost::json::serialize(patch), decimals);
+}
+
+awaitable<int> unlist_book(Context& context) {
+    const int decimals = co_await shown_decimals(context);
+    co_return co_await patch_book(context, R"({"listed":false})", decimals);
+}
+
+} // namespace
+
+const Command set_command{
+    .name = "set",
+    .synopsis = "ITEM FIELD=VALUE...",
+    .summary = "Corrects a book.",
+    .details =
+        "ITEM is the book's number or its ISBN. Fields are title, topic, price (12.50), cost (1250, in the\n"
+        "smallest unit), stock, authors (separated by semicolons), isbn, variant, publisher, published\n"
+        "(1988, 1988-04 or 1988-04-01), description, cover (a URL), tax_class, and listed (yes or no). An\n"
+        "empty value removes a detail. All fields change together, or none:\n"
+        "\n"
+        "    bookstorectl set 7 title='The Hobbit' authors='J. R. R. Tolkien' price=12.50 cover=\n"
+        "\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = {},
+    .arguments_min = 2,
+    .arguments_max = 1 + record::field_count<Book>,
+    .run = &set_members,
+};
+
+const Command unlist_command{
+    .name = "unlist",
+    .synopsis = "ITEM",
+    .summary = "Takes a book off sale.",
+    .details = "ITEM is the book's number or its ISBN. The book is then in no list or search, and cannot be\n"
+               "bought. It keeps its stock, and its orders stay. `search --unlisted` finds it, and\n"
+               "`set ITEM listed=yes` lists it again. Needs the admin credential when the shop has one.\n",
+    .options = {},
+    .arguments_min = 1,
+    .arguments_max = 1,
+    .run = &unlist_book,
+};
+
+} // namespace bookstore::ctl
