@@ -14,6 +14,7 @@
 #include <bookstore/roles/node.hpp>
 
 #include "roles/change_route.hpp"
+#include "roles/frontend/book_files.hpp"
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/journal_handler.hpp"
 #include "roles/frontend/leased_cache.hpp"
@@ -69,6 +70,7 @@ private:
     frontend::ReadHandler reads_;
     frontend::PurchaseHandler purchases_;
     frontend::JournalHandler journal_;
+    frontend::BookFileHandler files_;
     ChangePath changes_;
 };
 
@@ -85,6 +87,7 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       reads_(context, cache_, lease_, selector_, metrics_),
       purchases_(context, selector_, metrics_, events_),
       journal_(context, selector_),
+      files_(context.scheduler, context.config.currency),
       changes_{context_,
                std::bind_front(&propose_to, std::ref(catalog_), catalog_group_methods),
                [this] { return selector_.shop_feature_level(); },
@@ -135,6 +138,11 @@ std::vector<http::Route> FrontendNode::routes() {
         change_route<shop::ChangeStock>(Verb::post, "/v1/stock-changes", changes_),
         change_route<shop::ImportBooks>(Verb::post, "/v1/book-batches?dry_run", changes_,
                                         shop::ImportBooks::json_bytes_max),
+        {.verb = Verb::post,
+         .pattern = "/v1/book-files?defaults&columns&encoding&partial",
+         .handler = [this](Request& r, http::Responder to) { files_.answer(r, std::move(to)); },
+         .access = Access::administrator,
+         .body_bytes_max = context_.config.upload_bytes_max},
         {Verb::post, "/v1/orders",
          [this](Request& r, http::Responder to) { purchases_.create_order(r, std::move(to)); }},
         {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},
@@ -194,6 +202,7 @@ Readiness FrontendNode::readiness() const {
 /// Waits until the lease has expired, so that this frontend's end delays no write.
 awaitable<void> FrontendNode::stop(base::TimePoint deadline) {
     journal_.stop();
+    files_.stop();
     lease_.stop();
     const auto expired = cache_.until() + context_.config.timings.drift_margin;
     if (lease_.live()) co_await net::sleep_until(context_.scheduler, std::min(expired, deadline));

@@ -1,0 +1,208 @@
+#include "roles/frontend/book_files.hpp"
+
+#include <map>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <bookstore/base/log.hpp>
+#include <bookstore/base/money.hpp>
+#include <bookstore/http/problem.hpp>
+#include <bookstore/record/json.hpp>
+
+namespace bookstore::roles::frontend {
+namespace {
+
+/// "topic=crime, thrillers,price=9,90": a part without "=" continues the text before it.
+std::optional<std::map<std::string, std::string>> parse_field_texts(std::string_view text) {
+    std::map<std::string, std::string> texts;
+    std::string* last = nullptr;
+    while (!text.empty()) {
+        const std::string_view part = text.substr(0, text.find(','));
+        text.remove_prefix(std::min(text.size(), part.size() + 1));
+        const std::size_t equals = part.find('=');
+        if (equals == std::string_view::npos) {
+            if (last == nullptr) return std::nullopt;
+            last->append(",").append(part);
+            continue;
+        }
+        const auto [entry, is_new] = texts.emplace(part.substr(0, equals), part.substr(equals + 1));
+        if (!is_new) return std::nullopt;
+        last = &entry->second;
+    }
+    return texts;
+}
+
+http::Response reading_cancelled() {
+    return http::problem_from(base::Errc::stopping, "The file was not read to its end; send it again.");
+}
+
+http::Response too_many_books(const std::string& excess) {
+    return http::problem(413, excess + "; split the file, or use `bookstorectl import`.");
+}
+
+http::Response unreadable_file(const shop::CatalogFileError& error) {
+    std::string members;
+    if (!error.missing.empty()) members = R"("missing": )" + record::to_json(error.missing);
+    if (!error.encoding.empty())
+        members.append(members.empty() ? "" : ", ")
+            .append(R"("encoding": )" + record::to_json(error.encoding));
+    return http::problem(422, error.what(), "unreadable-file", members);
+}
+
+/// The members of the answer that follow `rows`.
+struct FileSummary {
+    struct Problem : shop::RowProblem {
+        static constexpr auto fields() {
+            return record::list(record::field("line", &Problem::line),
+                                record::field("field", &Problem::field),
+                                record::field("reason", &Problem::reason));
+        }
+    };
+
+    record::Patch<shop::Book> defaults;
+    std::vector<Problem> problems;
+    std::uint64_t refused = 0;
+    std::vector<std::string> notes;
+    std::vector<std::string> ignored_columns;
+
+    static constexpr auto fields() {
+        using record::field;
+        using S = FileSummary;
+        return record::list(field("defaults", &S::defaults), field("problems", &S::problems),
+                            field("refused", &S::refused), field("notes", &S::notes),
+                            field("ignored_columns", &S::ignored_columns));
+    }
+};
+
+/// Throws shop::CatalogFileError.
+http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
+                         const std::atomic<bool>& cancelled) {
+    std::string body = R"({"rows":[)";
+    FileSummary summary;
+    std::size_t rows = 0;
+    for (auto row = file.next(); row; row = file.next()) {
+        if (cancelled) return reading_cancelled();
+        if (++rows > limits.rows_max)
+            return too_many_books("The file has more than " + std::to_string(limits.rows_max) + " rows");
+        if (!row->problems.empty()) {
+            ++summary.refused;
+            for (shop::RowProblem& problem : row->problems)
+                if (summary.problems.size() < limits.problems_max)
+                    summary.problems.push_back({std::move(problem)});
+            continue;
+        }
+        if (body.back() != '[') body += ',';
+        body.append(R"({"line":)").append(std::to_string(row->line)).append(R"(,"book":)");
+        record::append_json(body, shop::to_patch(*row));
+        body += '}';
+        if (body.size() > limits.answer_bytes_max)
+            return too_many_books("The books in the file take more than " +
+                                  std::to_string(limits.answer_bytes_max) + " bytes");
+    }
+    summary.defaults = file.defaults();
+    summary.notes = file.notes();
+    summary.ignored_columns = file.ignored_columns();
+    body.append("],").append(record::to_members(summary)).append("}");
+    return http::json_response(std::move(body));
+}
+
+} // namespace
+
+std::variant<shop::CatalogFileOptions, http::Response> parse_file_options(const http::Request& request,
+                                                                          std::string_view currency) {
+    shop::CatalogFileOptions options;
+    options.currency = currency;
+    options.decimals = base::decimals_of(currency);
+    options.encoding = request.parameter("encoding").value_or("");
+    for (const auto& [name, into] :
+         {std::pair{"columns", &options.columns}, {"defaults", &options.defaults}}) {
+        auto texts = parse_field_texts(request.parameter(name).value_or(""));
+        if (!texts)
+            return http::problem(400,
+                                 std::string(name) + " must be FIELD=TEXT[,FIELD=TEXT]..., each field once.");
+        *into = std::move(*texts);
+    }
+    const std::string_view partial = request.parameter("partial").value_or("false");
+    if (partial != "true" && partial != "false") return http::problem(400, "partial must be true or false.");
+    options.partial = partial == "true";
+    return options;
+}
+
+http::Response read_book_file(std::string_view file, const shop::CatalogFileOptions& options,
+                              const BookFileLimits& limits, const std::atomic<bool>& cancelled) {
+    const auto source = [&file, &cancelled](char* buffer, std::size_t size) {
+        if (cancelled) throw shop::CatalogFileError("cancelled");
+        const std::size_t copied = file.copy(buffer, size);
+        file.remove_prefix(copied);
+        return copied;
+    };
+    try {
+        shop::CatalogFile rows(source, options);
+        return list_rows(rows, limits, cancelled);
+    } catch (const shop::CatalogFileError& error) {
+        return cancelled ? reading_cancelled() : unreadable_file(error);
+    } catch (const std::invalid_argument& error) {
+        return http::problem(400, error.what());
+    }
+}
+
+BookFileHandler::BookFileHandler(base::Scheduler& scheduler, std::string currency, BookFileLimits limits)
+    : scheduler_(scheduler), currency_(std::move(currency)), limits_(limits) {}
+
+BookFileHandler::~BookFileHandler() {
+    for (Upload& upload : uploads_)
+        upload.cancelled = true;
+}
+
+void BookFileHandler::answer(http::Request& request, http::Responder responder) {
+    auto options = parse_file_options(request, currency_);
+    if (auto* refusal = std::get_if<http::Response>(&options))
+        return std::move(responder).send(std::move(*refusal));
+    if (stopped_) return std::move(responder).send(reading_cancelled());
+    const auto refuse = [&responder] {
+        std::move(responder).send(
+            http::problem_from(base::Errc::overloaded, "Other files are being read; try again in a moment."));
+    };
+    if (uploads_.size() >= limits_.files_max) return refuse();
+    if (!worker_) worker_ = base::make_thread_worker(scheduler_, "book-files");
+
+    Upload& upload = uploads_.emplace_back();
+    const base::TimePoint deadline = scheduler_.now() + limits_.time;
+    if (!responder.park(deadline, [&upload] { finish(upload, reading_cancelled()); })) {
+        uploads_.pop_back();
+        return refuse();
+    }
+    upload.responder = std::move(responder);
+    upload.timer = scheduler_.at(deadline, [&upload] {
+        finish(upload, http::problem(503, "Reading the file took too long; split it, or try again later."));
+    });
+    upload.file = std::move(request.body);
+    upload.options = std::get<shop::CatalogFileOptions>(std::move(options));
+    const auto read = [this, &upload] {
+        upload.response = read_book_file(upload.file, upload.options, limits_, upload.cancelled);
+    };
+    worker_->submit(read, [this, &upload](const std::exception_ptr& failure) {
+        if (failure) {
+            base::log::error("cannot read an uploaded file", {{"reason", base::describe(failure)}});
+            upload.response = http::problem(500, "The request failed; this server's log has the reason.");
+        }
+        finish(upload, std::move(upload.response));
+        uploads_.pop_front();
+    });
+}
+
+void BookFileHandler::stop() {
+    stopped_ = true;
+    for (Upload& upload : uploads_)
+        finish(upload, reading_cancelled());
+}
+
+void BookFileHandler::finish(Upload& upload, http::Response response) {
+    upload.cancelled = true;
+    if (auto responder = std::exchange(upload.responder, std::nullopt))
+        std::move(*responder).send(std::move(response));
+}
+
+} // namespace bookstore::roles::frontend
