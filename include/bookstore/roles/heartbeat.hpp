@@ -1,8 +1,11 @@
 #pragma once
 /// \file
 /// GET /heartbeat: written by every process, read by the frontends' health checks.
+#include <optional>
 #include <string>
 #include <string_view>
+
+#include <boost/json/value_to.hpp>
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/cluster/config.hpp>
@@ -21,6 +24,22 @@ http::Response heartbeat_response(const cluster::Config& config, const replicati
 /// "ready", "leader", "version" and "digest" are required; other members may be missing or unknown.
 /// Errc::protocol_error for anything else.
 base::result<cluster::Heartbeat> parse_heartbeat(std::string_view body);
+
+/// A member of a heartbeat or of a frontend's status. Any version may have written those, so a member may be
+/// missing or have another type; then the result is nothing.
+template <typename T>
+std::optional<T> find_member(const boost::json::value& object, std::string_view name) {
+    const auto* member = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+    if (member == nullptr) return std::nullopt;
+    auto value = boost::json::try_value_to<T>(*member);
+    return value ? std::optional<T>(std::move(*value)) : std::nullopt;
+}
+
+/// The same, with zero, false or empty in the place of nothing.
+template <typename T>
+T member_or_default(const boost::json::value& object, std::string_view name) {
+    return find_member<T>(object, name).value_or(T());
+}
 
 /// Asks for heartbeats through `client`, with `secret` unless that is empty. Both outlive the probe; the
 /// secret may change.

@@ -7,10 +7,8 @@
 #include <optional>
 #include <set>
 
-#include <boost/json/array.hpp>
-#include <boost/json/object.hpp>
-
 #include <bookstore/base/time.hpp>
+#include <bookstore/roles/heartbeat.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::ctl::doctor {
@@ -104,14 +102,11 @@ std::string unit_of(const Process& process) {
 }
 
 std::string text(const json::value& object, std::string_view member) {
-    const json::value* value = object.is_object() ? object.get_object().if_contains(member) : nullptr;
-    return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
+    return roles::member_or_default<std::string>(object, member);
 }
 
-/// Empty when the member is missing.
 json::array list(const json::value& object, std::string_view member) {
-    const json::value* value = object.is_object() ? object.get_object().if_contains(member) : nullptr;
-    return value != nullptr && value->is_array() ? value->get_array() : json::array();
+    return roles::member_or_default<json::array>(object, member);
 }
 
 std::string whole(double number) {

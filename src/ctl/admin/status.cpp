@@ -2,7 +2,7 @@
 #include <map>
 #include <set>
 
-#include <boost/json/object.hpp>
+#include <bookstore/roles/heartbeat.hpp>
 
 #include "ctl/shop_api.hpp"
 
@@ -10,35 +10,13 @@ namespace bookstore::ctl {
 namespace {
 
 using boost::asio::awaitable;
+using roles::find_member, roles::member_or_default;
 namespace json = boost::json;
 
-// The answer of /v1/status comes from a frontend of any version: members that are missing are shown as "-".
-
-std::string text(const json::object& from, std::string_view name) {
-    const json::value* value = from.if_contains(name);
-    if (value == nullptr) return "-";
-    if (value->is_string()) return printable(std::string_view(value->get_string()));
-    if (value->is_uint64()) return std::to_string(value->get_uint64());
-    if (value->is_int64()) return std::to_string(value->get_int64());
-    return "-";
-}
-
-std::uint64_t count(const json::object& from, std::string_view name) {
-    const json::value* value = from.if_contains(name);
-    boost::system::error_code failure;
-    const auto number = value == nullptr ? 0 : value->to_number<std::uint64_t>(failure);
-    return failure ? 0 : number;
-}
-
-bool flag(const json::object& from, std::string_view name) {
-    const json::value* value = from.if_contains(name);
-    return value != nullptr && value->is_bool() && value->get_bool();
-}
-
-/// An empty one when the member is missing.
-json::array array(const json::object& from, std::string_view name) {
-    const json::value* value = from.if_contains(name);
-    return value == nullptr ? json::array() : value->as_array();
+/// The answer of /v1/status comes from a frontend of any version: members that are missing are shown as "-".
+std::string text(const json::value& from, std::string_view name) {
+    if (const auto number = find_member<std::uint64_t>(from, name)) return std::to_string(*number);
+    return printable(find_member<std::string>(from, name).value_or("-"));
 }
 
 std::string show_state(const std::string& state, const Style& style) {
@@ -47,30 +25,27 @@ std::string show_state(const std::string& state, const Style& style) {
 }
 
 /// When state and log were last verified on disk: the earlier of both, to the minute.
-std::string show_verified(const json::object& replica, const Style& style) {
-    const json::value* verified = replica.if_contains("verified");
-    if (verified == nullptr || !verified->is_object()) return "";
-    if (const auto damage = text(replica, "damage"); damage != "-" && !damage.empty())
-        return style.red("damaged");
-    const auto state = text(verified->get_object(), "state");
-    const auto log = text(verified->get_object(), "log");
+std::string show_verified(const json::value& replica, const Style& style) {
+    const auto verified = member_or_default<json::value>(replica, "verified");
+    if (!verified.is_object()) return "";
+    if (!member_or_default<std::string>(replica, "damage").empty()) return style.red("damaged");
+    const auto state = text(verified, "state");
+    const auto log = text(verified, "log");
     if (state.size() != 24 || log.size() != 24) return "not yet";
     auto earlier = std::min(state, log).substr(0, 16);
     earlier[10] = ' ';
     return earlier;
 }
 
-std::string place_of(const json::object& replica) {
+std::string place_of(const json::value& replica) {
     return text(replica, "role") + text(replica, "version");
 }
 
 /// The role and version at which running replicas have different digests.
 std::set<std::string> find_disagreements(const json::array& replicas) {
     std::map<std::string, std::set<std::string>> digests;
-    for (const json::value& value : replicas) {
-        const json::object& replica = value.as_object();
+    for (const json::value& replica : replicas)
         if (text(replica, "state") == "up") digests[place_of(replica)].insert(text(replica, "digest"));
-    }
     std::set<std::string> found;
     for (const auto& [place, seen] : digests)
         if (seen.size() > 1) found.insert(place);
@@ -88,15 +63,15 @@ std::string show_replicas(const json::array& replicas, const Style& style) {
                      {"VERIFIED", Align::left},
                      {"LAST SEEN", Align::left}});
     const auto disagreements = find_disagreements(replicas);
-    for (const json::value& value : replicas) {
-        const json::object& replica = value.as_object();
+    for (const json::value& replica : replicas) {
         const std::string state = text(replica, "state"), digest = text(replica, "digest");
         const std::string seen = text(replica, "last_seen"); // "2026-01-31T12:00:00.000Z"
+        const bool leads = member_or_default<bool>(replica, "leader");
         const bool agrees = state != "up" || !disagreements.contains(place_of(replica));
         table.add({text(replica, "role"), text(replica, "id"), text(replica, "address"),
-                   show_state(state, style), flag(replica, "leader") ? style.cyan("leader") : "",
-                   text(replica, "version"), agrees ? digest : style.red(digest + " differs"),
-                   show_verified(replica, style), seen.size() == 24 ? seen.substr(11, 8) : seen});
+                   show_state(state, style), leads ? style.cyan("leader") : "", text(replica, "version"),
+                   agrees ? digest : style.red(digest + " differs"), show_verified(replica, style),
+                   seen.size() == 24 ? seen.substr(11, 8) : seen});
     }
     return table.text(style);
 }
@@ -104,11 +79,10 @@ std::string show_replicas(const json::array& replicas, const Style& style) {
 /// Problems that an operator must solve, one per line.
 std::string show_problems(const json::array& replicas, const Style& style) {
     std::string out;
-    for (const json::value& value : replicas) {
-        const json::object& replica = value.as_object();
+    for (const json::value& replica : replicas) {
         const auto show = [&](std::string_view member, const std::string& what) {
-            const auto problem = text(replica, member);
-            if (problem == "-" || problem.empty()) return;
+            const auto problem = printable(member_or_default<std::string>(replica, member));
+            if (problem.empty()) return;
             out +=
                 style.red(text(replica, "role") + " " + text(replica, "id") + " " + what + ": " + problem) +
                 "\n";
@@ -119,12 +93,10 @@ std::string show_problems(const json::array& replicas, const Style& style) {
     return out;
 }
 
-std::string show_group(const json::object& group, const Style& style) {
+std::string show_group(const json::value& group, const Style& style) {
     std::string slots;
-    for (const json::value& value : array(group, "without_voter")) {
-        const json::object& slot = value.as_object();
+    for (const json::value& slot : member_or_default<json::array>(group, "without_voter"))
         slots += (slots.empty() ? "" : ", ") + text(slot, "slot") + " (" + text(slot, "address") + ")";
-    }
     if (slots.empty()) return "";
     return style.yellow("the " + text(group, "group") + " group is degraded: no voter in slot " + slots) +
            "\n";
@@ -133,9 +105,8 @@ std::string show_group(const json::object& group, const Style& style) {
 /// During an upgrade: which processes run which version. Otherwise nothing.
 std::string show_versions(const json::array& replicas, const Style& style) {
     std::map<std::string, std::string> processes;
-    for (const json::value& value : replicas) {
-        const json::object& replica = value.as_object();
-        if (text(replica, "state") == "down" || replica.if_contains("program") == nullptr) continue;
+    for (const json::value& replica : replicas) {
+        if (text(replica, "state") == "down" || !find_member<std::string>(replica, "program")) continue;
         auto& list = processes[text(replica, "program")];
         list += (list.empty() ? "" : ", ") + text(replica, "role") + " " + text(replica, "id");
     }
@@ -146,34 +117,32 @@ std::string show_versions(const json::array& replicas, const Style& style) {
     return out;
 }
 
-std::string show_cache(const json::object& cache) {
-    const std::uint64_t hits = count(cache, "hits"), reads = hits + count(cache, "misses");
+std::string show_cache(const json::value& cache) {
+    const auto count = [&](std::string_view name) { return member_or_default<std::uint64_t>(cache, name); };
+    const std::uint64_t hits = count("hits"), reads = hits + count("misses");
     const std::string rate = reads == 0 ? "no reads yet" : std::to_string(100 * hits / reads) + " % hits";
     return "cache: " + rate + " (" + std::to_string(hits) + " of " + std::to_string(reads) + "), " +
-           std::to_string(count(cache, "entries")) + " entries, " +
-           std::to_string((count(cache, "bytes") + 1'023) / 1'024) + " KiB, " +
-           std::to_string(count(cache, "invalidations")) + " invalidations, " +
-           std::to_string(count(cache, "evictions")) + " evictions, " +
-           std::to_string(count(cache, "lease_losses")) + " lease losses\n";
+           std::to_string(count("entries")) + " entries, " +
+           std::to_string((count("bytes") + 1'023) / 1'024) + " KiB, " +
+           std::to_string(count("invalidations")) + " invalidations, " + std::to_string(count("evictions")) +
+           " evictions, " + std::to_string(count("lease_losses")) + " lease losses\n";
 }
 
 /// `frontend`: the one that answered.
-std::string show_status(const json::object& status, const net::Endpoint& frontend, const Style& style) {
+std::string show_status(const json::value& status, const net::Endpoint& frontend, const Style& style) {
     const json::array& replicas = status.at("replicas").as_array();
     std::string out = style.bold("The shop as " + net::to_string(frontend) + " sees it") + "\n" +
                       show_replicas(replicas, style) + show_problems(replicas, style);
-    for (const json::value& group : array(status, "groups"))
-        out += show_group(group.as_object(), style);
+    for (const json::value& group : member_or_default<json::array>(status, "groups"))
+        out += show_group(group, style);
     out += show_versions(replicas, style);
     std::string switches;
-    for (const json::value& name : array(status, "unsafe"))
+    for (const json::value& name : member_or_default<json::array>(status, "unsafe"))
         switches += (switches.empty() ? "" : ", ") + printable(std::string_view(name.as_string()));
     if (!switches.empty()) out += style.red("UNSAFE, for measurement only: " + switches) + "\n";
-    for (const json::value& value : array(status, "tie_breakers")) {
-        const json::object& breaker = value.as_object();
+    for (const json::value& breaker : member_or_default<json::array>(status, "tie_breakers"))
         out += "tie-breaker of the " + text(breaker, "group") + " group: " + text(breaker, "address") + "\n";
-    }
-    if (const json::value* cache = status.if_contains("cache")) out += show_cache(cache->as_object());
+    if (const auto cache = find_member<json::value>(status, "cache")) out += show_cache(*cache);
     return out;
 }
 
@@ -181,7 +150,7 @@ awaitable<std::string> read_status(Context& context) {
     const http::Response response = co_await fetch(context.shop, "/v1/status");
     if (context.json()) co_return response.body + "\n";
     co_return with_json(response, [&](const json::value& status) {
-        return show_status(status.as_object(), context.shop.endpoint(), context.style);
+        return show_status(status, context.shop.endpoint(), context.style);
     });
 }
 
