@@ -1,7 +1,5 @@
 #include "ctl/replicas.hpp"
 
-#include <charconv>
-
 #include <bookstore/roles/heartbeat.hpp>
 
 #include "ctl/shop_api.hpp"
@@ -22,10 +20,9 @@ std::optional<BackupPart> read_part(const json::value& answer) {
     part.term = number("term");
     part.rows = number("rows");
     part.bytes = number("bytes");
-    const std::string_view digits = answer.at("digest").as_string();
-    const auto* const end = digits.data() + digits.size();
-    if (std::from_chars(digits.data(), end, part.digest, 16).ptr != end)
-        throw CommandFailed("invalid digest in the answer");
+    const auto digest = base::parse_unsigned(answer.at("digest").as_string(), 16);
+    if (!digest) throw CommandFailed("invalid digest in the answer");
+    part.digest = *digest;
     return part;
 }
 

@@ -1,25 +1,21 @@
 #include "roles/backup_routes.hpp"
 
-#include <charconv>
 #include <chrono>
-#include <optional>
 #include <string>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
-#include <bookstore/roles/json.hpp>
 
 namespace bookstore::roles {
 namespace {
 
 using boost::asio::awaitable;
 
-http::Response gone() {
-    return http::problem(404, "There is no such backup: it is kept for a minute after it was last asked for.",
-                         "unknown-backup");
-}
-
 http::Response refusal(boost::system::error_code failure) {
-    if (failure == base::Errc::not_found) return gone();
+    if (failure == base::Errc::not_found)
+        return http::problem(404,
+                             "There is no such backup: it is kept for a minute after it was last asked for.",
+                             "unknown-backup");
     if (failure == base::Errc::overloaded) {
         const auto seconds = std::to_string(
             std::chrono::duration_cast<std::chrono::seconds>(BackupSource::in_use_for).count());
@@ -53,22 +49,15 @@ awaitable<http::Response> look(BackupSource& source, http::Request request) {
         body += R"(,"term":)" + std::to_string(summary.position.term);
         body += R"(,"rows":)" + std::to_string(summary.rows);
         body += R"(,"bytes":)" + std::to_string(summary.bytes);
-        body += R"(,"digest":")" + json::hex(summary.digest) + "\"";
+        body += R"(,"digest":")" + base::hex(summary.digest) + "\"";
     }
     co_return http::json_response(body + "}");
 }
 
-std::optional<std::uint64_t> offset_in(const http::Request& request) {
-    const auto text = request.parameter("offset").value_or("");
-    std::uint64_t offset = 0;
-    const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), offset);
-    const bool whole = failure == std::errc{} && end == text.data() + text.size();
-    return whole && offset <= INT64_MAX ? std::optional(offset) : std::nullopt;
-}
-
 awaitable<http::Response> read(BackupSource& source, http::Request request) {
-    const auto offset = offset_in(request);
-    if (!offset) co_return http::problem(400, "The parameter \"offset\" must be a number of bytes.");
+    const auto offset = base::parse_unsigned(request.parameter("offset").value_or(""));
+    if (!offset || *offset > INT64_MAX)
+        co_return http::problem(400, "The parameter \"offset\" must be a number of bytes.");
     auto piece = co_await source.read(request.captures.at(0), *offset);
     if (!piece) co_return refusal(piece.error());
     http::Response response;

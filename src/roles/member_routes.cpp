@@ -1,7 +1,6 @@
 #include "roles/member_routes.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
@@ -33,19 +32,8 @@ std::string_view to_string(MemberStatus::Standing standing) {
     return "joining";
 }
 
-std::string node_text(NodeId node) {
-    return json::hex(number(node));
-}
-
-std::optional<NodeId> parse_node(std::string_view text) {
-    std::uint64_t value = 0;
-    const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-    if (failure != std::errc{} || end != text.data() + text.size() || text.size() != 16) return std::nullopt;
-    return NodeId{value};
-}
-
 bj::object to_json(const MemberStatus& member, const cluster::Group& group) {
-    bj::object out{{"node", node_text(member.node)}, {"slot", member.slot}};
+    bj::object out{{"node", base::hex(number(member.node))}, {"slot", member.slot}};
     if (member.slot < group.slots.size()) {
         out["address"] = net::to_string(group.slots[member.slot].endpoint);
         out["tie_breaker"] = group.slots[member.slot].tie_breaker;
@@ -82,7 +70,7 @@ std::string text_of(ChangeError error) {
 
 http::Response answer_to(const base::result<replication::ChangeOutcome>& outcome, NodeId node) {
     if (!outcome) return http::problem_from(outcome.error());
-    if (!outcome->error) return http::json_response(R"({"node":")" + node_text(node) + "\"}");
+    if (!outcome->error) return http::json_response(R"({"node":")" + base::hex(number(node)) + "\"}");
     const ChangeError error = *outcome->error;
     if (error == ChangeError::unknown_node) return http::problem(404, text_of(error), "unknown-member");
     return http::problem(409, text_of(error), "change-refused");
@@ -122,12 +110,13 @@ awaitable<http::Response> add(replication::RaftNode& replica, const cluster::Gro
 }
 
 awaitable<http::Response> remove(replication::RaftNode& replica, http::Request request) {
-    const auto node = parse_node(request.captures.at(0));
-    if (!node)
+    const std::string& digits = request.captures.at(0);
+    const auto node = base::parse_unsigned(digits, 16);
+    if (!node || digits.size() != 16)
         co_return http::problem(400, "A node is named by 16 hexadecimal digits; GET /v1/members shows them.");
-    const Change change{Change::Kind::remove, *node};
+    const Change change{Change::Kind::remove, NodeId{*node}};
     const auto outcome = co_await replica.change_member(change, request.deadline);
-    co_return answer_to(outcome, *node);
+    co_return answer_to(outcome, change.node);
 }
 
 } // namespace

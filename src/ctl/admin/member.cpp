@@ -1,6 +1,3 @@
-#include <algorithm>
-#include <cctype>
-
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
@@ -27,9 +24,7 @@ std::string parse_group(const std::string& text) {
 }
 
 std::string parse_node(const std::string& text) {
-    const bool hexadecimal =
-        std::ranges::all_of(text, [](char c) { return std::isxdigit(static_cast<unsigned char>(c)); });
-    if (text.size() != 16 || !hexadecimal)
+    if (text.size() != 16 || !base::parse_unsigned(text, 16))
         throw UsageError("node '" + text +
                          "': allowed are 16 hexadecimal digits, as `member list` shows them");
     return text;
