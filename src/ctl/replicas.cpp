@@ -26,48 +26,52 @@ std::optional<BackupPart> read_part(const json::value& answer) {
     return part;
 }
 
-std::vector<ReplicaAddress> replicas_of(const cluster::Config& shop) {
-    std::vector<ReplicaAddress> replicas;
-    for (const cluster::Role role : {cluster::Role::catalog, cluster::Role::order})
-        for (unsigned id = 0; const net::Endpoint& endpoint : shop.of(role))
-            replicas.push_back({role == cluster::Role::catalog, id++, endpoint});
-    return replicas;
+std::vector<ReplicaAddress> processes_in(const json::value& status) {
+    std::vector<ReplicaAddress> found;
+    for (const json::value& replica : status.at("replicas").as_array()) {
+        const std::string role(replica.at("role").as_string()), address(replica.at("address").as_string());
+        const auto endpoint = net::parse_endpoint(address);
+        if (!endpoint) throw CommandFailed("the frontend names an invalid address: " + printable(address));
+        found.push_back({role, replica.at("id").to_number<unsigned>(), *endpoint});
+    }
+    return found;
 }
 
 } // namespace
 
-awaitable<std::vector<ReplicaAddress>> find_replicas(Context& context) {
-    if (!context.options.config.empty()) co_return replicas_of(context.options.shop);
-    if (context.options.has("secret-file"))
-        throw UsageError("--secret-file: the credential is sent only to replicas that --config names");
-    const http::Response response = co_await fetch(context.shop, "/v1/status");
-    co_return with_json(response, [](const json::value& status) {
-        std::vector<ReplicaAddress> found;
-        for (const json::value& replica : status.at("replicas").as_array()) {
-            const std::string_view role = replica.at("role").as_string();
-            if (role != "catalog" && role != "order") continue;
-            const std::string address(replica.at("address").as_string());
-            const auto endpoint = net::parse_endpoint(address, 0);
-            if (!endpoint)
-                throw CommandFailed("the frontend names an invalid address: " + printable(address));
-            found.push_back({role == "catalog", replica.at("id").to_number<unsigned>(), *endpoint});
-        }
-        return found;
-    });
+awaitable<std::vector<ReplicaAddress>> find_processes(Context& context) {
+    if (context.options.config.empty()) {
+        const http::Response status = co_await fetch(context.shop, "/v1/status");
+        co_return with_json(status, processes_in);
+    }
+    std::vector<ReplicaAddress> found;
+    for (const auto role : {cluster::Role::catalog, cluster::Role::order, cluster::Role::frontend})
+        for (unsigned id = 0; const net::Endpoint& endpoint : context.options.shop.of(role))
+            found.push_back({std::string(to_string(role)), id++, endpoint});
+    co_return found;
 }
 
-awaitable<base::result<http::Response>> send_to(Context& context, const ReplicaAddress& replica,
-                                                std::string secret, http::Verb verb, std::string target) {
+awaitable<std::vector<ReplicaAddress>> find_replicas(Context& context) {
+    if (context.options.config.empty() && context.options.has("secret-file"))
+        throw UsageError("--secret-file: the credential is sent only to replicas that --config names");
+    auto found = co_await find_processes(context);
+    std::erase_if(found, [](const ReplicaAddress& one) { return !one.catalog() && one.role != "order"; });
+    co_return found;
+}
+
+awaitable<base::result<http::Response>> send_to(Context& context, const net::Endpoint& to, std::string secret,
+                                                http::Verb verb, std::string target) {
     http::ClientRequest request;
     request.verb = verb;
     request.target = std::move(target);
     if (!secret.empty()) request.headers.emplace_back("Authorization", "Bearer " + secret);
     const auto deadline = context.scheduler.now() + context.options.timeout;
-    co_return co_await context.http.send(replica.endpoint, std::move(request), deadline);
+    co_return co_await context.http.send(to, std::move(request), deadline);
 }
 
 awaitable<std::optional<int>> ReplicaSnapshot::rank() {
-    const auto answer = co_await send_to(*context_, replica_, secret_, http::Verb::get, "/heartbeat");
+    const auto answer =
+        co_await send_to(*context_, replica_.endpoint, secret_, http::Verb::get, "/heartbeat");
     if (!answer || answer->status != 200) co_return std::nullopt;
     const auto heartbeat = roles::parse_heartbeat(answer->body);
     if (!heartbeat || !heartbeat->ready) co_return std::nullopt;
@@ -101,7 +105,7 @@ awaitable<std::string> ReplicaSnapshot::read(std::uint64_t offset) {
 }
 
 awaitable<void> ReplicaSnapshot::drop() {
-    co_await send_to(*context_, replica_, secret_, http::Verb::delete_, target_);
+    co_await send_to(*context_, replica_.endpoint, secret_, http::Verb::delete_, target_);
 }
 
 /// All of these requests can be repeated.
@@ -109,7 +113,7 @@ awaitable<http::Response> ReplicaSnapshot::request(http::Verb verb, std::string 
     constexpr int attempts = 3;
     base::result<http::Response> answer = base::Errc::unreachable;
     for (int i = 0; i < attempts && !answer; ++i)
-        answer = co_await send_to(*context_, replica_, secret_, verb, target);
+        answer = co_await send_to(*context_, replica_.endpoint, secret_, verb, target);
     if (!answer) throw CommandFailed(replica_.name() + ": " + answer.error().message());
     if (answer->status >= 300) throw CommandFailed(replica_.name() + ": " + problem_text(*answer));
     co_return std::move(*answer);

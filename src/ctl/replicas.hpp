@@ -13,21 +13,24 @@
 namespace bookstore::ctl {
 
 struct ReplicaAddress {
-    bool catalog = false; ///< else an order replica
+    std::string role; ///< "catalog", "order" or "frontend"
     unsigned id = 0;
     net::Endpoint endpoint;
 
-    std::string name() const { return std::string(catalog ? "catalog " : "order ") + std::to_string(id); }
+    bool catalog() const { return role == "catalog"; }
+    std::string name() const { return role + " " + std::to_string(id); }
 };
 
-/// All replicas that the configuration names; without one, those that a frontend names. Throws CommandFailed,
-/// and UsageError when a frontend would decide where the cluster's credential is sent.
+/// All processes that the configuration names; without one, those that a frontend names. Throws
+/// CommandFailed.
+boost::asio::awaitable<std::vector<ReplicaAddress>> find_processes(Context& context);
+/// The catalog and order replicas among them. Also throws UsageError when a frontend would decide where the
+/// cluster's credential is sent.
 boost::asio::awaitable<std::vector<ReplicaAddress>> find_replicas(Context& context);
 
-/// One attempt, within --timeout. `replica` outlives the call. `secret`: the cluster's credential, or empty.
-boost::asio::awaitable<base::result<http::Response>> send_to(Context& context, const ReplicaAddress& replica,
-                                                             std::string secret, http::Verb verb,
-                                                             std::string target);
+/// One attempt, within --timeout. `to` outlives the call. `secret`: the cluster's credential, or empty.
+boost::asio::awaitable<base::result<http::Response>>
+send_to(Context& context, const net::Endpoint& to, std::string secret, http::Verb verb, std::string target);
 
 /// A snapshot of one replica's state, which the replica makes on demand: its part of a backup, or the proof
 /// that its rows are intact. Every call but rank() throws CommandFailed that names the replica, after three

@@ -32,11 +32,11 @@ public:
     awaitable<ShopFacts> read() {
         ShopFacts facts;
         for (const ReplicaAddress& replica : replicas_) {
-            ReplicaFacts& into = (replica.catalog ? facts.catalogs : facts.orders).emplace_back();
+            ReplicaFacts& into = (replica.catalog() ? facts.catalogs : facts.orders).emplace_back();
             into.name = replica.name();
             try {
                 co_await read_heartbeat(replica, into);
-                if (replica.catalog)
+                if (replica.catalog())
                     co_await read_books(replica, into);
                 else if (!is_known(facts.orders, into))
                     co_await read_orders(replica, into, has_journal(facts.catalogs));
@@ -55,7 +55,8 @@ public:
 
 private:
     awaitable<http::Response> get(const ReplicaAddress& replica, std::string target) {
-        auto answer = co_await send_to(context_, replica, secret_, http::Verb::get, std::move(target));
+        auto answer =
+            co_await send_to(context_, replica.endpoint, secret_, http::Verb::get, std::move(target));
         const std::string where = " at " + net::to_string(replica.endpoint);
         if (!answer) throw CommandFailed(answer.error().message() + where);
         if (answer->status != 200) throw CommandFailed(problem_text(*answer) + where);
@@ -156,7 +157,8 @@ private:
     awaitable<std::string> find_change(const ShopFacts& facts) {
         std::size_t catalog = 0, order = 0;
         for (const ReplicaAddress& replica : replicas_) {
-            const ReplicaFacts& before = replica.catalog ? facts.catalogs[catalog++] : facts.orders[order++];
+            const ReplicaFacts& before =
+                replica.catalog() ? facts.catalogs[catalog++] : facts.orders[order++];
             if (!before.failure.empty()) continue;
             ReplicaFacts now;
             try {

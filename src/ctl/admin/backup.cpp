@@ -31,7 +31,7 @@ awaitable<BackupPart> read_snapshot(Context& context, ReplicaSnapshot& from, off
         if (context.interruption.happened()) throw CommandFailed("interrupted");
         if (piece.empty() || piece.size() > part.bytes - offset)
             throw CommandFailed(from.replica().name() + " sent another number of bytes than it announced");
-        out.append(from.replica().catalog ? "catalog" : "order", piece);
+        out.append(from.replica().role, piece);
         offset += piece.size();
     }
     co_return part;
@@ -61,10 +61,10 @@ awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress
     TaskGroup calls(executor);
     for (const ReplicaAddress& replica : replicas) {
         auto call = [&, to = &replica]() -> awaitable<void> {
-            const auto answer = co_await send_to(context, *to, secret, http::Verb::post, target);
+            const auto answer = co_await send_to(context, to->endpoint, secret, http::Verb::post, target);
             // A server without this route notes the time when its snapshot has been read.
             if (answer && (answer->status == 204 || answer->status == 404))
-                (to->catalog ? catalog_knows : order_knows) = true;
+                (to->catalog() ? catalog_knows : order_knows) = true;
         };
         calls.start(std::move(call));
     }
@@ -74,20 +74,18 @@ awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress
 
 /// Prefers followers, because the leader has more work.
 awaitable<ReplicaSnapshot> choose_source(Context& context, const std::vector<ReplicaAddress>& replicas,
-                                         bool catalog, const std::string& secret) {
+                                         std::string role, const std::string& secret) {
     std::optional<ReplicaSnapshot> chosen;
     int best = 0;
     for (const ReplicaAddress& replica : replicas) {
-        if (replica.catalog != catalog) continue;
+        if (replica.role != role) continue;
         ReplicaSnapshot source(context, replica, secret);
         const std::optional<int> rank = co_await source.rank();
         if (!rank || (chosen && best <= *rank)) continue;
         chosen.emplace(source);
         best = *rank;
     }
-    if (!chosen)
-        throw CommandFailed(std::string("no replica of the ") + (catalog ? "catalog" : "order") +
-                            " group serves");
+    if (!chosen) throw CommandFailed("no replica of the " + role + " group serves");
     co_return *chosen;
 }
 
@@ -161,9 +159,9 @@ awaitable<offline::BackupContents> write_backup(Context& context, const std::vec
     offline::BackupWriter out(file);
     offline::BackupSummary summary;
     summary.at = context.scheduler.wall_now();
-    ReplicaSnapshot catalog = co_await choose_source(context, replicas, true, secret);
+    ReplicaSnapshot catalog = co_await choose_source(context, replicas, "catalog", secret);
     summary.catalog = co_await copy(context, catalog, out);
-    ReplicaSnapshot orders = co_await choose_source(context, replicas, false, secret);
+    ReplicaSnapshot orders = co_await choose_source(context, replicas, "order", secret);
     summary.order = co_await copy(context, orders, out);
     co_return out.finish(summary);
 }

@@ -4,6 +4,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "ctl/admin/doctor_checks.hpp"
+#include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl {
@@ -14,37 +15,6 @@ using doctor::Process;
 using doctor::Severity;
 namespace json = boost::json;
 
-std::vector<Process> processes_in(const json::value& status) {
-    std::vector<Process> all;
-    for (const json::value& replica : status.at("replicas").as_array()) {
-        const std::string role(replica.at("role").as_string()), address(replica.at("address").as_string());
-        const auto endpoint = net::parse_endpoint(address);
-        if (!endpoint) throw CommandFailed("the frontend names an invalid address: " + printable(address));
-        all.push_back({role + "-" + std::to_string(replica.at("id").to_number<unsigned>()), *endpoint});
-    }
-    return all;
-}
-
-/// Those of the configuration, else those that a frontend names.
-awaitable<std::vector<Process>> find_processes(Context& context) {
-    if (context.options.config.empty()) {
-        const http::Response status = co_await fetch(context.shop, "/v1/status");
-        co_return with_json(status, processes_in);
-    }
-    std::vector<Process> all;
-    for (const auto role : {cluster::Role::catalog, cluster::Role::order, cluster::Role::frontend})
-        for (unsigned id = 0; const net::Endpoint& endpoint : context.options.shop.of(role))
-            all.push_back({std::string(to_string(role)) + "-" + std::to_string(id++), endpoint});
-    co_return all;
-}
-
-awaitable<base::result<http::Response>> get(Context& context, const net::Endpoint& from, std::string target) {
-    http::ClientRequest request;
-    request.target = std::move(target);
-    const auto deadline = context.scheduler.now() + context.options.timeout;
-    co_return co_await context.http.send(from, std::move(request), deadline);
-}
-
 /// How far the process's clock is ahead, if its answer was made in the middle of the call.
 void compare_clocks(Process& process, base::WallTime asked, base::WallTime answered) {
     process.ahead_error = (base::unix_seconds(answered) - base::unix_seconds(asked)) / 2;
@@ -54,10 +24,10 @@ void compare_clocks(Process& process, base::WallTime asked, base::WallTime answe
 }
 
 awaitable<void> ask(Context& context, Process& process) {
-    auto answer = co_await get(context, process.endpoint, "/readyz");
+    auto answer = co_await send_to(context, process.endpoint, "", http::Verb::get, "/readyz");
     if (answer && answer->status != 200) process.unready = problem_text(*answer);
     const base::WallTime asked = context.scheduler.wall_now(); // the connection is open now
-    if (answer) answer = co_await get(context, process.endpoint, "/metrics");
+    if (answer) answer = co_await send_to(context, process.endpoint, "", http::Verb::get, "/metrics");
     if (!answer || answer->status != 200) {
         process.failure = answer ? problem_text(*answer) : answer.error().message();
         co_return;
@@ -66,14 +36,14 @@ awaitable<void> ask(Context& context, Process& process) {
     process.samples = doctor::parse_metrics(answer->body);
     compare_clocks(process, asked, context.scheduler.wall_now());
     if (!process.name.starts_with("frontend")) co_return;
-    const auto status = co_await get(context, process.endpoint, "/v1/status");
+    const auto status = co_await send_to(context, process.endpoint, "", http::Verb::get, "/v1/status");
     boost::system::error_code ignored; // it stays null
     if (status && status->status == 200) process.status = json::parse(status->body, ignored);
 }
 
 /// Frontends send neither of these headers. A proxy that adds none cannot be seen.
 awaitable<void> look_for_proxy(Context& context, doctor::ClientEndpoint& client) {
-    const auto answer = co_await get(context, client.endpoint, "/healthz");
+    const auto answer = co_await send_to(context, client.endpoint, "", http::Verb::get, "/healthz");
     if (!answer) co_return;
     for (const char* header : {"Via", "Server"})
         if (const auto value = answer->header(header)) client.proxy = *value;
@@ -139,7 +109,9 @@ void print_json(const std::vector<doctor::Check>& checks, const doctor::Facts& f
 awaitable<int> examine_shop(Context& context) {
     doctor::Facts facts;
     facts.now = base::unix_seconds(context.scheduler.wall_now());
-    facts.processes = co_await find_processes(context);
+    const auto processes = co_await find_processes(context);
+    for (const auto& [role, id, endpoint] : processes)
+        facts.processes.push_back({role + "-" + std::to_string(id), endpoint});
     for (const net::Endpoint& endpoint : context.options.endpoints)
         facts.client_endpoints.push_back({endpoint});
     TaskGroup questions(co_await boost::asio::this_coro::executor);

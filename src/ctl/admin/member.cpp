@@ -66,7 +66,7 @@ private:
                                                 std::string_view name) {
         std::vector<net::Endpoint> found;
         for (const ReplicaAddress& replica : replicas)
-            if (replica.catalog == (name == "catalog")) found.push_back(replica.endpoint);
+            if (replica.role == name) found.push_back(replica.endpoint);
         if (found.empty()) throw CommandFailed("the shop has no " + std::string(name) + " replica");
         return found;
     }

@@ -55,7 +55,7 @@ Finding compare(const Snapshot& snapshot, const Digests& digests) {
     if (!snapshot.part) return {replica.name(), Finding::Result::damaged, snapshot.failure};
     const std::string text = "version " + std::to_string(snapshot.part->version) + ", digest of its rows " +
                              roles::json::hex(snapshot.part->digest);
-    const auto& at_version = digests.at({replica.catalog, snapshot.part->version});
+    const auto& at_version = digests.at({replica.catalog(), snapshot.part->version});
     if (at_version.size() > 1)
         return {replica.name(), Finding::Result::damaged,
                 text + "; other replicas have another digest at this version"};
@@ -82,7 +82,7 @@ awaitable<Verification> verify_shop(Context& context) {
     }
     Digests digests;
     for (const Snapshot& one : snapshots)
-        if (one.part) ++digests[{one.source.replica().catalog, one.part->version}][one.part->digest];
+        if (one.part) ++digests[{one.source.replica().catalog(), one.part->version}][one.part->digest];
     Verification verification;
     for (const Snapshot& snapshot : snapshots)
         verification.findings.push_back(compare(snapshot, digests));

@@ -84,7 +84,7 @@ awaitable<std::vector<Target>> find_targets(Context& context) {
     std::vector<Target> targets;
     const auto replicas = co_await find_replicas(context);
     for (const ReplicaAddress& replica : replicas)
-        targets.push_back({replica.catalog ? "catalog" : "order", replica.id, replica.endpoint});
+        targets.push_back({replica.role, replica.id, replica.endpoint});
     for (const net::Endpoint& endpoint : context.options.endpoints) {
         std::vector<net::Endpoint> only{endpoint};
         ShopClient frontend(context.http, context.scheduler, std::move(only), context.options.timeout);
