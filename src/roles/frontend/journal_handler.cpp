@@ -181,7 +181,11 @@ void JournalHandler::start_reads() {
 }
 
 awaitable<void> JournalHandler::read(Reader& reader) {
-    if (co_await lacks_feature_level(reader.read_deadline))
+    const std::function<bool()> has_level = [this] {
+        return selector_.shop_feature_level() >= shop::journal_level;
+    };
+    const bool reached = co_await selector_.wait_for_level(has_level, reader.read_deadline);
+    if (!reached && selector_.shop_feature_level() != 0) // 0: unknown
         co_return finish(reader, feature_level_response(shop::journal_level));
     const shop::EntryNumber seen = window_ ? window_->last() : shop::EntryNumber{};
     const auto page = co_await ask(reader.wanted, reader.read_deadline);
@@ -197,19 +201,6 @@ awaitable<void> JournalHandler::read(Reader& reader) {
         wait_or_finish(reader);
     else
         advance(reader);
-}
-
-/// A new shop raises its level at once, but only the next heartbeat tells of it. False when the level is not
-/// known.
-awaitable<bool> JournalHandler::lacks_feature_level(base::TimePoint deadline) {
-    base::Scheduler& scheduler = context_.scheduler;
-    const auto until =
-        scheduler.now() + std::min(2 * context_.config.health.interval, (deadline - scheduler.now()) / 2);
-    while (selector_.shop_feature_level() < shop::journal_level) {
-        if (scheduler.now() >= until) co_return selector_.shop_feature_level() != 0;
-        co_await net::sleep_until(scheduler, scheduler.now() + journal_pause);
-    }
-    co_return false;
 }
 
 awaitable<base::result<ReadJournalAnswer>> JournalHandler::ask(ReadJournal wanted, base::TimePoint deadline) {

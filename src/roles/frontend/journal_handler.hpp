@@ -68,7 +68,6 @@ private:
 
     void start_reads();
     boost::asio::awaitable<void> read(Reader& reader);
-    boost::asio::awaitable<bool> lacks_feature_level(base::TimePoint deadline);
     boost::asio::awaitable<base::result<ReadJournalAnswer>> ask(ReadJournal wanted, base::TimePoint deadline);
 
     void open_window(shop::EntryNumber last);

@@ -1,6 +1,5 @@
 #include "roles/frontend/purchase_handler.hpp"
 
-#include <algorithm>
 #include <variant>
 
 #include <prometheus/counter.h>
@@ -61,15 +60,10 @@ private:
         };
         return !purchase.expected_total || (has(cluster::Role::catalog) && has(cluster::Role::order));
     }
-    /// A new shop raises its level at once, but only the next heartbeat tells of it.
     static awaitable<void> wait_for_feature_level(std::shared_ptr<PurchaseAttempt> self) {
-        constexpr base::Duration poll_interval = base::milliseconds(50);
-        const NodeContext& context = self->handler_.context_;
-        const auto until =
-            self->began_ + std::min(2 * context.config.health.interval, (self->deadline_ - self->began_) / 2);
-        while (!self->has_feature_level() && context.scheduler.now() < until)
-            co_await net::sleep_until(context.scheduler, context.scheduler.now() + poll_interval);
-        if (self->has_feature_level())
+        const std::function<bool()> has_level = [&self] { return self->has_feature_level(); };
+        const bool reached = co_await self->handler_.selector_.wait_for_level(has_level, self->deadline_);
+        if (reached)
             self->start();
         else
             self->refuse_for_feature_level();

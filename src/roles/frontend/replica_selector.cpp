@@ -53,6 +53,16 @@ std::uint64_t ReplicaSelector::shop_feature_level() const {
     return order == 0 ? catalog : std::min(catalog, order);
 }
 
+boost::asio::awaitable<bool> ReplicaSelector::wait_for_level(std::function<bool()> has_level,
+                                                             base::TimePoint deadline) {
+    constexpr base::Duration poll_interval = base::milliseconds(50);
+    const auto began = scheduler_.now();
+    const auto until = began + std::min(2 * config_.health.interval, (deadline - began) / 2);
+    while (!has_level() && scheduler_.now() < until)
+        co_await net::sleep_until(scheduler_, scheduler_.now() + poll_interval);
+    co_return has_level();
+}
+
 std::size_t ReplicaSelector::up(Role role) const {
     std::size_t up = 0;
     for (unsigned id = 0; id < config_.of(role).size(); ++id)

@@ -2,6 +2,7 @@
 /// \file
 /// Load balancing and fail-over between the replicas of a role.
 #include <array>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -35,6 +36,9 @@ public:
     /// The lower one of both groups, because the order group stores the entries of changes. That of the
     /// catalog while the other is unknown.
     std::uint64_t shop_feature_level() const;
+    /// A new shop raises its feature level at once, but only the next heartbeat tells of it. Waits until
+    /// `has_level` holds, for two heartbeats and half the time to `deadline` at most, and returns its value.
+    boost::asio::awaitable<bool> wait_for_level(std::function<bool()> has_level, base::TimePoint deadline);
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;
 
