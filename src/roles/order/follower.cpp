@@ -15,7 +15,6 @@ namespace {
 using boost::asio::awaitable;
 
 constexpr base::Duration follower_pause = base::milliseconds(25);
-constexpr base::Duration follower_call_time = base::seconds(2);
 /// Of reconciliations, and of confirmations in a quiet shop.
 constexpr base::Duration follower_interval = base::milliseconds(500);
 /// More in one confirmation would delay the catalog's loop.
@@ -70,14 +69,10 @@ bool Follower::active() const {
     return !stopped_ && replica_.leading() && replica_.term() == term_;
 }
 
-base::TimePoint Follower::deadline() const {
-    return context_.scheduler.now() + follower_call_time;
-}
-
 awaitable<bool> Follower::step() {
     cursor_ = replica_.state().cursor();
     if (replica_.feature_level() < shop::journal_level) co_return co_await reconcile_when_due();
-    auto catalog = co_await fetch(cursor_);
+    auto catalog = co_await fetch_journal(catalog_, cursor_, deadline());
     if (lacks_journal(catalog)) co_return co_await reconcile_when_due();
     if (!catalog || !active()) co_return false;
 
@@ -204,9 +199,7 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
             entry.key = keys[entry.order];
             if (entry.key.empty()) co_return base::Errc::storage_failed;
         }
-        if (entry.kept.value_or(shop::EntryNumber{number(entry.number) - 1}) !=
-            std::exchange(before, entry.number))
-            co_return base::Errc::storage_failed;
+        if (!is_next(entry, std::exchange(before, entry.number))) co_return base::Errc::storage_failed;
     }
     shop::CatalogCommand command = shop::TakeOver{after, std::move(entries)};
     const bool taken = co_await propose(std::move(command));
@@ -221,7 +214,7 @@ awaitable<bool> Follower::close_gap(FetchJournalAnswer catalog) {
         {{"orders_at", number(cursor_.number)}, {"catalog_at", number(catalog.journal.head.number)}});
     const shop::EntryNumber restored = co_await resume(std::move(catalog));
     for (shop::Cursor after; after.number < restored && active();) {
-        auto fetched = co_await fetch(after);
+        auto fetched = co_await fetch_journal(catalog_, after, deadline());
         if (!fetched || fetched->page.entries.empty()) co_return false;
         shop::JournalPage& page = fetched->page;
         after = page.end();
@@ -254,19 +247,12 @@ awaitable<bool> Follower::follow(shop::JournalPage page) {
 }
 
 awaitable<bool> Follower::propose(shop::CatalogCommand command) {
-    const auto applied = co_await propose_to(catalog_, catalog_group_methods, shop::encode(command),
-                                             deadline(), cluster::Repeat::always);
+    const auto applied = co_await reconciler_.propose(shop::encode(command));
     const bool done = applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Done{}});
     // Without a leader, the next call waits for one anyway.
     if (!done && (applied || applied.error() == base::Errc::overloaded))
         report("the catalog refuses a command");
     co_return done;
-}
-
-awaitable<base::result<FetchJournalAnswer>> Follower::fetch(shop::Cursor after) {
-    const std::string request = encode(FetchJournal{after});
-    co_return decode_answer<FetchJournalAnswer>(
-        co_await catalog_.call(method::fetch_journal, request, deadline(), cluster::Repeat::always));
 }
 
 } // namespace bookstore::roles::order

@@ -40,13 +40,12 @@ private:
     boost::asio::awaitable<base::result<void>> hand_over(shop::Cursor after);
     /// Returns the number of the entry shop.restored; 0: failed.
     boost::asio::awaitable<shop::EntryNumber> resume(FetchJournalAnswer catalog);
-    boost::asio::awaitable<base::result<FetchJournalAnswer>> fetch(shop::Cursor after);
 
     /// Logs a failure that may last, and makes the next pause longer.
     void report(const std::string& reason);
     /// This replica leads in the term in which the step began.
     bool active() const;
-    base::TimePoint deadline() const;
+    base::TimePoint deadline() const { return reconciler_.deadline(); }
 
     NodeContext context_;
     OrderReplica& replica_;

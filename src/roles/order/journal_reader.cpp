@@ -11,8 +11,19 @@ using base::Errc;
 using boost::asio::awaitable;
 using shop::OrderState;
 
+awaitable<base::result<FetchJournalAnswer>>
+fetch_journal(cluster::LeaderClient& catalog, std::optional<shop::Cursor> after, base::TimePoint deadline) {
+    const std::string request = encode(FetchJournal{after});
+    co_return decode_answer<FetchJournalAnswer>(
+        co_await catalog.call(method::fetch_journal, request, deadline, cluster::Repeat::always));
+}
+
 bool lacks_journal(const base::result<FetchJournalAnswer>& answer) {
     return answer ? answer->level < shop::journal_level : answer.error() == Errc::protocol_error;
+}
+
+bool is_next(const shop::Entry& entry, shop::EntryNumber before) {
+    return entry.kept ? *entry.kept == before : number(entry.number) == number(before) + 1;
 }
 
 awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::Selection selection,
@@ -45,9 +56,7 @@ awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint d
     }
     shop::EntryNumber head{};
     if (replica_.feature_level() >= shop::journal_level && !MUTANT("reads-without-waiting")) {
-        const std::string request = encode(FetchJournal{});
-        const auto catalog = decode_answer<FetchJournalAnswer>(
-            co_await catalog_.call(method::fetch_journal, request, deadline, cluster::Repeat::always));
+        const auto catalog = co_await fetch_journal(catalog_, std::nullopt, deadline);
         if (!lacks_journal(catalog) && !catalog) co_return catalog.error();
         if (catalog) head = catalog->journal.head.number;
         const bool may_be_behind = !catalog || !catalog->journal.started || catalog->waiting;
@@ -110,8 +119,8 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::select(ReadJournal req
     if (unfiltered && found->entries.empty()) co_return Errc::storage_failed;
     for (const auto& [entry, hash] : found->entries) {
         if (entry.number > answer.last) co_return answer; // applied during this read
-        if (unfiltered && !entry.kept && number(entry.number) != number(before) + 1)
-            co_return Errc::storage_failed;
+        // `after` may be any of the numbers that a shop.restored skips.
+        if (unfiltered && !entry.kept && !is_next(entry, before)) co_return Errc::storage_failed;
         before = entry.number;
         ShownEntry shown{entry.number, entry.order, entry.items(), entry.kept, record::to_json(entry)};
         if (request.selects(shown)) answer.entries.push_back(std::move(shown));

@@ -68,7 +68,8 @@ boost::asio::awaitable<bool> Reconciler::confirm(shop::OrderNumber first) {
     const shop::ConfirmSales sales{replica_.state().recorded(first, ranges_per_command)};
     if (sales.recorded.empty()) co_return true;
     std::string command = encode(shop::CatalogCommand{sales});
-    co_return co_await propose(std::move(command));
+    const auto applied = co_await propose(std::move(command));
+    co_return applied.has_value();
 }
 
 boost::asio::awaitable<base::result<UnconfirmedAnswer>> Reconciler::fetch_unconfirmed() {
@@ -94,10 +95,9 @@ boost::asio::awaitable<bool> Reconciler::record_missing(const std::vector<shop::
         sales, [&](const shop::Order& sale) { return replica_.state().is_recorded(sale.number); });
 }
 
-boost::asio::awaitable<bool> Reconciler::propose(std::string command) {
-    const auto applied = co_await propose_to(catalog_, catalog_group_methods, std::move(command), deadline(),
-                                             cluster::Repeat::always);
-    co_return applied.has_value();
+boost::asio::awaitable<base::result<replication::CommandResult>> Reconciler::propose(std::string command) {
+    return propose_to(catalog_, catalog_group_methods, std::move(command), deadline(),
+                      cluster::Repeat::always);
 }
 
 } // namespace bookstore::roles::order

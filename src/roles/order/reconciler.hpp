@@ -37,15 +37,17 @@ public:
     /// A number above all that were ever used, after a restore or a recovery. Takes up to a second.
     boost::asio::awaitable<shop::OrderNumber> next_order(shop::OrderNumber last_sale);
 
+    /// Proposes a command that may be repeated to the catalog.
+    boost::asio::awaitable<base::result<replication::CommandResult>> propose(std::string command);
+    /// For a call to either group that begins now.
+    base::TimePoint deadline() const;
+
 private:
     /// Tells a catalog that waits for it the number of its next sale.
     boost::asio::awaitable<void> continue_orders(shop::OrderNumber last_sale);
     boost::asio::awaitable<base::result<UnconfirmedAnswer>> fetch_unconfirmed();
-    /// False unless the catalog has certainly applied it.
-    boost::asio::awaitable<bool> propose(std::string command);
 
     bool active() const { return replica_.leading(); }
-    base::TimePoint deadline() const;
 
     NodeContext context_;
     OrderReplica& replica_;
