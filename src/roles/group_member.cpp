@@ -70,6 +70,13 @@ boost::asio::awaitable<base::result<std::vector<base::Row>>> read_archive(replic
     if (rows.size() == selection.limit &&
         (rows.empty() || std::get<std::int64_t>(rows.back().front()) - selection.after == std::ssize(rows)))
         co_return rows;
+    co_return co_await add_stored(replica, std::move(rows), std::move(selection), deadline);
+}
+
+boost::asio::awaitable<base::result<std::vector<base::Row>>> add_stored(replication::RaftNode& replica,
+                                                                        std::vector<base::Row> rows,
+                                                                        base::Selection selection,
+                                                                        base::TimePoint deadline) {
     auto stored = co_await replica.read_stored(selection, deadline);
     if (!stored) co_return stored.error();
     std::ranges::move(*stored, std::back_inserter(rows));

@@ -31,7 +31,7 @@ awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::
     // Entries are added in order. A reader at the end of the journal need not wait for the disk.
     std::vector<base::Row> rows = replica.state().not_stored(selection);
     if (rows.empty() || rows.front().front() != base::Value(selection.after + 1)) {
-        auto all = co_await read_archive(replica, replica.state(), selection, deadline);
+        auto all = co_await add_stored(replica, std::move(rows), selection, deadline);
         if (!all) co_return all.error();
         rows = std::move(*all);
     }
