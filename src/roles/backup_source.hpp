@@ -63,7 +63,7 @@ public:
     boost::asio::awaitable<base::result<std::string>> read(std::string name, std::uint64_t offset);
     void drop(const std::string& name);
 
-    /// What the command says of its backup. A replica cannot know it: a snapshot that was read to its end
+    /// The command reports how far its backup is. A replica cannot know: a snapshot that was read to its end
     /// may not have been stored, and `verify` asks for snapshots, too.
     enum class Report : std::uint8_t { begun, stored };
     /// Shows the present time in the metric of `report`, also after a restart. False when the disk fails.

@@ -40,7 +40,7 @@ boost::asio::awaitable<base::result<std::vector<base::Row>>> read_archive(replic
                                                                           const record::Machine& state,
                                                                           base::Selection selection,
                                                                           base::TimePoint deadline);
-/// Its second half: completes `rows`, the selected ones that are in memory now, with those on the disk.
+/// The same for a caller that has just selected `rows` from memory: adds those on the disk.
 boost::asio::awaitable<base::result<std::vector<base::Row>>> add_stored(replication::RaftNode& replica,
                                                                         std::vector<base::Row> rows,
                                                                         base::Selection selection,

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// What the catalog group remembers of its sales: their idempotency keys. The journal has the rest.
+/// The catalog group remembers the idempotency keys of its sales. The journal has the rest.
 
 #include <cstddef>
 #include <cstdint>

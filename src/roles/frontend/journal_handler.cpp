@@ -137,7 +137,7 @@ void JournalHandler::stop() {
         end_wait(id);
 }
 
-// The way of one reader
+// The steps of one reader
 
 void JournalHandler::advance(Reader& reader) {
     if (advance_without_read(reader)) return;

@@ -27,7 +27,7 @@ private:
     // These return false when something failed or nothing is left to do. The follower pauses then.
     boost::asio::awaitable<bool> step();
     boost::asio::awaitable<bool> reconcile_when_due();
-    /// Copies the page, confirms what the group has, and lets the catalog open more books.
+    /// Copies the page, confirms the stored entries, and lets the catalog open more books.
     boost::asio::awaitable<bool> keep_up(FetchJournalAnswer catalog);
     boost::asio::awaitable<bool> start_journal(FetchJournalAnswer catalog);
     boost::asio::awaitable<bool> close_gap(FetchJournalAnswer catalog);

@@ -37,7 +37,7 @@ public:
     /// A number above all that were ever used, after a restore or a recovery. Takes up to a second.
     boost::asio::awaitable<shop::OrderNumber> next_order(shop::OrderNumber last_sale);
 
-    /// Proposes a command that may be repeated to the catalog.
+    /// Proposes to the catalog. The command may be applied more than once.
     boost::asio::awaitable<base::result<replication::CommandResult>> propose(std::string command);
     /// For a call to either group that begins now.
     base::TimePoint deadline() const;
