@@ -47,3 +47,12 @@ TEST_CASE("folded text has no case, accents or compatibility characters", "[base
 TEST_CASE("escaped text cannot end an element or an attribute", "[base][text]") {
     CHECK(escape_markup("</a> & \"b\"\n\u00fc'") == "&lt;/a&gt; &amp; &quot;b&quot;?\u00fc'");
 }
+
+TEST_CASE("a number is read only when the whole text is one", "[base][text]") {
+    using bookstore::base::hex, bookstore::base::parse_unsigned;
+    CHECK(hex(0xabc) == "0000000000000abc");
+    CHECK(parse_unsigned(hex(UINT64_MAX), 16) == UINT64_MAX);
+    CHECK(parse_unsigned("0") == 0u);
+    for (const char* text : {"", "-1", "+1", " 1", "1 ", "1a", "18446744073709551616"})
+        CHECK_FALSE(parse_unsigned(text));
+}
