@@ -37,7 +37,7 @@ class Office(Browser):
     def wait_lines(self, expected):
         """Waits until the scanned list has these (first line of text, copies), the latest first."""
         script = '''return [...document.querySelectorAll('.scanned li')].map(
-            line => [line.querySelector('a, strong, p').textContent, Number(line.querySelector('input').value)])'''
+            line => [line.querySelector('a, .number').textContent, Number(line.querySelector('input').value)])'''
         wait_until(lambda: [tuple(line) for line in self.run(script)] == expected, what=f'the lines {expected}')
 
     def upload(self, file):
