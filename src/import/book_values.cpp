@@ -1,6 +1,7 @@
 #include "import/book_values.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include <bookstore/base/money.hpp>
 
@@ -82,6 +83,10 @@ BookRow BookValues::row_of(const RawBook& raw) {
     if (!row.problems.empty()) return row;
     if (looks_garbled(row.book.title) || std::ranges::any_of(row.book.authors, looks_garbled))
         notes_.count(row.line, "letters look damaged by an earlier conversion of the file", row.book.title);
+    if (std::ranges::any_of(std::array{"</", "&amp;", "&nbsp;", "&#"}, [&](const char* markup) {
+            return row.book.title.find(markup) != std::string::npos;
+        }))
+        notes_.count(row.line, "the title has HTML in it, which the shop shows as it is", row.book.title);
     if (std::string key = folded(row.book.topic);
         topics_.size() < topics_compared_max || topics_.contains(key)) {
         auto& spellings = topics_[std::move(key)];

@@ -80,6 +80,25 @@ std::optional<std::string> without_thousands(std::string_view whole, std::string
     return digits;
 }
 
+/// Japanese and Chinese keyboards type digits of full width, from U+FF0C to U+FF19.
+std::string without_wide_digits(std::string_view text) {
+    std::string plain(text);
+    for (const char c : std::string_view(",.0123456789"))
+        plain = replaced(plain, std::string{'\xef', '\xbc', static_cast<char>(c + 0x60)}, std::string(1, c));
+    return plain;
+}
+
+/// "1.250E+01" -> "12.50". Keeps a number without two decimals, which a spreadsheet may have rounded.
+std::string without_exponent(std::string text) {
+    const std::size_t mark = lower_ascii(text).find("e+0");
+    if (mark == std::string::npos || mark + 4 != text.size() || !is_digit(text.back())) return text;
+    const auto shift = static_cast<std::size_t>(text.back() - '0');
+    if (mark != shift + 4 || text.find_first_of(".,") != 1) return text;
+    text.resize(mark);
+    std::rotate(text.begin() + 1, text.begin() + 2, text.end() - 2);
+    return text;
+}
+
 std::string padded(int number, std::size_t digits) {
     const std::string text = std::to_string(number);
     return std::string(digits - std::min(digits, text.size()), '0') + text;
@@ -192,7 +211,7 @@ bool marks_currency(std::string_view mark, std::string_view code) {
 
 Quantity split_quantity(std::string_view text) {
     if (text.find_first_not_of("0123456789.,") == std::string_view::npos) return {std::string(text), ""};
-    std::string plain(text);
+    std::string plain = without_exponent(without_wide_digits(text));
     for (const std::string_view blank : {"\u00a0", "\u202f", "\u2009", "\u2019", "'"})
         plain = replaced(plain, blank, " ");
     for (const std::string_view no_cents : {",--", ",-", ".-", ",\u2013", ".\u2013"})
@@ -252,8 +271,10 @@ IsbnCell parse_isbn_cell(std::string_view text, bool pad) {
         if (code.size() != 18 || !code.ends_with("e+12")) return {std::nullopt, true};
         code = code[0] + code.substr(2, 12); // all 13 digits are there
     }
+    std::erase_if(code, [](char c) { return c == ',' || c == '.'; }); // shown with thousands separators
     if (code.size() == 14 && code.starts_with('0')) code.erase(0, 1); // GTIN-14
-    if (pad && code.size() >= 7 && code.size() < 10) code.insert(0, 10 - code.size(), '0');
+    if (pad && text.find(',') == std::string_view::npos && code.size() >= 7 && code.size() < 10)
+        code.insert(0, 10 - code.size(), '0');
     if (code.ends_with('x')) code.back() = 'X';
     return {parse_isbn(code)};
 }

@@ -271,16 +271,17 @@ bool Columns::identify_books() const {
 }
 
 std::string Columns::renamed() const {
-    std::vector<Column> in_order = taken;
-    std::ranges::sort(in_order, {}, &Column::index);
     std::vector<std::string> parts;
-    for (const Column& column : in_order) {
-        const Field field = column.field == "location"  ? "stock"
-                            : column.field == "barcode" ? "isbn"
-                                                        : column.field;
-        if (!field_named(field).empty() && folded(column.name) != field)
-            parts.push_back(std::string(field) + " from " + shown(column.name));
-    }
+    for_each_column([&]<typename F>(F) {
+        const Field field = group_of(F::name);
+        std::vector<std::string> names;
+        for (const Column& column : taken)
+            if ((column.field == "location" ? "stock" : group_of(column.field)) == field)
+                names.push_back(shown(column.name));
+        const std::string all = join(names, " and ");
+        if (!all.empty() && !is_among(folded(all), join({shown(field), shown(F::name)}, " ")))
+            parts.push_back(join({std::string(field), all}, " from "));
+    });
     return join(parts, ", ");
 }
 

@@ -129,6 +129,8 @@ bool RowMapper::complete_shopify(const TextRecord& row, RawBook& book) {
 
 bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
     const std::string type(split(book.text("type"), ",").front());
+    for (const Field field : {"title", "topic"}) // WordPress stores "&" as "&amp;"
+        set_cell(book, field, html_to_text(book.text(field)));
     set_cell(book, "cover", std::string(book.text("cover").substr(0, book.text("cover").find(", "))));
     for (const Field field : {"tax_class", "stock"})
         if (book.text(field) == "parent") book.cells.erase(field);

@@ -128,7 +128,9 @@ std::string html_entity(std::string_view name) {
     return text;
 }
 
-std::string html_to_text(std::string_view html) {
+std::string html_to_text(std::string_view marked_up) {
+    const std::string spaced = replaced(marked_up, "\u00a0", " ");
+    const std::string_view html = spaced;
     constexpr std::size_t entity_bytes_max = 12;
     const std::string lower = lower_ascii(html);
     const bool keeps_lines =

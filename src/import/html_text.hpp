@@ -11,6 +11,6 @@ std::string html_entity(std::string_view name);
 
 /// Paragraphs are separated by an empty line, and the items of lists begin with "- ". Text without markup
 /// keeps its lines. Accepts any input, in linear time.
-std::string html_to_text(std::string_view html);
+std::string html_to_text(std::string_view marked_up);
 
 } // namespace bookstore::shop::files

@@ -291,7 +291,7 @@ private:
             const std::string_view currency = currency_of(*price);
             if (!rank) continue;
             if (!currency.empty() && currency != options_.currency) {
-                others.insert(shown(currency));
+                if (others.size() < 5) others.insert(shown(currency));
                 continue;
             }
             if (best == nullptr || *rank < best_rank) {
@@ -303,9 +303,9 @@ private:
         }
         if (best == nullptr) {
             if (others.empty()) return;
-            book.why_no_price =
-                "the prices are in " + join({others.begin(), others.end()}, " and ").substr(0, 200) +
-                ", and the shop's currency is " + std::string(first_of({options_.currency, "not known"}));
+            book.why_no_price = "the prices are in " + join({others.begin(), others.end()}, " and ") +
+                                ", and the shop's currency is " +
+                                std::string(first_of({options_.currency, "not known"}));
             return;
         }
         std::string amount(best->value("priceamount"));

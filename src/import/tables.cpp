@@ -22,8 +22,10 @@ std::string line_of(const TextRecord& row) {
     return "line " + std::to_string(row.line) + ": ";
 }
 
+/// Empty also for a dash, which people write for "none".
 std::string_view text_at(const TextRecord& row, std::size_t index) {
-    return index < row.cells.size() ? trimmed(row.cells[index].text) : std::string_view();
+    const std::string_view text = index < row.cells.size() ? trimmed(row.cells[index].text) : "";
+    return text == "-" ? "" : text;
 }
 
 bool begins_with_digit(std::string_view text) {
@@ -38,9 +40,11 @@ std::vector<Cell> merged_names(const TextRecord& upper, const TextRecord& lower)
         const std::string above(text_at(upper, i)), below(text_at(lower, i));
         if (!above.empty()) group = above.substr(0, 200);
         const std::string both = join({group, below}, " ");
+        const bool is_purchase =
+            is_among(folded(group), "purchase buying cost wholesale net einkauf ek netto");
         if (below.empty())
             names.push_back({above});
-        else if (!usual_field(both).empty() && !above.empty())
+        else if (is_purchase ? usual_field(below) == "price" : !above.empty() && !usual_field(both).empty())
             names.push_back({both});
         else
             names.push_back({usual_field(below).empty() ? join({group, below}, " (") + ")" : below});
@@ -139,7 +143,7 @@ private:
         const std::size_t best = header_first_;
         if (best > 0) consider(merged_names(ahead_[best - 1], ahead_[best]), best - 1, best + 1, false);
         if (header_first_ == best && best + 1 < ahead_.size() && may_continue_header(ahead_[best + 1]))
-            consider(merged_names(ahead_[best], ahead_[best + 1]), best, best + 2, true);
+            consider(merged_names(ahead_[best], ahead_[best + 1]), best, best + 2, columns_.identify_books());
         // Spreadsheets leave unnamed columns at the end.
         while (!names_.empty() && folded(names_.back().text).empty())
             names_.pop_back();
@@ -219,14 +223,15 @@ private:
 
     /// "Total" in the first cell that is not empty, and only numbers after it.
     bool looks_like_totals(const TextRecord& row) const {
-        bool labelled = false;
+        bool labelled = false, is_title = false;
         for (std::size_t i = 0; i < row.cells.size(); ++i) {
             std::string_view text = text_at(row, i);
             if (text.empty()) continue;
             if (text.ends_with(':')) text.remove_suffix(1);
             const auto column = std::ranges::find(columns_.taken, i, &Column::index);
-            const bool is_amount =
-                column == columns_.taken.end() || !is_among(column->field, "title topic isbn barcode");
+            const Field field = column == columns_.taken.end() ? "" : column->field;
+            const bool is_amount = !is_among(field, is_title ? "topic isbn barcode" : "title topic");
+            is_title = is_title || field == "title";
             if (labelled ? !is_amount || !begins_with_digit(split_quantity(text).number)
                          : !is_among(replaced(lower_ascii(text), " ", ""),
                                      "total totals grandtotal summe gesamt gesamtsumme"))
@@ -321,17 +326,18 @@ private:
         if (book.currency.empty()) book.currency = book.text("currency");
     }
 
-    static void take_member(const Column& column, const boost::json::value& value, const std::string& json,
-                            RawBook& book) {
+    void take_member(const Column& column, const boost::json::value& value, const std::string& json,
+                     RawBook& book) {
         const Field field = column.field;
         auto cell = json_cell(value);
         const auto is_text = [](const boost::json::value& element) { return element.is_string(); };
         if (field == "authors" && value.is_array() && std::ranges::all_of(value.get_array(), is_text)) {
             for (const auto& name : value.get_array())
                 book.add_author(name.get_string());
+        } else if (!cell && is_among(folded(column.name), "id title topic cost price stock isbn")) {
+            book.refuse(field, folded(column.name) + " must be a text or a number");
         } else if (!cell) {
-            book.refuse(field, shown(column.name) + (field == "authors" ? " must be a list of texts"
-                                                                        : " must be a text or a number"));
+            notes_.count(book.line, "a member that is a list or an object is left out", column.name);
         } else if (field == "authors") {
             for (const std::string& name : split_authors(cell->text, column.is_plural))
                 book.add_author(name);

@@ -79,6 +79,8 @@ std::string foreign_words(std::string_view text) {
 std::string likely_encoding(const std::string& words) {
     const auto beyond_ascii = std::ranges::count_if(words, [](char c) { return (c & 0x80) != 0; });
     const bool is_latin = 2 * beyond_ascii <= std::ssize(words);
+    constexpr std::size_t sample_bytes_min = 200; // to tell languages in Latin letters apart
+    if (is_latin && words.size() < sample_bytes_min) return "windows-1252";
     UErrorCode failure = U_ZERO_ERROR;
     const icu::LocalUCharsetDetectorPointer detector(ucsdet_open(&failure));
     ucsdet_setText(detector.getAlias(), words.data(), static_cast<std::int32_t>(words.size()), &failure);
@@ -88,6 +90,7 @@ std::string likely_encoding(const std::string& words) {
         std::string name = lower_ascii(ucsdet_getName(match, &failure));
         if (name == "iso-8859-1") return "windows-1252";
         if (name == "iso-8859-2") return "windows-1250";
+        if (name == "iso-8859-9") return "windows-1254";
         if (!name.starts_with("utf") && !name.starts_with("ibm")) return name;
     }
     return is_latin ? "windows-1252" : "";
@@ -123,7 +126,7 @@ CatalogFileError not_utf8_error(const std::string& subject, std::string_view tex
     const auto all = split(words, " ");
     const auto utf8_words = std::ranges::count_if(
         all, [](std::string_view word) { return !word.empty() && base::normalise(word).has_value(); });
-    if (2 * utf8_words >= std::ssize(all) - 1)
+    if (3 * utf8_words >= std::ssize(all) - 1)
         return CatalogFileError(subject + " is not UTF-8, but other lines are; type its text again");
     const std::string encoding = likely_encoding(words);
     std::string advice = "name its encoding, e.g. --encoding=windows-1251, gb18030, shift_jis or euc-kr";
@@ -155,6 +158,7 @@ std::size_t TextReader::read(char* buffer, std::size_t size) {
 }
 
 bool TextReader::fill() {
+    if (ended_) return false; // keeps sample()
     text_.clear();
     at_ = 0;
     while (text_.empty() && !ended_) {

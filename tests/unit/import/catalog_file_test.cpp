@@ -1,44 +1,16 @@
 #include <bookstore/import/catalog_file.hpp>
 
-#include <algorithm>
 #include <filesystem>
 
 #include <catch2/catch.hpp>
+
+#include "reading.hpp"
 
 namespace bookstore::shop {
 namespace {
 
 using namespace std::string_literals;
 using Catch::Contains;
-
-/// A source that returns at most `piece` bytes at a time, like a pipe.
-ByteSource bytes(std::string content, std::size_t piece = 1u << 20) {
-    return
-        [content = std::move(content), piece, at = std::size_t{0}](char* buffer, std::size_t size) mutable {
-            const std::size_t count = std::min({size, piece, content.size() - at});
-            std::copy_n(content.data() + at, count, buffer);
-            at += count;
-            return count;
-        };
-}
-
-struct Contents {
-    std::vector<Book> books;
-    std::vector<std::string> problems;
-    std::vector<std::string> ignored;
-};
-
-Contents contents(const std::string& file, CatalogFileOptions options = {}, std::size_t piece = 1u << 20) {
-    CatalogFile rows(bytes(file, piece), std::move(options));
-    Contents all;
-    while (auto row = rows.next()) {
-        for (const RowProblem& problem : row->problems)
-            all.problems.push_back(to_string(problem));
-        if (row->problems.empty()) all.books.push_back(std::move(row->book));
-    }
-    all.ignored = rows.ignored_columns();
-    return all;
-}
 
 CatalogFileOptions counting(std::uint64_t first = 1) {
     CatalogFileOptions options;
@@ -103,21 +75,26 @@ TEST_CASE("the common file formats are read", "[shop][catalog_file]") {
 
 TEST_CASE("other encodings than UTF-8 must be named", "[shop][catalog_file]") {
     const std::string file = header + "1,Caf\xe9,food,900,2\n2,Sails,sea,1300,5\n";
-    const Contents unnamed = contents(file);
-    REQUIRE(unnamed.problems.size() == 1);
-    CHECK_THAT(unnamed.problems[0],
-               Contains("line 2: title is not UTF-8") && Contains("--encoding=windows-1252"));
-    CHECK(unnamed.books.size() == 1);
+    CHECK_THAT(error_of(file).what(),
+               Contains("line 2: title is not UTF-8") && Contains("--encoding=windows-1252 if 'Caf\u00e9'"));
+    CHECK(error_of(file).encoding == "windows-1252");
+    CHECK(error_of(header + "1,\xc2\xee\xe9\xed\xe0 \xe8 \xec\xe8\xf0,\xef\xf0\xee\xe7\xe0 \xe8 "
+                            "\xf0\xee\xec\xe0\xed\xfb,900,2\n")
+              .encoding == "windows-1251");
+    const CatalogFileError mixed = error_of(file + "3,B\u00e4ren,K\u00fcche,1,1\n4,M\u00f6wen,t,1,1\n");
+    CHECK_THAT(mixed.what(), Contains("line 2: title is not UTF-8, but other lines are"));
+    CHECK(mixed.encoding.empty());
     CatalogFileOptions options;
     options.encoding = "windows-1252";
     CHECK(contents(file, options).books.front() == cafe);
     CHECK(contents("\xef\xbb\xbf" + header + "1,Caf\u00e9,food,900,2\n", options).books.front() ==
           cafe); // has a byte order mark
+    CHECK_THAT(contents(header + "1,Caf\u00e9,food,900,2\n", options).notes, Contains("looks like UTF-8"));
     options.encoding = "klingon";
     CHECK_THROWS_WITH(contents(file, options), Contains("'klingon' is unknown"));
-    CHECK_THAT(contents("{\"id\":1,\"title\":\"Caf\xe9\",\"topic\":\"food\",\"cost\":900,\"stock\":2}")
-                   .problems.at(0),
-               Contains("line 1: title is not UTF-8"));
+    CHECK_THROWS_WITH(
+        contents("{\"id\":1,\"title\":\"Caf\xe9\",\"topic\":\"food\",\"cost\":900,\"stock\":2}"),
+        Contains("line 1: title is not UTF-8"));
     CHECK_THROWS_WITH(contents("id,title,topic,cost,st\xfc"
                                "ck\n"),
                       Contains("line 1: the name of a column is not UTF-8"));
@@ -137,11 +114,11 @@ TEST_CASE("problems are reported with line and field, and the other rows are rea
         {"1,Sails,sea,\"1,300\",5", "line 2: cost '1,300': allowed is a whole number"}, // 1300, or 1.3?
         {"1,Sails,sea,-1,5", "line 2: cost must be from 0 to"},
         {"1,Sails,sea,99999999999999999999,5", "line 2: cost must be from 0 to"},
-        {"1,Sails,sea,1300,", "line 2: stock is missing"},
+        {"1,Sails,sea,,5", "line 2: price is missing"},
         {"1,Sails,sea,1300,0x5", "line 2: stock '0x5'"},
-        {"1,Sails,sea", "line 2: cost is missing"},
+        {"1,Sails,sea", "line 2: there are 3 cells for 5 columns"},
         {"0,Sails,sea,1300,5", "line 2: id must be a positive number"},
-        {",Sails,sea,1300,5", "line 2: id is missing; --first-id=N"},
+        {"1,Sails,sea,1300,5 kg", "line 2: stock '5 kg'"},
         {"2,Sails,sea,1300,5", "line 3: the id 2 was used before"},
         {"1,Sails, Ropes,sea,1300,5", "line 2: there are 6 cells for 5 columns"},
         {"1,\"Sails\" and Ropes,sea,1300,5", "line 2: text follows a closing quote"},
@@ -170,9 +147,20 @@ TEST_CASE("a price is an amount with up to two decimals", "[shop][catalog_file]"
         {"12", 1200},
         {"0,05", 5},
         {"12.5000", 1250},
+        {"1,300.00", 130'000},
+        {"1.300,00", 130'000},
+        {"1\u00a0300,00", 130'000},
+        {"1'300.00", 130'000},
+        {"1,300,000", 130'000'000},
+        {"12,-", 1200},
+        {"1.250E+01", 1250},
+        {"\uff11\uff12\uff0e\uff15", 1250},
         // Ambiguous or invalid:
         {"1.300", -1},
-        {"1,300.00", -1},
+        {"1,30.00", -1},
+        {"12 50", -1},
+        {"1.23E+03", -1},
+        {"12 to 15", -1},
         {"12.505", -1},
         {"\u20ac12.50", -1},
         {"12.50 EUR", -1},
@@ -199,7 +187,8 @@ TEST_CASE("a price has the decimals of the shop's currency", "[shop][catalog_fil
     CHECK(read(0, "price", "1500").books.at(0).cost == 1'500);
     CHECK(read(0, "cost", "1500.00").books.at(0).cost == 1'500);
     CHECK(read(3, "price", "1.250").books.at(0).cost == 1'250);
-    CHECK_THAT(read(0, "price", "1,500").problems.at(0), Contains("a whole amount such as 1250"));
+    CHECK(read(0, "price", "1,500").books.at(0).cost == 1'500);
+    CHECK_THAT(read(0, "price", "1,50").problems.at(0), Contains("a whole amount such as 1250"));
     CHECK_THAT(read(3, "price", "1.2505").problems.at(0), Contains("such as 12.500"));
 }
 
@@ -213,10 +202,10 @@ TEST_CASE("a price in the column of smallest units is refused", "[shop][catalog_
 
 TEST_CASE("an unusable header is refused", "[shop][catalog_file]") {
     const auto [first, problem] = GENERATE(table<std::string, const char*>({
-        {"id,titel,topic,cost,stock", "line 1: no column is named title; it names 'id', 'titel'"},
-        {"title,topic,cost,stock", "line 1: no column is named id"},
-        {"Stock list 2026", "line 1: no column is named id, title, topic, price, stock"},
-        {"id,title,topic,cost,price,stock", "line 1: there are columns for cost and for price"},
+        {"id,heading,topic,cost,stock", "line 1: no column is named title; it names 'id', 'heading'"},
+
+        {"Stock list 2026", "line 1: no column is named title"},
+
         {"id,title,Title,topic,cost,stock", "line 1: two columns are named 'Title'"},
     }));
     CHECK_THROWS_WITH(contents(first + "\n1,2,3,4,5\n"), Contains(problem));
@@ -286,8 +275,8 @@ TEST_CASE("options map the columns of other programs' exports", "[shop][catalog_
                      "77,\"Sails, Ropes\",A. Sailor,\"=\"\"9780000000002\"\"\",0,to-read,\"Good.\n\nBuy "
                      "\"\"it\"\"\"\n",
                      options);
-        CHECK(read.books == std::vector<Book>{{ItemId{77}, "Sails, Ropes", "to-read", 990, 1}});
-        CHECK(read.ignored == std::vector<std::string>{"Author", "ISBN13", "My Rating", "My Review"});
+        CHECK(read.lines == Texts{R"(77,"Sails, Ropes",to-read,9.90,1,true,,978-0000000002,A. Sailor,,,,,)"});
+        CHECK(read.ignored == std::vector<std::string>{"My Rating", "My Review"});
     }
     SECTION("LibraryThing: tabs, in UTF-16") {
         CatalogFileOptions options;
@@ -295,8 +284,8 @@ TEST_CASE("options map the columns of other programs' exports", "[shop][catalog_
         options.defaults = {{"cost", "500"}};
         const std::u16string file =
             u"Book Id\tTitle\tPrimary Author\tCollections\tCopies\r\n8\tCaf\u00e9\tX\tYour library\t2\r\n";
-        CHECK(contents("\xff\xfe" + utf16(file, false), options).books ==
-              std::vector<Book>{{ItemId{8}, "Caf\u00e9", "Your library", 500, 2}});
+        CHECK(contents("\xff\xfe" + utf16(file, false), options).lines ==
+              Texts{"8,Caf\u00e9,Your library,5.00,2,true,,,X,,,,,"});
     }
     SECTION("Calibre: a JSON list with lists in it") {
         CatalogFileOptions options;
@@ -305,8 +294,8 @@ TEST_CASE("options map the columns of other programs' exports", "[shop][catalog_
         const Contents read = contents("[\n  {\n    \"authors\": \"A\",\n    \"id\": 3,\n    \"tags\": [\n   "
                                        "   \"x\"\n    ],\n    \"title\": \"Sails\"\n  }\n]",
                                        options);
-        CHECK(read.books == std::vector<Book>{{ItemId{3}, "Sails", "books", 500, 3}});
-        CHECK(read.ignored == std::vector<std::string>{"authors", "tags"});
+        CHECK(read.lines == Texts{"3,Sails,books,5.00,3,true,,,A,,,,,"});
+        CHECK(read.ignored == std::vector<std::string>{"tags"});
     }
     SECTION("a till, whose Cost is what the shop paid") {
         CatalogFileOptions options;
@@ -343,6 +332,52 @@ TEST_CASE("the columns are the fields that a client may set", "[shop][catalog_fi
     options.defaults = {{"version", "9"}};
     CHECK_THROWS_WITH(contents("", options),
                       "'version' is no field of a book; allowed are " + allowed_columns());
+}
+
+TEST_CASE("a missing topic or price is asked for by its option", "[shop][catalog_file]") {
+    const std::string file =
+        GENERATE("Title,Shelf\nEmma,A\n"s, "title,topic,price\nEmma,,\n"s, R"({"title":"Emma"})"s);
+    CHECK(error_of(file).missing == Texts{"topic", "price"});
+    CHECK_THAT(error_of(file).what(), Contains(" --defaults=topic=books,price=9.90 "));
+    CatalogFileOptions options;
+    options.defaults = {{"topic", "novels"}};
+    options.decimals = 0;
+    CHECK(error_of(file, options).missing == Texts{"price"});
+    CHECK_THAT(error_of(file, options).what(), Contains(" --defaults=topic=novels,price=990 "));
+    options.defaults["price"] = "990";
+    CHECK(contents(file, options).books == std::vector<Book>{{ItemId{}, "Emma", "novels", 990, 0}});
+    options.defaults["price"] = "cheap";
+    CHECK_THROWS_AS(contents(file, options), std::invalid_argument);
+}
+
+TEST_CASE("a patch has only the members that the row gives", "[shop][catalog_file]") {
+    CatalogFileOptions options = counting(5);
+    options.defaults = {{"topic", "books"}, {"price", "9.90"}};
+    CatalogFile rows(bytes("id,title,price,stock\n,Emma,,3\n9,Kim,4.00,\n"), options);
+    CHECK(rows.defaults().members == Texts{"topic", "cost"});
+    CHECK(rows.defaults().values.cost == 990);
+    const auto numbered = to_patch(rows.next().value()), given = to_patch(rows.next().value());
+    CHECK(numbered.members == Texts{"new_id", "title", "stock"});
+    CHECK(numbered.values == ImportedBook{{ItemId{}, "Emma", "", 0, 3}, ItemId{5}});
+    CHECK(given.members == Texts{"id", "title", "cost"});
+    CHECK(given.values == ImportedBook{{ItemId{9}, "Kim", "", 400, 0}});
+}
+
+TEST_CASE("a list of changes only needs to name its books", "[shop][catalog_file]") {
+    CatalogFileOptions options;
+    options.partial = true;
+    const Contents read = contents("EAN;Menge\n9780141439587;3\n;4\n", options);
+    CHECK(read.lines == Texts{",,,0.00,3,true,,978-0141439587,,,,,,"});
+    CHECK(read.problems == Texts{"line 3: has no id, ISBN or title, so it names no book"});
+    CHECK_THROWS_WITH(contents("price,stock\n1,1\n", options),
+                      Contains("no column is named id, isbn or title"));
+}
+
+TEST_CASE("pages of the shop's list may follow each other", "[shop][catalog_file]") {
+    const std::string page = R"({"books":[{"title":"Emma","topic":"t","cost":1}],"next":"a}\"]"})";
+    const Contents read = contents(page + "\n" + page);
+    CHECK(read.books.size() == 2);
+    CHECK(read.problems.empty());
 }
 
 TEST_CASE("unreadable files are errors, empty files are not", "[shop][catalog_file]") {

@@ -1,0 +1,182 @@
+#include <catch2/catch.hpp>
+
+#include "reading.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+using Catch::Contains;
+
+std::string tag(const std::string& name, const std::string& inside) {
+    return "<" + name + ">" + inside + "</" + name + ">";
+}
+
+std::string onix_price(const char* type, const char* amount, const char* currency,
+                       const std::string& more = "") {
+    return tag("price", tag("j148", type) + tag("j151", amount) + tag("j152", currency) + more);
+}
+
+/// A message of ONIX 2.1 with one product.
+std::string onix_titled(const std::string& title, const std::string& more = "",
+                        const std::string& prices = onix_price("02", "8.99", "GBP")) {
+    return tag("ONIXmessage", tag("product", tag("b028", title) + more + tag("supplydetail", prices)));
+}
+
+constexpr const char* onix3_reference = R"(<?xml version="1.0"?>
+<o:ONIXMessage release="3.0" xmlns:o="http://ns.editeur.org/onix/3.0/reference">
+<Header><DefaultCurrencyCode>GBP</DefaultCurrencyCode></Header>
+<Product><NotificationType>03</NotificationType>
+ <ProductIdentifier><ProductIDType>01</ProductIDType><IDValue>77</IDValue></ProductIdentifier>
+ <ProductIdentifier><ProductIDType>15</ProductIDType><IDValue>9780140447576</IDValue></ProductIdentifier>
+ <DescriptiveDetail>
+  <Collection><TitleDetail><TitleType>01</TitleType><TitleElement><TitleElementLevel>01</TitleElementLevel>
+   <TitleText>Classics</TitleText></TitleElement></TitleDetail></Collection>
+  <TitleDetail><TitleType>01</TitleType><TitleElement><TitleElementLevel>01</TitleElementLevel>
+   <TitlePrefix>The</TitlePrefix><TitleWithoutPrefix>Communist
+     Manifesto</TitleWithoutPrefix></TitleElement></TitleDetail>
+  <Contributor><SequenceNumber>2</SequenceNumber><ContributorRole>A01</ContributorRole>
+   <PersonNameInverted>Engels, Friedrich</PersonNameInverted></Contributor>
+  <Contributor><SequenceNumber>1</SequenceNumber><ContributorRole>A01</ContributorRole>
+   <NamesBeforeKey>Karl</NamesBeforeKey><KeyNames>Marx</KeyNames></Contributor>
+  <Contributor><ContributorRole>B06</ContributorRole><PersonName>Samuel Moore</PersonName></Contributor>
+  <Subject><SubjectSchemeIdentifier>12</SubjectSchemeIdentifier><SubjectHeadingText>History</SubjectHeadingText></Subject>
+  <Subject><MainSubject/><SubjectSchemeIdentifier>12</SubjectSchemeIdentifier>
+   <SubjectHeadingText>Politics</SubjectHeadingText></Subject>
+ </DescriptiveDetail>
+ <CollateralDetail>
+  <TextContent><TextType>03</TextType><Text textformat="05"><p>A <em>short</em>
+    text</p><p>1 &lt; 2</p></Text></TextContent>
+  <SupportingResource><ResourceContentType>01</ResourceContentType>
+   <ResourceVersion><ResourceLink>https://a.example/m.jpg</ResourceLink></ResourceVersion></SupportingResource>
+ </CollateralDetail>
+ <PublishingDetail><Publisher><PublishingRole>01</PublishingRole><PublisherName>Penguin</PublisherName></Publisher>
+  <PublishingDate><PublishingDateRole>01</PublishingDateRole><Date dateformat="01">200206</Date></PublishingDate>
+ </PublishingDetail>
+ <RelatedMaterial><RelatedProduct><ProductIdentifier><ProductIDType>15</ProductIDType>
+  <IDValue>9780141439587</IDValue></ProductIdentifier></RelatedProduct></RelatedMaterial>
+ <ProductSupply><SupplyDetail><Stock><OnHand>40</OnHand></Stock>
+  <Price><PriceType>02</PriceType><PriceAmount>5.99</PriceAmount></Price></SupplyDetail></ProductSupply>
+</Product></o:ONIXMessage>)";
+
+constexpr const char* onix3_short = R"(<ONIXmessage release="3.1"><product><a002>03</a002>
+ <productidentifier><b221>03</b221><b244>9780140447576</b244></productidentifier>
+ <descriptivedetail>
+  <titledetail><b202>01</b202><titleelement><x409>01</x409><b030>The</b030><b031>Communist Manifesto</b031></titleelement></titledetail>
+  <contributor><b035>A01</b035><b036>Karl Marx</b036></contributor>
+  <contributor><b035>A01</b035><b039>Friedrich</b039><b040>Engels</b040></contributor>
+  <subject><x425/><b067>93</b067><b070>Politics</b070></subject></descriptivedetail>
+ <collateraldetail><textcontent><x426>03</x426><d104><![CDATA[<p>A short text</p><p>1 &lt; 2</p>]]></d104></textcontent>
+  <supportingresource><x436>01</x436><resourceversion><x435>https://a.example/m.jpg</x435></resourceversion></supportingresource>
+ </collateraldetail>
+ <publishingdetail><imprint><b079>Penguin</b079></imprint>
+  <publishingdate><x448>01</x448><b306 dateformat="01">200206</b306></publishingdate></publishingdetail>
+ <productsupply><supplydetail><price><x462>02</x462><j151>5.99</j151><j152>GBP</j152></price></supplydetail></productsupply>
+</product></ONIXmessage>)";
+
+constexpr const char* onix2_reference = R"(<!DOCTYPE ONIXMessage SYSTEM "onix-international.dtd">
+<ONIXMessage><Product><ProductIdentifier><ProductIDType>02</ProductIDType><IDValue>0140447571</IDValue></ProductIdentifier>
+ <Series><Title><TitleType>01</TitleType><TitleText>Classics</TitleText></Title></Series>
+ <Title><TitleType>01</TitleType><TitleText>The Communist Manifesto</TitleText></Title>
+ <Contributor><ContributorRole>A01</ContributorRole><PersonName>Karl Marx</PersonName></Contributor>
+ <Contributor><ContributorRole>A01</ContributorRole><PersonName>Friedrich Engels</PersonName></Contributor>
+ <MainSubject><MainSubjectSchemeIdentifier>26</MainSubjectSchemeIdentifier><SubjectHeadingText>Politics</SubjectHeadingText></MainSubject>
+ <OtherText><TextTypeCode>01</TextTypeCode><Text>A &lt;i&gt;short&lt;/i&gt; text&lt;br&gt;&lt;br&gt;1 &lt; 2</Text></OtherText>
+ <MediaFile><MediaFileTypeCode>04</MediaFileTypeCode><MediaFileLinkTypeCode>01</MediaFileLinkTypeCode>
+  <MediaFileLink>https://a.example/m.jpg</MediaFileLink></MediaFile>
+ <Publisher><PublisherName>Penguin</PublisherName></Publisher><PublicationDate>200206</PublicationDate>
+ <SupplyDetail><Price><PriceTypeCode>02</PriceTypeCode><PriceAmount>5.99</PriceAmount><CurrencyCode>GBP</CurrencyCode></Price></SupplyDetail>
+</Product></ONIXMessage>)";
+
+constexpr const char* onix2_short = R"(
+<?xml version="1.0"?><ONIXmessage><header><m185>02</m185><m186>GBP</m186></header><product><b004>0140447571</b004>
+ <title><b202>01</b202><b203>The Communist Manifesto</b203></title>
+ <contributor><b035>A01</b035><b037>Marx, Karl</b037></contributor>
+ <contributor><b035>A01</b035><b036>Friedrich Engels</b036></contributor>
+ <mainsubject><b191>26</b191><b070>Politics</b070></mainsubject>
+ <othertext><d102>01</d102><d104>A short text<br/><br/>1&nbsp;&lt; 2</d104></othertext>
+ <mediafile><f114>04</f114><f116>01</f116><f117>https://a.example/m.jpg</f117></mediafile>
+ <b081>Penguin</b081><b003>200206</b003><supplydetail><price><j151>5.99</j151></price></supplydetail>
+</product></ONIXmessage>)";
+
+TEST_CASE("all versions of ONIX and both kinds of tags give the same book", "[import][onix]") {
+    const std::string file =
+        GENERATE(as<std::string>{}, onix3_reference, onix3_short, onix2_reference, onix2_short);
+    const Contents read = contents(file, shop_in("GBP"), 7);
+    CHECK(read.problems.empty());
+    CHECK(read.lines ==
+          Texts{",The Communist Manifesto,Politics,5.99,0,true,\"A short text\n\n1 < 2\",978-0140447576,"
+                "\"Karl Marx; Friedrich Engels\",,Penguin,'2002-06,https://a.example/m.jpg,"});
+}
+
+TEST_CASE("the price of ONIX is the consumer's in the shop's currency", "[import][onix]") {
+    const std::string prices = onix_price("05", "4.00", "GBP") + onix_price("01", "7.00", "GBP") +
+                               onix_price("02", "5.00", "GBP", tag("j261", "06")) +
+                               onix_price("02", "6.00", "GBP", tag("j263", "10")) +
+                               onix_price("02", "6.50", "GBP", tag("j162", "20200101")) +
+                               onix_price("02", "8.99", "GBP") + onix_price("01", "10.500", "EUR");
+    const std::string file = onix_titled("Emma", "", prices);
+    CHECK(contents(file, shop_in("GBP")).books.at(0).cost == 899);
+    CHECK_THAT(contents(file, shop_in("GBP")).notes,
+               Contains("several prices") && !Contains("not include tax"));
+    CHECK(contents(file, shop_in("EUR")).books.at(0).cost == 1'050);
+    CHECK_THAT(contents(file, shop_in("EUR")).notes, Contains("does not include tax"));
+    CHECK_THAT(error_of(file, shop_in("USD")).what(),
+               Contains("prices are in 'EUR' and 'GBP', and the shop's currency is USD"));
+}
+
+TEST_CASE("withdrawn records of ONIX change nothing, and updates only their blocks", "[import][onix]") {
+    const Contents withdrawn = contents(onix_titled("Emma", tag("a002", "05")), shop_in("GBP"));
+    CHECK(withdrawn.books.empty());
+    CHECK_THAT(withdrawn.notes, Contains("withdraws a record"));
+    const std::string update = onix_titled("", tag("a002", "04") + tag("b004", "0141439580"));
+    CatalogFileOptions options = shop_in("GBP");
+    CHECK_THAT(contents(update, options).problems.at(0), Contains("--update"));
+    options.partial = true;
+    CHECK(CatalogFile(bytes(update), options).next().value().members == Texts{"cost", "isbn"});
+}
+
+TEST_CASE("ONIX is read in its declared encoding, with the entities of HTML", "[import][onix]") {
+    const auto title = [](const std::string& file) {
+        return contents(file, shop_in("GBP")).books.at(0).title;
+    };
+    CHECK(title(onix_titled("&Eacute;mile&ndash;&euro;&yuml;", tag("b029", "A Novel"))) ==
+          "\u00c9mile\u2013\u20ac\u00ff: A Novel");
+    CHECK(title("<?xml version='1.0' encoding='ISO-8859-1'?>" + onix_titled("\xc9mile\x92s")) ==
+          "\u00c9mile\u2019s");
+    CHECK(error_of(onix_titled("\xc9mile"), shop_in("GBP")).encoding == "windows-1252");
+}
+
+TEST_CASE("descriptions in HTML become plain text", "[import][onix]") {
+    const auto [html, text] = GENERATE(table<std::string, const char*>(
+        {{"<h1>A</h1><ul>\n<li>b</li>\n<li class=x>c</ul>d", "A\n\n- b\n- c\n\nd"},
+         {"a<script>x<y</script><!-- <p> -->b<BR>c", "ab\nc"},
+         {"one\ntwo  <Dune> R&D &#146; &unknown; <3 <b", "one\ntwo <Dune> R&D \u2019 &unknown; <3 <b"}}));
+    CHECK(contents(onix_titled("Emma", tag("d101", "<![CDATA[" + html + "]]>")), shop_in("GBP"))
+              .books.at(0)
+              .description == text);
+}
+
+TEST_CASE("XML that is malformed or beyond a limit is refused", "[import][onix]") {
+    std::string names;
+    for (int i = 0; i < 8'000; ++i)
+        names += "<a" + std::to_string(i) + "/>";
+    const std::string good = onix_titled("Emma");
+    const std::vector<std::pair<std::string, const char*>> cases{
+        {"<html><table/></html>", "no ONIX message"},
+        {good.substr(0, good.size() - 14), "not complete"},
+        {onix_titled("R & D"), "line 1: the XML is malformed"},
+        {onix_titled("&nothing;"), "the entity 'nothing' is unknown"},
+        {"<?xml version='1.0' encoding='klingon'?>" + good, "'klingon' is unknown"},
+        {"<!DOCTYPE a [<!ENTITY b 'c'><!ENTITY d '&b;&b;'>]>" + good, "declares entities"},
+        {"<!DOCTYPE a [<!ENTITY b SYSTEM 'other.xml'>]>" + good, "declares entities"},
+        {"<!DOCTYPE a [<!ATTLIST b c CDATA 'd'>]>" + good, "declares entities or attributes"},
+        {onix_titled(times(62, "<a>")), "nested deeper than 64"},
+        {onix_titled(std::string(9u << 20, 'x')), "takes more than 8 MiB"},
+        {onix_titled("<!--" + std::string(2u << 20, 'x') + "-->"), "longer than 1048576 bytes"},
+        {onix_titled(names), "too many different names"}};
+    for (const auto& [file, message] : cases)
+        CHECK_THROWS_WITH(contents(file, shop_in("GBP")), Contains(message));
+}
+
+} // namespace
+} // namespace bookstore::shop

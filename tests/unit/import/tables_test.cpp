@@ -1,0 +1,268 @@
+// Tables as booksellers and other shops' programs write them, and the shop's own export.
+#include <catch2/catch.hpp>
+
+#include <bookstore/record/json.hpp>
+
+#include "reading.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+using Catch::Contains;
+
+/// Reads one cell beside a title and a price.
+Contents with_cell(const std::string& column, const std::string& cell) {
+    return contents("title\tprice\t" + column + "\nEmma\t8.99\t" + cell + "\n", shop_in("USD"));
+}
+
+TEST_CASE("the header is found below titles and in two rows", "[import]") {
+    const std::string file = GENERATE(
+        as<std::string>{}, "Stock list, December\n\nTitle;Price;Qty\nEmma;8,99;3\n",
+        "# Exported: today\n# Source: till\nTitel;Preis in \u20ac;Bestand\nEmma;8,99 \u20ac;3 Stk.\n",
+        "Details,Values,\nName,Price (EUR),On hand\nEmma,8.99,3\n",
+        "Title,Price,Stock\n-,EUR,copies\nEmma,8.99,3\n",
+        "Title,Price,,Stock\n,Net,Gross,\nEmma,8.40,8.99,3\n",
+        "Book,Purchase,Selling,Qty\n,Price,Price,\nEmma,5.00,8.99,3\n",
+        "Title,Cost,Price,Stock\nEmma,5.00,8.99,3\n", "Title,Price USD,Price EUR,Stock\nEmma,9.99,8.99,3\n",
+        "Title,Price,Stock\nEmma,8.99,3\nTotal,8.99,3\n");
+    INFO(file);
+    const Contents read = contents(file, shop_in("EUR"));
+    CHECK(read.problems.empty());
+    CHECK(read.lines == Texts{",Emma,books,8.99,3,true,,,,,,,,"});
+}
+
+TEST_CASE("notes name the columns taken and doubtful values", "[import]") {
+    const Contents read = contents(
+        "Name,Genre,Cost,Price\nEmma,Fiction,5,9\nK\u00c3\u00a4se,fiction,5,9\n<i>Kim</i>,FICTION,5,9\n");
+    CHECK(read.books.size() == 3);
+    CHECK_THAT(read.notes, Contains("title from 'Name', topic from 'Genre'") &&
+                               Contains("taken from 'Price', not from 'Cost'") &&
+                               Contains("3 topics differ only in case: 'FICTION', 'Fiction', 'fiction'") &&
+                               Contains("letters look damaged") &&
+                               Contains("Line 4 ('<i>Kim</i>'): the title has HTML"));
+}
+
+TEST_CASE("tables beyond the limits are refused", "[import]") {
+    const std::string rows = "title,topic,price\nEmma,t,1";
+    CHECK(contents(times(19, "remark\n") + rows).books.size() == 1);
+    CHECK_THROWS_WITH(contents(times(20, "remark\n") + rows), Contains("no column is named title"));
+    CHECK(contents(rows + times(16'000, ",")).books.size() == 1);
+    CHECK(contents(rows + times(1'022, ",") + "x").problems == Texts{"line 2: has more than 1024 columns"});
+}
+
+TEST_CASE("a price in another currency is refused by name", "[import]") {
+    const Contents read =
+        contents("title;price\na;$12.50\nb;15,00 \u20ac\nc;GBP 8.99\nd;US$ 1,299.95\n", shop_in("USD"));
+    CHECK(read.lines == Texts{",a,books,12.50,0,true,,,,,,,,", ",d,books,1299.95,0,true,,,,,,,,"});
+    REQUIRE(read.problems.size() == 2);
+    CHECK_THAT(read.problems[0], Contains("is in '\u20ac', but the shop's currency is USD"));
+    for (const char* file : {"title,Price (GBP)\na,1\n", "title,price,currency\na,1,GBP\n"})
+        CHECK_THAT(contents(file, shop_in("USD")).problems.at(0), Contains("is in 'GBP'"));
+    CHECK(error_of("title,Price (cents)\na,1250\n", shop_in("USD")).missing == Texts{"price"});
+}
+
+TEST_CASE("three digits after a separator are thousands only if the file shows it", "[import]") {
+    const Contents read =
+        contents("title;price;stock\na;1.300;1\nb;9,50;1.000\nc;1.300;1\nd;1,300;1\n", shop_in("EUR"));
+    CHECK(read.lines == Texts{",b,books,9.50,1000,true,,,,,,,,", ",c,books,1300.00,1,true,,,,,,,,"});
+    CHECK_THAT(read.problems.at(0), Contains("line 2: price '1.300' may have thousands or a fraction"));
+    CHECK(contents("title;price;stock\na;9;5.000\n", shop_in("EUR")).books.empty());
+    CHECK(contents("title;price\na;\u00a51,000\n", shop_in("JPY", 0)).books.at(0).cost == 1'000);
+}
+
+TEST_CASE("ISBNs are read in the forms of people and spreadsheets", "[import]") {
+    const char* cell =
+        GENERATE("9780141439587", "978-0-14-143958-7", "ISBN 0-14-143958-0", "141439580", "=\"0141439580\"",
+                 "'9780141439587", "9780141439587.0", "9.780141439587E+12", "9,780,141,439,587");
+    INFO(cell);
+    CHECK(with_cell("ISBN", cell).books.at(0).isbn == "9780141439587");
+}
+
+TEST_CASE("a wrong ISBN refuses its row, and another code does not", "[import]") {
+    for (const char* cell : {"9.78014E+12", "9,78014E+12", "9.78014143958e+12", "9780140000000"})
+        CHECK_THAT(with_cell("ISBN", cell).problems.at(0), Contains("destroyed by a spreadsheet"));
+    CHECK_THAT(with_cell("ISBN", "141439581").problems.at(0), Contains("check digit"));
+    CHECK_THAT(with_cell("EAN", "9780141439588").problems.at(0), Contains("check digit"));
+    CHECK(with_cell("isbn13\tisbn", "9.78014E+12\t141439580").books.at(0).isbn == "9780141439587");
+    CHECK(with_cell("ISBN", "=\"\"").books.at(0).isbn.empty());
+    CHECK(with_cell("SKU", "0141439580").books.at(0).isbn.empty());
+    CHECK_THAT(with_cell("EAN", "4006381333931").notes, Contains("the barcode is no ISBN"));
+}
+
+TEST_CASE("dates are read as far as they are certain", "[import]") {
+    const auto [cell, date] =
+        GENERATE(table<const char*, const char*>({{"1815", "1815"},
+                                                  {"1815.0", "1815"},
+                                                  {"975", "0975"},
+                                                  {"2003-05", "2003-05"},
+                                                  {"2003/5/6", "2003-05-06"},
+                                                  {"20030506", "2003-05-06"},
+                                                  {"06.05.2003", "2003-05-06"},
+                                                  {"5/16/2003", "2003-05-16"},
+                                                  {"16/5/2003", "2003-05-16"},
+                                                  {"May 6, 2003", "2003-05-06"},
+                                                  {"6. Mai 2003", "2003-05-06"},
+                                                  {"2003-05-06T10:00:00Z", "2003-05-06"},
+                                                  {"5/6/2003", "2003"},
+                                                  {"2003-02-30", ""},
+                                                  {"-750", ""},
+                                                  {"37747", ""},
+                                                  {"soon", ""}}));
+    INFO(cell);
+    CHECK(with_cell("Published", cell).books.at(0).published == date);
+}
+
+TEST_CASE("details that the shop cannot take give notes", "[import]") {
+    CHECK_THAT(with_cell("Published", "5/6/2003").notes, Contains("only the year is taken"));
+    CHECK_THAT(with_cell("Published", "soon").notes, Contains("Line 2 ('soon'): the date"));
+    CHECK_THAT(with_cell("Cover", "a.jpg").notes, Contains("Line 2 ('a.jpg'): the cover"));
+    const Contents cut = with_cell("Description", "x" + times(10'000, "\u00e4"));
+    CHECK(cut.books.at(0).description.size() == 19'999);
+    CHECK_THAT(cut.notes, Contains("cut to 20000 bytes"));
+}
+
+TEST_CASE("commas separate authors unless they invert a name", "[import]") {
+    const auto authors = [](const char* column, const char* cell) {
+        return with_cell(column, cell).books.at(0).authors;
+    };
+    CHECK(authors("Authors", "Karl Marx, Friedrich Engels") == Texts{"Karl Marx", "Friedrich Engels"});
+    CHECK(authors("Authors", "William Strunk, Jr., E. B. White") ==
+          Texts{"William Strunk, Jr.", "E. B. White"});
+    CHECK(authors("Authors", "Le Guin, Ursula K.") == Texts{"Le Guin, Ursula K."});
+    CHECK(authors("Author", "Vargas Llosa, Jorge Mario") == Texts{"Vargas Llosa, Jorge Mario"});
+    CHECK(authors("Autor", "Marx, Karl; Engels, Friedrich") == Texts{"Marx, Karl", "Engels, Friedrich"});
+    CHECK_THAT(with_cell("Author", times(201, "x")).problems.at(0), Contains("200 bytes"));
+}
+
+TEST_CASE("rows that a stray quote has joined are reported", "[import]") {
+    const std::string file = GENERATE(
+        as<std::string>{}, "title,price,stock\n\"Emma,8.99,3\nSingles at 7\",5.00,1\nKim,4.00,2\n",
+        "title,remark,price\nEmma,\"worn,8.99\nSingles,7\",5.00\nKim,\"new,\nsigned, boxed\",4.00\n");
+    const Contents read = contents(file, shop_in("USD"));
+    CHECK_THAT(read.problems.at(0), Contains("line 2: a quoted text runs to line 3"));
+    REQUIRE(read.books.size() == 1);
+    CHECK(read.books[0].title == "Kim");
+}
+
+TEST_CASE("Shopify's variants are books, and its pictures are not", "[import]") {
+    const std::string names = GENERATE(as<std::string>{},
+                                       "Handle,Title,Body (HTML),Type,Published,Option1 Value,Variant "
+                                       "Inventory Qty,Variant Price,Variant Barcode,Image Src,Status\n",
+                                       "URL handle,Title,Description,Type,Published on online store,Option1 "
+                                       "value,Inventory quantity,Price,Barcode,Product image URL,Status\n");
+    const Contents read = contents(
+        names +
+        "emma,Emma,<p>Wit &amp; love</p>,Novels,TRUE,Hardback,-1,22.00,,https://a.example/e.jpg,active\n"
+        "emma,,,,,Paperback,7,8.99,'9780141439587,,\n"
+        "emma,,,,,,,,,https://a.example/back.jpg,\n"
+        "kim,Kim,,Novels,TRUE,Default Title,2,4.00,,,draft\n"
+        "other,,,,,Paperback,1,1.00,,,\n");
+    CHECK(read.lines ==
+          Texts{",Emma,Novels,22.00,0,true,Wit & love,,,Hardback,,,https://a.example/e.jpg,",
+                ",Emma,Novels,8.99,7,true,Wit & love,978-0141439587,,Paperback,,,https://a.example/e.jpg,",
+                ",Kim,Novels,4.00,2,false,,,,,,,,"});
+    CHECK(read.problems.at(0) == "line 6: title must not be blank");
+    CHECK_THAT(read.notes, Contains("exported by Shopify") && Contains("below zero"));
+}
+
+TEST_CASE("WooCommerce's variations take the values of their product, and its ids are not ours", "[import]") {
+    const Contents read =
+        contents("ID,Type,SKU,Name,Published,Description,In stock?,Stock,Sale price,Regular "
+                 "price,Categories,Images,Parent,"
+                 "Attribute 1 name,Attribute 1 value(s),Attribute 2 name,Attribute 2 value(s)\n"
+                 "70,variable,emma,Emma,1,One\\nTwo,1,,,,\"Books > Love &amp; wit, "
+                 "Offers\",\"https://a.example/1.jpg, "
+                 "https://a.example/2.jpg\",,Binding,\"Cloth, Paper\",Author,Jane Austen\n"
+                 "71,simple,,Kim,-1,,1,,3,4,Books,,,,,,\n"
+                 "72,grouped,,Classics,1,,1,,,,Books,,,,,,\n"
+                 "73,variation,,Emma - Cloth,1,,1,2,,22,,,emma,Binding,Cloth,,\n"
+                 "74,variation,,Emma - Paper,0,,1,parent,,9,,,id:70,Binding,Paper,,\n");
+    CHECK(read.lines ==
+          Texts{",Kim,Books,4.00,0,false,,,,,,,,",
+                ",Emma,Love & wit,22.00,2,true,\"One\nTwo\",,Jane Austen,Cloth,,,https://a.example/1.jpg,",
+                ",Emma,Love & wit,9.00,0,false,\"One\nTwo\",,Jane Austen,Paper,,,https://a.example/1.jpg,"});
+    CHECK(read.problems.empty());
+    CHECK_THAT(read.notes, Contains("not the sale price"));
+}
+
+TEST_CASE("the products of WooCommerce that are kept have a limit", "[import]") {
+    const std::string row = "variable,Emma,," + std::string(1'000'000, 'x') + "\n";
+    CHECK_THROWS_WITH(contents("Type,Name,Regular price,Categories\n" + times(68, row)),
+                      Contains("more than 64 MiB"));
+}
+
+TEST_CASE("Square's stock is that of all locations", "[import]") {
+    const Contents read = contents("Token,Item Name,Variation Name,SKU,Categories,Price,Archived,Current "
+                                   "Quantity High St,New Quantity High St,Current Quantity Pier 2\n"
+                                   "T1,Emma,Regular,9780141439587,Books > Novels,8.99,N,3,50,4\n"
+                                   "T2,Kim,Signed,K-1,Novels,40.00,Y,,,\n"
+                                   "T3,Gift,Regular,,Other,variable,N,,,\n");
+    CHECK(read.lines ==
+          Texts{",Emma,Novels,8.99,7,true,,978-0141439587,,,,,,", ",Kim,Novels,40.00,0,false,,,,Signed,,,,"});
+    CHECK_THAT(read.problems.at(0), Contains("line 4: price 'variable'"));
+}
+
+TEST_CASE("Goodreads' ids are not ours", "[import]") {
+    CatalogFileOptions options = shop_in("USD");
+    options.defaults["price"] = "5";
+    const Contents read =
+        contents("Book Id,Title,Author,Additional Authors,ISBN,ISBN13,My Rating,Year Published,Original "
+                 "Publication Year\n"
+                 "77,Emma,Jane Austen,Fiona Stafford,\"=\"\"0141439580\"\"\",\"=\"\"\"\"\",5,,1815\n",
+                 options);
+    CHECK(read.lines ==
+          Texts{",Emma,books,5.00,0,true,,978-0141439587,\"Jane Austen; Fiona Stafford\",,,1815,,"});
+}
+
+TEST_CASE("an export reads back unchanged", "[import]") {
+    const std::string text =
+        GENERATE(as<std::string>{}, "Emma", "=1+1", "+1", "-ish", "@home", "'Tis", "'48", "''", "'=x", "1984",
+                 "11/22/63", "May 5", "TRUE", "=\"1\"", "a, b; c|d", "a\\;b\\", "\"Quoted\"",
+                 "<b>x</b> &amp;", "Total", "Karl Marx, Friedrich Engels");
+    const int decimals = GENERATE(0, 2, 3);
+    INFO(text);
+    Book full{ItemId{7},
+              text,
+              text,
+              1'250,
+              1'000,
+              0,
+              false,
+              text + "\r\n\n1,2,3,4,5,6,7,8,9,0,1,2,3,4\r\t" + text,
+              "9780141439587",
+              {text, text},
+              text,
+              text,
+              "1988-04",
+              "https://a.example/a,b.jpg",
+              text};
+    Book plain{ItemId{8}, text, "t", 5, 0};
+    plain.authors = {text};
+    plain.published = "0975";
+    const std::vector<Book> books{full, plain};
+    CatalogFileOptions options;
+    options.decimals = decimals;
+    const Contents read =
+        contents(book_csv_header() + book_csv_line(full, decimals) + book_csv_line(plain, decimals), options);
+    CHECK(read.problems.empty());
+    CHECK(read.books == books);
+    CHECK(read.ignored.empty());
+    full.change_number = 12;
+    CHECK(contents(std::string(record::to_json(full)) + "\n" + std::string(record::to_json(plain)), options)
+              .books == books);
+}
+
+TEST_CASE("an export keeps a spreadsheet from converting texts", "[import]") {
+    const auto line_of = [](const std::string& title) {
+        return book_csv_line({ItemId{1}, title, "t", 5, 0}, 2);
+    };
+    for (const std::string title :
+         {"=1+1", "+1", "-1", "@a", "'Tis", "1984", "11/22/63", "March 1", "1e5", "TRUE", "50%"})
+        CHECK_THAT(line_of(title), Catch::StartsWith("1,'" + title + ",t,0.05,"));
+    CHECK_THAT(line_of("Catch-22"), Catch::StartsWith("1,Catch-22,"));
+    // Other files keep their apostrophes.
+    CHECK(contents("id,title,topic,cost,stock\n1,'48,t,1,1\n").books.at(0).title == "'48");
+}
+
+} // namespace
+} // namespace bookstore::shop

@@ -1,0 +1,145 @@
+#include <zip.h>
+
+#include <map>
+
+#include <catch2/catch.hpp>
+
+#include "reading.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+using Catch::Contains;
+using Parts = std::map<std::string, std::string>;
+
+std::string zipped(const Parts& parts) {
+    zip_source_t* memory = zip_source_buffer_create(nullptr, 0, 0, nullptr);
+    zip_t* archive = zip_open_from_source(memory, ZIP_TRUNCATE, nullptr);
+    zip_source_keep(memory);
+    for (const auto& [name, content] : parts) {
+        const zip_int64_t index = zip_file_add(
+            archive, name.c_str(), zip_source_buffer(archive, content.data(), content.size(), 0), 0);
+        zip_set_file_compression(archive, static_cast<zip_uint64_t>(index), ZIP_CM_DEFLATE, 6);
+    }
+    REQUIRE(zip_close(archive) == 0);
+    std::string file(1u << 20, '\0');
+    zip_source_open(memory);
+    file.resize(static_cast<std::size_t>(zip_source_read(memory, file.data(), file.size())));
+    zip_source_close(memory);
+    zip_source_free(memory);
+    return file;
+}
+
+std::string text_cell(const std::string& text) {
+    return "<c t='inlineStr'><is><t>" + text + "</t></is></c>";
+}
+
+/// A workbook with a sheet of remarks, a hidden one, and then `rows` below "Title, Price, ISBN, Published".
+/// The styles 1 to 3 are a day, a month and an amount. The shared texts are "Emma" and `text`.
+Parts workbook_parts(const std::string& rows, const std::string& text = "",
+                     const std::string& properties = "") {
+    const std::string names = "<row r='2'>" + text_cell("Title") + text_cell("Price") + text_cell("ISBN") +
+                              text_cell("Published") + "</row>";
+    const auto sheet = [](const std::string& data) {
+        return "<worksheet><sheetData>" + data + "</sheetData></worksheet>";
+    };
+    return {
+        {"xl/workbook.xml",
+         "<workbook><workbookPr " + properties +
+             "/><sheets><sheet name='Read me' r:id='a'/>"
+             "<sheet name='Old' state='hidden' r:id='b'/><sheet name='Stock' r:id='c'/></sheets></workbook>"},
+        {"xl/_rels/workbook.xml.rels",
+         "<Relationships><Relationship Id='a' Type='x/worksheet' Target='1.xml'/><Relationship Id='b' "
+         "Type='x/worksheet' Target='2.xml'/>"
+         "<Relationship Id='c' Type='x/worksheet' Target='/xl/3.xml'/><Relationship Id='d' "
+         "Type='x/sharedStrings' Target='texts.xml'/>"
+         "<Relationship Id='e' Type='x/styles' Target='styles.xml'/></Relationships>"},
+        {"xl/1.xml", sheet("<row>" + text_cell("Counted in May") + "</row>")},
+        {"xl/2.xml", sheet(names)},
+        {"xl/3.xml", sheet(names + rows)},
+        {"xl/texts.xml", "<sst><si><r><t>Em</t></r><r><t>ma_x000D_</t></r><rPh><t>ema</t></rPh></si><si><t>" +
+                             text + "</t></si></sst>"},
+        {"xl/styles.xml",
+         "<styleSheet><numFmts><numFmt numFmtId='164' formatCode='mmm\\ yyyy'/>"
+         "<numFmt numFmtId='165' formatCode='[Red]0.00 \"dollars\"'/></numFmts><cellXfs><xf numFmtId='0'/>"
+         "<xf numFmtId='14'/><xf numFmtId='164'/><xf numFmtId='165'/></cellXfs></styleSheet>"}};
+}
+
+/// Overwrites the unpacked size of a part in the zip directory, which is 22 bytes before its name there.
+std::string declaring_size(std::string file, const std::string& part, std::uint32_t size) {
+    for (std::size_t i = 0; i < 4; ++i)
+        file[file.rfind(part) - 22 + i] = static_cast<char>(size >> (8 * i));
+    return file;
+}
+
+constexpr const char* emma_row = "<row><c t='s'><v>0</v></c><c s='3'><v>12.989999999999998</v></c>"
+                                 "<c><v>9.780141439587E12</v></c><c s='1'><v>37747</v></c></row>";
+
+TEST_CASE("the first visible sheet with books is read, also from a pipe", "[import][xlsx]") {
+    const std::string rows =
+        std::string(emma_row) +
+        "<row r='7'/><row r='8'><c r='A8'><v>1984</v></c><c r='B8'><f>2*4</f><v>8</v></c>"
+        "<c r='D8' s='2'><v>37747</v></c><c r='F8' t='str'><v>a remark</v></c></row>";
+    const Contents read = contents(zipped(workbook_parts(rows)), shop_in("USD"), 100);
+    CHECK(read.problems.empty());
+    CHECK(read.lines == Texts{",Emma,books,12.99,0,true,,978-0141439587,,,,'2003-05-06,,",
+                              ",'1984,books,8.00,0,true,,,,,,'2003-05,,"});
+    CHECK_THAT(read.notes, Contains("only 'Stock' is read"));
+    CHECK(contents(zipped(workbook_parts(emma_row, "", "date1904='1'")), shop_in("USD"))
+              .books.at(0)
+              .published == "2007-05-07");
+}
+
+TEST_CASE("cells that a spreadsheet has converted or not computed refuse their row", "[import][xlsx]") {
+    const std::string price = "<c><v>5</v></c>";
+    const auto [cells, problem] = GENERATE_COPY(table<std::string, const char*>(
+        {{"<c s='1'><v>23337</v></c>" + price, "line 9: title is the date 1963-11-22"},
+         {"<c t='e'><v>#N/A</v></c>" + price, "title is '#N/A', a formula without a result"},
+         {text_cell("Kim") + "<c><f>B1</f></c>", "price is '=B1'"},
+         {text_cell("Kim") + "<c><v>1.299</v></c>", "price '1.299'"},
+         {text_cell("Kim") + price + "<c><v>9780140000000</v></c>", "destroyed"},
+         {"<c r='XFD9'><v>1</v></c>", "more than 1024 columns"},
+         {times(11, "<c t='s'><v>1</v></c>"), "longer than 1048576 bytes"}}));
+    const std::string rows = std::string(emma_row) + "<row r='9'>" + cells + "</row>";
+    const Contents read = contents(zipped(workbook_parts(rows, std::string(100'000, 'x'))), shop_in("USD"));
+    CHECK(read.books.size() == 1);
+    CHECK_THAT(read.problems.at(0), Contains(problem));
+}
+
+TEST_CASE("damaged workbooks and other archives are refused", "[import][xlsx]") {
+    const std::string good = zipped(workbook_parts(emma_row));
+    CHECK_THROWS_WITH(contents(good.substr(0, good.size() / 2)), Contains("damaged or incomplete"));
+    CHECK_THROWS_WITH(contents(zipped({{"content.xml", "<a/>"}})), Contains("no xlsx workbook"));
+    CHECK_THROWS_WITH(contents(zipped(workbook_parts("<row><c t='s'><v>2</v></c></row>"))),
+                      Contains("missing text"));
+    std::string changed = good;
+    changed[changed.find("xl/3.xml") + 60] ^= 1;
+    CHECK_THROWS_AS(contents(changed, shop_in("USD")), CatalogFileError);
+}
+
+TEST_CASE("workbooks beyond a limit are refused", "[import][xlsx]") {
+    const std::string good = zipped(workbook_parts(emma_row));
+    const auto expansion = Contains("more than 200 times its size");
+    CHECK_THROWS_WITH(contents(declaring_size(good, "xl/3.xml", 1u << 30)), expansion);
+    CHECK_THROWS_WITH(contents(declaring_size(good, "xl/texts.xml", 257u << 20)),
+                      Contains("256 MiB of texts"));
+
+    const std::string blanks = zipped(workbook_parts(std::string(24u << 20, ' ')));
+    CHECK_THROWS_WITH(contents(declaring_size(blanks, "xl/3.xml", 100)), expansion || Contains("damaged"));
+    const std::string repeated = times(40, "<row><c r='F1' t='s'><v>1</v></c></row>");
+    CHECK_THROWS_WITH(contents(zipped(workbook_parts(repeated, std::string(1'000'000, 'x'))), shop_in("USD")),
+                      expansion);
+
+    Parts parts = workbook_parts(emma_row);
+    parts["xl/workbook.xml"] = "<workbook>" + times(1'001, "<sheet name='a' r:id='a'/>") + "</workbook>";
+    CHECK_THROWS_WITH(contents(zipped(parts)), Contains("more than 1000 sheets"));
+
+    const auto endless = [](char* buffer, std::size_t size) {
+        std::string_view("PK\x03\x04").copy(buffer, size);
+        return size;
+    };
+    CHECK_THROWS_WITH(CatalogFile(endless, {}), Contains("more than 128 MiB"));
+}
+
+} // namespace
+} // namespace bookstore::shop
