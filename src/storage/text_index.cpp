@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include <bookstore/base/error.hpp>
@@ -53,9 +54,13 @@ struct Clause {
     }
 };
 
+bool is_rarer(const Clause& a, const Clause& b) {
+    return std::tie(a.count, a.text) < std::tie(b.count, b.text);
+}
+
 /// Finds the texts that all `clauses` find.
 Clause conjunction(std::vector<Clause> clauses) {
-    std::ranges::stable_sort(clauses, {}, &Clause::count);
+    std::ranges::sort(clauses, is_rarer);
     if (clauses.empty() || clauses.front().count == 0) return {};
     Clause all{"", clauses.front().count, clauses.size() <= searched_terms_max};
     clauses.resize(std::min(clauses.size(), searched_terms_max));
@@ -131,7 +136,7 @@ Clause sample_clause(const Vocabulary& vocabulary, const TextQuery& query, bool 
     std::vector<std::pair<Clause, const Term*>> terms;
     for (const Term* term : required_terms(query))
         terms.emplace_back(term_clause(vocabulary, *term), term);
-    std::ranges::stable_sort(terms, {}, [](const auto& term) { return term.first.count; });
+    std::ranges::sort(terms, is_rarer, [](const auto& term) -> const Clause& { return term.first; });
     if (terms.size() > edits_per_query_max && terms[edits_per_query_max].first.count == 0) return {};
     terms.resize(std::min(terms.size(), sampling_terms_max));
     std::vector<Clause> clauses;

@@ -97,7 +97,8 @@ std::vector<Vocabulary::Word> Vocabulary::similar(std::string_view word, std::si
             const auto [edits, hopeless_bytes] = distance.to(at->first);
             if (edits <= edits_max) found.push_back({at->first, at->second, edits});
             const std::string_view hopeless = std::string_view(at->first).substr(0, hopeless_bytes);
-            if (++at == end || hopeless.empty() || !at->first.starts_with(hopeless)) continue;
+            ++at;
+            if (at == end || hopeless.empty() || !at->first.starts_with(hopeless)) continue;
             behind.assign(hopeless) += '\xff'; // UTF-8 does not use this byte
             at = counts_.lower_bound(behind);
         }

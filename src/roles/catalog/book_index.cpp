@@ -145,7 +145,7 @@ const shop::StoredBook& BookSet::at(std::uint64_t id) const {
 
 void BookSet::walk(Query::Sort sort, const PagePosition& after,
                    const std::function<bool(const shop::StoredBook&)>& visit) const {
-    const auto each = [&](auto at, const auto end, const auto book) {
+    const auto each = [&](auto at, const auto& end, const auto book) {
         while (at != end && visit(*std::invoke(book, *at)))
             ++at;
     };

@@ -179,28 +179,34 @@ public:
                 page_bytes_max) {}
 
     FoundPage run() && {
-        const bool by_id = query_.sort == Sort::id || query_.sort == Sort::relevance;
         if (const auto with_isbn = books_with_isbn(); !with_isbn.empty())
             offer_sorted(with_isbn);
         else if (query_.words && query_.sort == Sort::relevance)
             return ranked_page();
-        else if (query_.words && (by_id || (query_.sort == Sort::newest && !query_.topic)))
-            offer_matches(after_.id);
-        else if (by_id && state_has_topic())
-            offer_topic();
-        else if (const auto few = few_candidates())
-            offer_sorted(*few);
-        else if (query_.words && query_.sort == Sort::newest)
-            offer_matches(after_.id);
         else
-            books_.walk(query_.sort, after_, [&](const StoredBook& book) {
-                return page_.offer({&book, false}, PageFiller::walk_work);
-            });
+            offer_unranked();
         return page_.take();
     }
 
 private:
     using Candidates = std::vector<Candidate>;
+
+    /// The text index has its books in the order of ids, both ways, and the state's topics in rising order.
+    void offer_unranked() {
+        const bool rising = query_.sort == Sort::id || query_.sort == Sort::relevance;
+        const bool falling = query_.sort == Sort::newest;
+        const bool may_sort = !rising && (!falling || query_.topic);
+        if (const auto few = may_sort ? few_candidates() : std::nullopt)
+            offer_sorted(*few);
+        else if (query_.words && (rising || falling))
+            offer_matches(after_.id);
+        else if (rising && state_has_topic())
+            offer_topic();
+        else
+            books_.walk(query_.sort, after_, [&](const StoredBook& book) {
+                return page_.offer({&book, false}, PageFiller::walk_work);
+            });
+    }
 
     /// The state has an index of topics for listed books.
     bool state_has_topic() const { return query_.topic && !query_.unlisted; }

@@ -8,7 +8,7 @@
 namespace bookstore::storage {
 namespace {
 
-std::string listed(const std::vector<Vocabulary::Word>& words) {
+std::string in_a_line(const std::vector<Vocabulary::Word>& words) {
     std::string text;
     for (const Vocabulary::Word& word : words)
         text.append(text.empty() ? "" : " ").append(word.text);
@@ -32,11 +32,11 @@ TEST_CASE("a word stays until its last occurrence is removed", "[storage][vocabu
     Vocabulary vocabulary;
     for (const char* word : {"sea", "seal", "sea", "see", "season"})
         vocabulary.add(word);
-    CHECK(listed(vocabulary.with_prefix("sea", 2)) == "sea seal");
+    CHECK(in_a_line(vocabulary.with_prefix("sea", 2)) == "sea seal");
     vocabulary.remove("sea");
     CHECK(vocabulary.count("sea") == 1);
     vocabulary.remove("sea");
-    CHECK(listed(vocabulary.with_prefix("sea", 9)) == "seal season");
+    CHECK(in_a_line(vocabulary.with_prefix("sea", 9)) == "seal season");
 }
 
 TEST_CASE("similar words are ordered by edits and frequency, within a limit of steps",
@@ -44,8 +44,8 @@ TEST_CASE("similar words are ordered by edits and frequency, within a limit of s
     Vocabulary vocabulary;
     for (const char* word : {"house", "mouse", "mouse", "moose", "moose", "moose", "louse", "table"})
         vocabulary.add(word);
-    CHECK(listed(vocabulary.similar("house", 2, 100)) == "house mouse louse moose");
-    CHECK(listed(vocabulary.similar("mause", 2, 2)) == "mouse moose");
+    CHECK(in_a_line(vocabulary.similar("house", 2, 100)) == "house mouse louse moose");
+    CHECK(in_a_line(vocabulary.similar("mause", 2, 2)) == "mouse moose");
 }
 
 TEST_CASE("skipping hopeless beginnings loses no similar word", "[storage][vocabulary]") {
