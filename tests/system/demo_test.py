@@ -134,6 +134,18 @@ class DemoTest(unittest.TestCase):
             self.assertTrue(lost, 'the disconnected process was sent nothing')
             demo.end()
 
+    def test_the_classics_can_be_sold_out_and_unlisted(self):
+        with Demo('--catalog=classics', layout='1+1+1') as demo:
+            demo.wait_sales(3)
+            shop = f'127.0.0.1:{demo.port + 1}'
+            books = http.request(shop, 'GET', '/v1/books?limit=1000').json()['books']
+            self.assertEqual((100, ['Jane Austen']), (len(books), books[0]['authors']))
+            for book in books:
+                change = {'stock': 0} if book['id'] <= 10 else {'listed': False}
+                wait_until(lambda: http.request(shop, 'PATCH', f'/v1/books/{book["id"]}', change).status == 200)
+            wait_until(lambda: http.request(shop, 'GET', '/v1/books?in_stock=true').json().get('books'), what='a delivery')
+            self.assertIn(f'The back office: http://{shop}/office', demo.end())
+
     def test_a_recording_is_shown_again(self):
         file = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'lesson'
         with Demo(f'--record={file}', layout='1+1+1') as demo:
@@ -150,6 +162,7 @@ class DemoTest(unittest.TestCase):
     def test_wrong_input_is_explained(self):
         port = consecutive_ports(4)
         for arguments, text in ((['--layout=9+1+1'], 'each from 1 to 7'), (['--replay=/nowhere'], 'cannot be read'),
+                                (['--catalog=other'], 'allowed is lab or classics'),
                                 (['--record=/nowhere/file'], 'allowed is a file that can be written')):
             refused = command(port, *arguments)
             self.assertEqual(2, refused.returncode)

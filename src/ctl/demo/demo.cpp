@@ -163,7 +163,8 @@ public:
           timeline_(describe_cluster(), context.options.setting("record").value_or("")),
           page_(loop_, context.scheduler, timeline_, port_,
                 [this](const std::string& command) { execute(split_words(command)); }),
-          cluster_(context, loop_, layout_, static_cast<std::uint16_t>(port_ + 1),
+          cluster_(context, loop_, layout_, parse_catalog(context.options.setting("catalog").value_or("lab")),
+                   static_cast<std::uint16_t>(port_ + 1),
                    {.on_event = [this](std::size_t process, std::string_view level,
                                        std::string_view text) { add_event(process, level, text); },
                     .on_message = [this](const SeenMessage& message) { add_message(message); }}),
@@ -175,7 +176,8 @@ public:
     awaitable<int> run() {
         const std::int64_t customers = context_.options.number("customers", 8, 1, 100);
         const base::Duration time = context_.options.duration("seconds", base::seconds(86'400));
-        print("The lab:  " + page_.url() + "\nThe shop: " + shop_url());
+        print("The lab:  " + page_.url() + "\nThe shop: " + shop_url() + "\nThe back office: " + shop_url() +
+              "office");
         open_in_browser(page_.url());
         cluster_.start(tasks_);
         const auto ticks = [this] { return record_moments(); };
@@ -436,6 +438,7 @@ awaitable<int> run_demo(Context& context) {
 
 constexpr CommandOption demo_options[] = {
     {"layout", "C+O+F", "Catalogs, orders and frontends, 1 to 7 each: 3+3+2."},
+    {"catalog", "NAME", "lab (seven books) or classics (about 100): lab."},
     {"customers", "N", "1 to 100: 8."},
     {"port", "PORT", "Of the page: 3280. The processes use the next ones."},
     {"seconds", "N", "Ends by itself."},

@@ -28,6 +28,14 @@ namespace bookstore::ctl::demo {
 using boost::asio::awaitable;
 using cluster::Role;
 
+extern const std::string_view classics_csv; ///< etc/classics.csv; see CMakeLists.txt
+
+DemoCatalog parse_catalog(const std::string& text) {
+    if (text == "lab") return DemoCatalog::lab;
+    if (text == "classics") return DemoCatalog::classics;
+    throw UsageError("--catalog=" + text + ": allowed is lab or classics");
+}
+
 Layout parse_layout(const std::string& text) {
     std::array<unsigned, 3> counts{};
     std::string_view rest = text;
@@ -142,8 +150,8 @@ private:
 
 // The cluster
 
-Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, std::uint16_t first_port,
-                 Watchers watchers)
+Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, DemoCatalog catalog,
+                 std::uint16_t first_port, Watchers watchers)
     : context_(context),
       loop_(loop),
       watchers_(std::move(watchers)),
@@ -160,7 +168,7 @@ Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, std::u
     if (::mkdtemp(folder.data()) == nullptr)
         throw std::system_error(errno, std::system_category(), "cannot create " + folder);
     folder_ = folder;
-    write_files();
+    write_files(catalog);
 }
 
 Cluster::~Cluster() {
@@ -170,11 +178,15 @@ Cluster::~Cluster() {
     std::filesystem::remove_all(folder_, ignored);
 }
 
-void Cluster::write_files() {
-    std::ofstream books(folder_ / "books.json");
-    for (Book& book : shop::default_catalog()) {
-        book.stock = 1'000'000; // more than customers buy in a lesson
-        books << boost::json::serialize(new_book_json(book)) << "\n";
+void Cluster::write_files(DemoCatalog catalog) {
+    std::ofstream books(folder_ / "books");
+    if (catalog == DemoCatalog::classics) {
+        books << classics_csv;
+    } else {
+        for (Book& book : shop::default_catalog()) {
+            book.stock = 1'000'000; // more than customers buy in a lesson
+            books << boost::json::serialize(new_book_json(book)) << "\n";
+        }
     }
     std::ofstream config(config_file());
     for (std::size_t process = 0; process < views_.size(); ++process) {
@@ -198,7 +210,7 @@ void Cluster::start(std::size_t process) {
     const std::string name = view.name();
     std::vector<std::string> command{program_, "--instance=" + name, "--config=" + config_file().string(),
                                      "--data-dir=" + (folder_ / name).string(),
-                                     "--catalog-file=" + (folder_ / "books.json").string()};
+                                     "--catalog-file=" + (folder_ / "books").string()};
     // Each process reaches the others through relays of its own. Options may differ, unlike the file.
     for (std::size_t other = 0; other < views_.size(); ++other)
         command.push_back("--" + std::string(to_string(views_[other].role)) +

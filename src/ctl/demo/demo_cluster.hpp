@@ -35,6 +35,12 @@ struct Layout {
 /// "3+3+2": catalogs, orders, frontends. Throws UsageError.
 Layout parse_layout(const std::string& text);
 
+/// The books of the demo's shop: the seven of the lab, or those of etc/classics.csv.
+enum class DemoCatalog { lab, classics };
+
+/// Throws UsageError.
+DemoCatalog parse_catalog(const std::string& text);
+
 /// A line of a process's log, without its time. Views point into the line.
 struct LogLine {
     std::string_view level; ///< "info"
@@ -72,8 +78,8 @@ public:
 
     /// Process N listens on port `first_port` + N. `context` and `loop` outlive the cluster. Throws
     /// CommandFailed when a port is in use.
-    Cluster(Context& context, boost::asio::io_context& loop, Layout layout, std::uint16_t first_port,
-            Watchers watchers);
+    Cluster(Context& context, boost::asio::io_context& loop, Layout layout, DemoCatalog catalog,
+            std::uint16_t first_port, Watchers watchers);
     ~Cluster();
 
     /// Starts every process. `tasks` then watch them until stop().
@@ -107,7 +113,7 @@ private:
     struct Word;
     static std::span<const Word> words();
 
-    void write_files();
+    void write_files(DemoCatalog catalog);
     std::filesystem::path config_file() const { return folder_ / "bookstored.conf"; }
     bool can_sell() const;
     void start(std::size_t process);

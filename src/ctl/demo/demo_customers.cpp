@@ -45,6 +45,10 @@ base::Duration Customers::longest_wait() const {
     return waiting_since_.empty() ? base::Duration{} : context_.scheduler.now() - *waiting_since_.begin();
 }
 
+bool Customers::is_watched(ItemId item) const {
+    return std::ranges::binary_search(items_, item);
+}
+
 /// As a load balancer would.
 net::Endpoint Customers::choose_frontend() const {
     const std::vector<net::Endpoint> ready = servers_(cluster::Role::frontend);
@@ -71,6 +75,7 @@ awaitable<void> Customers::buy(ItemId item, std::string key) {
     keys_.insert(key);
     const auto waiting = waiting_since_.insert(context_.scheduler.now());
     std::optional<base::TimePoint> leaves;
+    bool sold_out = false;
     for (;;) {
         const base::TimePoint now = context_.scheduler.now();
         if (stopped_ && !leaves) leaves = now + timeout;
@@ -80,16 +85,28 @@ awaitable<void> Customers::buy(ItemId item, std::string key) {
             co_await context_.http.send(choose_frontend(), std::move(request), now + attempt_time);
         if (classify(answer, Repeat::always) == AttemptOutcome::answered) {
             confirmed(*answer, key);
+            sold_out = answer->status == 409;
             break;
         }
         co_await pause(base::milliseconds(50));
     }
     slowest_ = std::max(slowest_, context_.scheduler.now() - *waiting);
     waiting_since_.erase(waiting);
+    if (sold_out) co_await deliver(item);
+}
+
+/// The shop's supplier. After a failure, the next customer who finds no copy causes another attempt.
+awaitable<void> Customers::deliver(ItemId item) {
+    http::ClientRequest request;
+    request.verb = http::Verb::post;
+    request.target = "/v1/stock-changes";
+    request.body = R"({"reason": "delivery", "changes": [{"item": )" + decimal(item) + R"(, "delta": 20}]})";
+    const base::TimePoint deadline = context_.scheduler.now() + attempt_time;
+    static_cast<void>(co_await context_.http.send(choose_frontend(), std::move(request), deadline));
 }
 
 void Customers::confirmed(const http::Response& response, const std::string& key) {
-    if (response.status == 409) { // sold out
+    if (response.status == 409 || response.status == 404) { // sold out, or unlisted in the back office
         --started_;
         return;
     }
@@ -158,7 +175,7 @@ awaitable<std::uint64_t> Customers::read_sold() {
             continue;
         std::int64_t sold = 0;
         for (const SoldBook& book : parse<std::vector<SoldBook>>(*response))
-            sold += book.sold;
+            if (is_watched(book.id)) sold += book.sold;
         co_return static_cast<std::uint64_t>(sold);
     }
     throw CommandFailed("no catalog server has the latest version");
@@ -179,7 +196,7 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
         if (are_new) after = number(order.number);
         if (!are_new || keys_.contains(order.key)) continue;
         for (const shop::SoldLine& line : order.lines)
-            others_ += static_cast<std::uint64_t>(line.quantity);
+            if (is_watched(line.item)) others_ += static_cast<std::uint64_t>(line.quantity);
     }
     if (!are_new) after = page.next ? number(*page.next) : 0;
 }

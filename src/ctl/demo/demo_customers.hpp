@@ -28,7 +28,7 @@ struct Counts {
 };
 
 /// Loop thread only. Customers look at a book, buy a copy, and repeat a purchase with the same key until they
-/// have an answer.
+/// have an answer. A book that is sold out gets a delivery.
 class Customers {
 public:
     /// `frontends`: all of them. `servers`: those of a role that can answer, as far as health checks know.
@@ -54,6 +54,9 @@ public:
 private:
     boost::asio::awaitable<void> visit(base::Random rng);
     boost::asio::awaitable<void> buy(shop::ItemId item, std::string key);
+    boost::asio::awaitable<void> deliver(shop::ItemId item);
+    /// The check covers the first catalogue. Books that people add may be too many to read twice a second.
+    bool is_watched(shop::ItemId item) const;
     net::Endpoint choose_frontend() const;
     boost::asio::awaitable<void> check_regularly();
     std::uint64_t lasting(std::uint64_t unexplained);
