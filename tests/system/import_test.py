@@ -67,6 +67,11 @@ class Import(unittest.TestCase):
         self.assertEqual('D', self.book(23)[0])
         self.assertIn('0 books added, 2 were there already, 2 rows refused', self.ctl('import', file, status=1))
 
+    def test_ids_of_another_system_can_be_ignored(self):
+        file = self.write('foreign.csv', 'id,title,topic,price\n1,Middlemarch,eliot,9\n')
+        self.assertIn('another book with the id 1; --columns=id= ', self.ctl('import', file, status=1))
+        self.assertIn('1 book added', self.ctl('import', file, '--columns=id='))
+
     def test_a_longer_list_without_ids_adds_only_its_new_books(self):
         monday = b'title,topic,price,stock\nEmma,austen,8,4\nPersuasion,austen,9,2\n'
         tuesday = monday.replace(b'\nEmma', b'\nSanditon,austen,7,1\nEmma') + b'Sanditon,austen,7,1\n'

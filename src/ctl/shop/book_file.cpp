@@ -140,12 +140,10 @@ bool RepeatedRows::is_repeated(const shop::BookRow& row) {
     const bool same_name = !book.title.empty() && remember(name);
     // Two ISBNs are two editions, but a row can give its ISBN to a book that has none.
     const std::string without_isbn = "none" + name;
-    bool repeated = same_name;
-    if (book.isbn.empty())
-        remember(without_isbn);
-    else
-        repeated =
-            remember(book.isbn + book.variant) || hashes_.contains(std::hash<std::string>()(without_isbn));
+    if (book.isbn.empty() && !same_name) remember(without_isbn);
+    const bool repeated = book.isbn.empty() ? same_name
+                                            : remember(book.isbn + book.variant) ||
+                                                  hashes_.contains(std::hash<std::string>()(without_isbn));
     return repeated && !gives(row, "id");
 }
 

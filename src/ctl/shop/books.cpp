@@ -11,9 +11,12 @@ namespace {
 
 using boost::asio::awaitable;
 
-/// An answer of a frontend that does not know a route. Unlike that for an unknown book, it has no type.
-bool lacks_route(const http::Response& response) {
-    return response.status == 404 && response.body.find("unknown-item") == std::string::npos;
+/// True when a frontend of an earlier release does not know the route, a parameter or a member.
+bool is_too_new(const http::Response& response, bool is_post) {
+    if (response.status == 404) return is_post && response.body.find("unknown-item") == std::string::npos;
+    if (response.status != 400) return false;
+    const std::string problem = problem_text(response);
+    return problem.starts_with("There is no query parameter") || problem.starts_with("there is no member");
 }
 
 /// True for 10 or 13 digits with hyphens between them.
@@ -35,7 +38,7 @@ awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest
     const bool is_post = request.verb == http::Verb::post;
     try {
         http::Response response = co_await shop.send(std::move(request), Repeat::always);
-        if (is_post && lacks_route(response)) throw NotUpgraded();
+        if (is_too_new(response, is_post)) throw NotUpgraded();
         co_return response;
     } catch (const CommandFailed& e) {
         // The client has repeated this 503 until its time was up: the level may rise at any moment.

@@ -134,7 +134,6 @@ private:
     awaitable<void> send(std::span<const Waiting> batch) {
         const auto response = co_await post(batch);
         if (!response) co_return;
-        has_answers_ = true;
         // One book can make the whole batch invalid, and a proxy can have a lower limit than the shop.
         if (response->status == 400 || response->status == 413) {
             if (batch.size() == 1) {
@@ -147,6 +146,7 @@ private:
             co_return;
         }
         require_success(*response);
+        has_answers_ = true;
         const auto results = parse<shop::Imported>(*response).results;
         if (results.size() != batch.size()) fail_shape("it has not one result for each book");
         for (std::size_t i = 0; i < batch.size(); ++i)
@@ -177,6 +177,8 @@ private:
     }
 
     void refuse(const BookRow& row, std::string field, std::string reason) {
+        if (reason.starts_with("the shop has another book"))
+            reason += "; --columns=id= ignores the file's ids";
         // With --update the reader cannot know which books are new, so the shop asks for these values.
         if (reason.ends_with("needs a topic")) reason += "; --defaults=topic=books gives it one";
         if (reason.ends_with("needs a price")) reason += "; --defaults=price=AMOUNT gives it one";

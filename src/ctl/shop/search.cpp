@@ -61,7 +61,6 @@ boost::asio::awaitable<std::optional<FoundBooks>> find_books(Context& context, s
             if (!may_be_refused) throw;
             co_return std::nullopt;
         }
-        if (may_be_refused && response.status == 400) co_return std::nullopt;
         require_success(response);
         auto page = parse<FoundBooks>(response);
         found.next = page.books.empty() ? "" : with_json(response, next_in); // so that this always ends

@@ -79,11 +79,12 @@ TEST_CASE("lookup and search show details, but no control characters", "[ctl][ca
 
 TEST_CASE("a search by words works in a shop that cannot sort yet", "[ctl][catalogue]") {
     const FakeShop shop([](const http::Request& request) {
-        return request.parameter("sort") ? http::problem(400, "Unknown parameter.")
+        return request.parameter("sort") ? http::problem(400, R"(There is no query parameter "sort" here.)")
                                          : http::json_response(R"({"next":null,"books":[)" + rpcs + "]}");
     });
     CHECK_THAT(at(shop.address(), {"search", "--query=rpcs"}).out, Contains("RPCs for Dummies"));
-    CHECK(at(shop.address(), {"search", "--query=rpcs", "--sort=title"}).status == 1);
+    CHECK_THAT(at(shop.address(), {"search", "--query=rpcs", "--sort=title"}).err,
+               Contains("finish the upgrade"));
 }
 
 TEST_CASE("set sends one patch, in which an empty value removes a detail", "[ctl][catalogue]") {

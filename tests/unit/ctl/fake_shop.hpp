@@ -59,7 +59,10 @@ private:
         };
         return {{http::Verb::get, "/v1/shop", shop},
                 {http::Verb::get, "/v1/books?topic&q&limit&after&sort&in_stock&listed&isbn", handler},
-                {http::Verb::post, "/v1/book-batches?dry_run", handler},
+                {.verb = http::Verb::post,
+                 .pattern = "/v1/book-batches?dry_run",
+                 .handler = handler,
+                 .body_bytes_max = 1u << 20},
                 {http::Verb::post, "/v1/stock-changes", handler},
                 {http::Verb::post, "/v1/books", handler},
                 {http::Verb::get, "/v1/books/{id}", handler},

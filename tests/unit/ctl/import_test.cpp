@@ -220,7 +220,7 @@ TEST_CASE("repeated rows are found as the shop finds them, in limited memory", "
         made.book.variant = std::move(variant);
         return made;
     };
-    ctl::RepeatedRows rows(9);
+    ctl::RepeatedRows rows(8);
     CHECK_FALSE(rows.is_repeated(row("Emma", "9780141439587")));
     CHECK(rows.is_repeated(row("", "9780141439587")));
     CHECK(rows.is_repeated(row("Emma")));
