@@ -104,14 +104,15 @@ struct ColumnName {
     explicit ColumnName(std::string_view name) {
         name = trimmed(name);
         const std::size_t bracket = std::min(name.find_first_of("(["), name.find("\uff08"));
-        const std::size_t blank = name.find_last_of(" _");
         if (bracket != std::string_view::npos) {
             of_location = name[bracket] == '[';
             remark = name.substr(bracket + (name[bracket] == '(' || of_location ? 1 : 3));
             remark = trimmed(remark.substr(0, std::min(remark.find_first_of(")]"), remark.find("\uff09"))));
-            name = name.substr(0, bracket);
-        } else if (blank != std::string_view::npos && is_currency_mark(name.substr(blank + 1))) {
-            remark = name.substr(blank + 1);
+            name = trimmed(name.substr(0, bracket));
+        }
+        const std::size_t blank = name.find_last_of(" _");
+        if (blank != std::string_view::npos && is_currency_mark(name.substr(blank + 1))) {
+            if (remark.empty() || of_location || is_currency_mark(remark)) remark = name.substr(blank + 1);
             name = name.substr(0, blank);
             if (name.ends_with(" in")) name.remove_suffix(3);
         }

@@ -115,7 +115,7 @@ std::string html_entity(std::string_view name) {
         const bool hex = name.starts_with("#x") || name.starts_with("#X");
         name.remove_prefix(hex ? 2 : 1);
         const char* end = name.data() + name.size();
-        if (std::from_chars(name.data(), end, c, hex ? 16 : 10).ptr != end) return {};
+        if (std::from_chars(name.data(), name.data() + name.size(), c, hex ? 16 : 10).ptr != end) return {};
     } else if (const auto found = entity_code_points().find(name); found != entity_code_points().end()) {
         c = found->second;
     }

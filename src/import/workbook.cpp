@@ -33,7 +33,7 @@ template <typename Number>
 std::optional<Number> stored_number(std::string_view text) {
     Number value{};
     const char* end = text.data() + text.size();
-    const auto result = std::from_chars(text.data(), end, value);
+    const auto result = std::from_chars(text.data(), text.data() + text.size(), value);
     return result.ec == std::errc{} && result.ptr == end ? std::optional(value) : std::nullopt;
 }
 
@@ -53,7 +53,7 @@ std::string stored_text(const XmlElement& element) {
 }
 
 /// "C7" -> 2. Nothing if the cell does not say.
-std::optional<std::size_t> column_of(std::string_view reference) {
+std::optional<std::size_t> column_index(std::string_view reference) {
     std::size_t column = 0;
     for (const char c : reference.substr(0, 4))
         if (c >= 'A' && c <= 'Z') column = column * 26 + static_cast<std::size_t>(c - 'A') + 1;
@@ -203,7 +203,7 @@ std::optional<TextRecord> Workbook::next() {
         record.line = row_;
         std::size_t next_column = 0, bytes = 0;
         for (const XmlElement* element : row->all("c")) {
-            const std::size_t column = column_of(element->attribute("r")).value_or(next_column);
+            const std::size_t column = column_index(element->attribute("r")).value_or(next_column);
             next_column = column + 1;
             Cell cell = cell_of(*element);
             if (trimmed(cell.text).empty()) continue;

@@ -20,7 +20,7 @@ TEST_CASE("the header is found below titles and in two rows", "[import]") {
         as<std::string>{}, "Stock list, December\n\nTitle;Price;Qty\nEmma;8,99;3\n",
         "# Exported: today\n# Source: till\nTitel;Preis in \u20ac;Bestand\nEmma;8,99 \u20ac;3 Stk.\n",
         "Details,Values,\nName,Price (EUR),On hand\nEmma,8.99,3\n",
-        "Title,Price,Stock\n-,EUR,copies\nEmma,8.99,3\n",
+        "Title,Price,Stock\n-,EUR,copies\nEmma,8.99,3\n", "Title,price_eur,Stock\n,\u20ac,-\nEmma,8.99,3\n",
         "Title,Price,,Stock\n,Net,Gross,\nEmma,8.40,8.99,3\n",
         "Book,Purchase,Selling,Qty\n,Price,Price,\nEmma,5.00,8.99,3\n",
         "Title,Cost,Price,Stock\nEmma,5.00,8.99,3\n", "Title,Price USD,Price EUR,Stock\nEmma,9.99,8.99,3\n",
