@@ -57,9 +57,10 @@ awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string targ
 
 awaitable<std::vector<Book>> find_by_isbn(ShopClient& shop, std::vector<std::string> isbns) {
     std::vector<Book> books;
-    for (std::size_t i = 0; i < isbns.size();) {
-        std::string target = "/v1/books?isbn=" + isbns[i];
-        while (++i < isbns.size() && i % base::limits::lookup_books_max != 0)
+    constexpr std::size_t step = base::limits::lookup_books_max;
+    for (std::size_t first = 0; first < isbns.size(); first += step) {
+        std::string target = "/v1/books?isbn=" + isbns[first];
+        for (std::size_t i = first + 1; i < std::min(first + step, isbns.size()); ++i)
             target += "," + isbns[i];
         const http::Response response = co_await fetch_from_upgraded(shop, std::move(target));
         Page page = parse<Page>(response);

@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <bookstore/shop/book.hpp>
+
 #include "unit/ctl/fake_shop.hpp"
 
 namespace bookstore::ctl {
@@ -142,6 +144,23 @@ TEST_CASE("a delivery has at most 500 different books", "[ctl][catalogue]") {
     CHECK_THAT(at(shop.address(), {"restock", "--file=" + beyond.path(), "--defaults=stock=1"}).err,
                Contains("Split the file before line 502"));
     CHECK(changes_at(shop).size() == 1);
+}
+
+TEST_CASE("the ISBNs of a delivery are looked up a hundred at a time", "[ctl][catalogue]") {
+    const FakeShop shop(three_editions);
+    std::string rows = "isbn,quantity\n";
+    for (std::int64_t digits = 9'780'000'001'000, found = 0; found < 101; ++digits)
+        if (shop::parse_isbn(std::to_string(digits))) {
+            rows += std::to_string(digits) + ",1\n";
+            ++found;
+        }
+    const TempFile file(rows);
+    CHECK_THAT(at(shop.address(), {"restock", "--file=" + file.path()}).err,
+               Catch::EndsWith("\nand 1 more\n"));
+    const auto requests = shop.requests();
+    REQUIRE(requests.size() == 2);
+    CHECK(std::ranges::count(requests[0].parameter("isbn").value_or(""), ',') == 99);
+    CHECK(requests[1].parameter("isbn").value_or("").size() == 13);
 }
 
 TEST_CASE("a delivery with an unknown outcome names its key", "[ctl][catalogue]") {
