@@ -293,7 +293,7 @@ class BackOffice(unittest.TestCase):
         self.assertEqual([1, 1, 1, 2], office.counts())
         office.find('.difference:not(.kept)', 'Price $9.00 → $9.90')
         office.find('.difference.kept', 'Stock 10 → 4')
-        office.find('.rows.refused tr', 'Row 4 has this book already.')
+        office.find('.rows.refused tr', 'Row 4 has the same book')
         office.find('.rows.refused tr', 'dear')
         self.proxy.faults['POST'].append(lost)
         office.click('.confirm button', 'Save 2 books')
@@ -328,6 +328,12 @@ class BackOffice(unittest.TestCase):
         office.type('[name=price]', '7,5\n')
         office.find('.rows.added tr', '$7.50')
         self.assertEqual([1, 1, 0, 0], office.counts())
+
+    def test_ids_of_another_system_rename_no_book_by_default(self):
+        self.upload('id,title,topic,price\n1,Pepper,Sea,13.00\n')
+        self.office.find('[role=alert]', 'Some book numbers have another title')
+        self.office.find('.difference.kept', 'Salt → Pepper')
+        self.office.find('.confirm', 'There is nothing to save.')
 
     def test_more_than_one_request_takes(self):
         office, codes = self.office, [next(isbns) for _ in range(540)]

@@ -115,7 +115,7 @@ function preview_of(contents: Contents, judged: Row[]): Preview {
         return row;
     });
     const having = (result: Result['result']) => rows.filter(row => row.result === result);
-    const unread = (contents.problems ?? []).map(({line, field, reason}) => ({line, reason, title: field && label_of(field === 'price' ? 'cost' : field)}));
+    const unread = (contents.problems ?? []).map(({line, field, reason}) => ({line, reason: reason.replace(/^isbn/, 'ISBN'), title: field && label_of(field === 'price' ? 'cost' : field)}));
     return {
         added: having('added'),
         differing: having('updated'),

@@ -137,8 +137,9 @@ function RefusedRows({rows}: {rows: Refused[]}) {
 function Previewed({preview}: {preview: Preview}) {
     const {added, differing, same, refused, refused_count, contents: {defaults, notes = [], ignored_columns = [], lacks_titles}} = preview;
     const empty = empty_fields(preview.contents);
-    // Other titles may mean that the file has the ids of another system, so they need a deliberate choice.
-    const [choice, setChoice] = useState<Choice>({update: !differing.some(row => row.changed?.includes('title')), update_stock: false});
+    // The ids in the file may be those of another system, which would turn books into other ones.
+    const renames = differing.some(row => row.book.id && row.changed?.includes('title'));
+    const [choice, setChoice] = useState<Choice>({update: !renames, update_stock: false});
     const count = rows_to_save(preview, choice).length;
     const counts = {added: added.length, differing: differing.length, same, refused: refused_count};
     const option = (name: keyof Choice) => {
@@ -164,6 +165,7 @@ function Previewed({preview}: {preview: Preview}) {
                 ))}
             </ul>
             {lacks_titles && <Notice kind="info">{t.no_titles}</Notice>}
+            {renames && <Notice kind="warn">{t.renames}</Notice>}
             {empty.length > 0 && <Card title={t.asks.some_rows}><Questions missing={empty} /></Card>}
             <Card>
                 {option('update')}

@@ -164,6 +164,7 @@ export const english = {
     try_again: 'Try again',
     unreadable: 'The shop cannot read this file. Nothing was changed. It says:',
     no_titles: 'The file has no column of titles, so it only changes books that the shop has. To add books, write “Title” above that column and upload the file again.',
+    renames: 'Some book numbers have another title in the file than in the shop. If these are other books, delete the file’s column of numbers and upload it again.',
     asks: {
         title: 'The file leaves something open',
         some_rows: 'Some rows are refused because a cell is empty',
@@ -206,7 +207,7 @@ export const english = {
     ignored_columns: (names: string) => `Columns that are not used: ${names}`,
     refused_rows: 'Refused rows are left out',
     row: 'Row',
-    repeated_row: (first: number) => `Row ${first} has this book already.`,
+    repeated_row: (first: number) => `Row ${first} has the same book or the same ISBN.`,
     differing_rows: 'Books that differ',
     shop_to_file: 'In the shop → in the file',
     not_taken: 'not taken',

@@ -160,6 +160,7 @@ export const french: typeof english = {
     try_again: 'Réessayer',
     unreadable: 'La boutique ne peut pas lire ce fichier. Rien n’a été modifié. Elle indique :',
     no_titles: 'Le fichier n’a pas de colonne de titres ; il ne modifie donc que les livres existants. Pour ajouter des livres, écrivez « Title » en tête de cette colonne et importez le fichier de nouveau.',
+    renames: 'Certains numéros de livre ont un autre titre dans le fichier que dans la boutique. S’il s’agit d’autres livres, supprimez la colonne des numéros et importez le fichier de nouveau.',
     asks: {
         title: 'Il manque une information au fichier',
         some_rows: 'Des lignes sont refusées à cause d’une cellule vide',
@@ -202,7 +203,7 @@ export const french: typeof english = {
     ignored_columns: names => `Colonnes non utilisées : ${names}`,
     refused_rows: 'Les lignes refusées sont ignorées',
     row: 'Ligne',
-    repeated_row: first => `Ce livre figure déjà à la ligne ${first}.`,
+    repeated_row: first => `La ligne ${first} a le même livre ou le même ISBN.`,
     differing_rows: 'Livres différents',
     shop_to_file: 'Dans la boutique → dans le fichier',
     not_taken: 'non repris',

@@ -160,6 +160,7 @@ export const german: typeof english = {
     try_again: 'Noch einmal versuchen',
     unreadable: 'Der Shop kann diese Datei nicht lesen. Es wurde nichts geändert. Er meldet:',
     no_titles: 'Die Datei hat keine Spalte mit Titeln und ändert darum nur vorhandene Bücher. Um Bücher anzulegen, schreiben Sie „Title“ über diese Spalte und laden Sie die Datei noch einmal hoch.',
+    renames: 'Einige Buchnummern haben in der Datei einen anderen Titel als im Shop. Wenn das andere Bücher sind, löschen Sie die Spalte mit den Nummern und laden Sie die Datei noch einmal hoch.',
     asks: {
         title: 'Die Datei lässt etwas offen',
         some_rows: 'Einige Zeilen sind wegen einer leeren Zelle abgelehnt',
@@ -202,7 +203,7 @@ export const german: typeof english = {
     ignored_columns: names => `Nicht verwendete Spalten: ${names}`,
     refused_rows: 'Abgelehnte Zeilen werden ausgelassen',
     row: 'Zeile',
-    repeated_row: first => `Dieses Buch steht schon in Zeile ${first}.`,
+    repeated_row: first => `Zeile ${first} hat dasselbe Buch oder dieselbe ISBN.`,
     differing_rows: 'Abweichende Bücher',
     shop_to_file: 'Im Shop → in der Datei',
     not_taken: 'nicht übernommen',
