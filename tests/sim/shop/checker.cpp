@@ -10,8 +10,6 @@
 
 #include <bookstore/verify/check.hpp>
 
-#include "sim/shop/journal_checker.hpp"
-
 namespace bookstore::shopsim {
 namespace {
 
@@ -22,6 +20,19 @@ std::unique_ptr<State> load(GroupFiles& files) {
     auto state = std::make_unique<State>();
     test::MemoryState(files.state).load(*state);
     return state;
+}
+
+/// Also checks that the disk has exactly the descriptions whose hashes the books have.
+void check_catalog(const shop::CatalogState& catalog, GroupFiles& files) {
+    catalog.check_invariants();
+    std::map<shop::ItemId, std::uint64_t> expected, stored;
+    for (const shop::StoredBook* book : catalog.all(shop::ItemId{0}, catalog.size()))
+        if (book->description_hash != 0) expected[book->id] = book->description_hash;
+    for (const auto& [key, row] : files.state.written.rows)
+        if (key.first == shop::descriptions_table)
+            stored[static_cast<shop::ItemId>(std::get<std::int64_t>(row.at(0)))] =
+                shop::description_hash(std::get<std::string>(row.at(1)));
+    if (stored != expected) throw sim::Failure("a replica's descriptions are not those of its books");
 }
 
 } // namespace
@@ -43,7 +54,7 @@ void ReplicaChecker::on_recovery(Role role, std::uint64_t term) {
 void ReplicaChecker::check_disk(HostDisk& disk) {
     for (auto& [group, files] : disk.files()) {
         if (group == "catalog")
-            load<shop::CatalogState>(files)->check_invariants();
+            check_catalog(*load<shop::CatalogState>(files), files);
         else
             load<shop::OrderState>(files);
     }
@@ -85,14 +96,14 @@ GroupFiles& ReplicaChecker::files_of(const std::string& group) {
     throw std::logic_error("the group " + group + " has no replica");
 }
 
-verify::OrderBook ReplicaChecker::check(const Observations& seen) {
+std::pair<verify::OrderBook, CheckedJournal> ReplicaChecker::check(const Observations& seen) {
     compare_replicas<shop::CatalogState>("catalog", Role::catalog);
     compare_replicas<shop::OrderState>("order", Role::order);
     const auto catalog = load<shop::CatalogState>(files_of("catalog"));
     auto orders = read_orders();
-    check_journal(*catalog, files_of("order").state, seen);
+    auto journal = check_journal(*catalog, files_of("order").state, seen);
     if (!seen.may_have_gap()) compare_groups(*catalog, orders);
-    return orders;
+    return {std::move(orders), std::move(journal)};
 }
 
 template <typename State>
@@ -102,7 +113,7 @@ void ReplicaChecker::compare_replicas(const std::string& group, Role role) {
         if (!replica.disk->files().contains(group)) continue;
         GroupFiles& files = replica.disk->files().at(group);
         const auto state = load<State>(files);
-        if constexpr (std::is_same_v<State, shop::CatalogState>) state->check_invariants();
+        if constexpr (std::is_same_v<State, shop::CatalogState>) check_catalog(*state, files);
         const auto version = files.state.written.position.index;
         const auto digest = state->digest();
         const auto reported = digests_.find({role, version});
@@ -121,7 +132,7 @@ void ReplicaChecker::compare_groups(const shop::CatalogState& catalog, const ver
     for (const verify::BookedOrder& order : orders)
         for (const verify::BuyLine& line : order.lines)
             on_order[line.item] += line.quantity;
-    for (const auto* book : catalog.page(std::nullopt, shop::ItemId{0}, 100'000)) {
+    for (const auto* book : catalog.all(shop::ItemId{0}, catalog.size())) {
         const std::uint64_t item = shop::number(book->id);
         if (catalog.sold(book->id) != on_order[item])
             fail_(std::to_string(catalog.sold(book->id)) + " copies of item " + std::to_string(item) +
@@ -169,8 +180,8 @@ std::optional<std::string> check_totals(const Observations& seen, const OrdersBy
             total += line.quantity * line.cost;
         if (total != known->second.expected_total.value_or(total))
             return "the order with the key " + key + " has another total than the expected one";
-        if (known->second.total_refused && !seen.may_forget())
-            return "the key " + key + " has an order, although its total was refused";
+        if (known->second.refused && !seen.may_forget())
+            return "the key " + key + " has an order, although its purchase was refused";
     }
     return std::nullopt;
 }

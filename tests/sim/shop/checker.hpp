@@ -17,6 +17,7 @@
 
 #include "sim/shop/client.hpp"
 #include "sim/shop/host.hpp"
+#include "sim/shop/journal_checker.hpp"
 
 namespace bookstore::shopsim {
 
@@ -41,8 +42,8 @@ public:
     bool was_restored();
     /// All replicas have stored the same version, the journal has started, and nothing is unconfirmed.
     bool converged();
-    /// Compares all replicas, both groups and the journal once they have converged. Returns the orders.
-    verify::OrderBook check(const Observations& seen);
+    /// Compares all replicas, both groups and the journal once they have converged.
+    std::pair<verify::OrderBook, CheckedJournal> check(const Observations& seen);
 
 private:
     struct Replica {

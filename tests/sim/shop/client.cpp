@@ -18,19 +18,7 @@ using sim::one_in;
 
 /// Clients add books with ids from here on, titled "Novel ...".
 constexpr std::uint64_t first_novel = 8;
-constexpr sim::DurationRange retry_pause{base::milliseconds(1), base::milliseconds(200)};
 constexpr sim::DurationRange reader_pause{base::milliseconds(5), base::milliseconds(200)};
-
-http::Request make_request(http::Verb verb, std::string path, http::Headers query = {},
-                           std::string body = {}) {
-    http::Request request;
-    request.verb = verb;
-    request.path = std::move(path);
-    request.query = std::move(query);
-    request.body = std::move(body);
-    if (!request.body.empty()) request.headers.emplace_back("Content-Type", "application/json");
-    return request;
-}
 
 std::string describe(const http::Request& request) {
     std::string text = std::string(to_string(request.verb)) + " " + request.path;
@@ -73,6 +61,16 @@ std::vector<verify::Shortage> parse_shortages(const json::object& problem) {
 
 } // namespace
 
+http::Request make_request(http::Verb verb, std::string path, http::Headers query, std::string body) {
+    http::Request request;
+    request.verb = verb;
+    request.path = std::move(path);
+    request.query = std::move(query);
+    request.body = std::move(body);
+    if (!request.body.empty()) request.headers.emplace_back("Content-Type", "application/json");
+    return request;
+}
+
 bool same_lines(const std::vector<verify::BuyLine>& a, const std::vector<verify::BuyLine>& b) {
     return std::ranges::equal(a, b, [](const verify::BuyLine& one, const verify::BuyLine& other) {
         return one.item == other.item && one.quantity == other.quantity;
@@ -92,7 +90,8 @@ awaitable<void> Client::run(const bool& stopped) {
 awaitable<void> Client::random_operation() {
     auto& random = context_.random;
     const auto frontend = random_frontend();
-    const auto percent = random.below(100);
+    if (random.below(100) < context_.scenario.corrections_percent) return random_correction();
+    const auto percent = random.below(110);
     if (percent < 38) return buy();
     if (percent < 68) return look_up(frontend, random_item());
     if (percent < 75) return search_topic(frontend);
@@ -101,7 +100,8 @@ awaitable<void> Client::random_operation() {
     if (percent < 84) return list_topics(frontend);
     if (percent < 90) return look_up_order(frontend, random_order());
     if (percent < 98) return update_book();
-    return add_book();
+    if (percent < 100) return add_book();
+    return select_books(frontend);
 }
 
 awaitable<void> Client::random_read() {
@@ -110,18 +110,22 @@ awaitable<void> Client::random_read() {
 }
 
 awaitable<void> Client::read_everything(HostId frontend) {
-    for (std::uint64_t item = 1; item < first_novel + 2; ++item)
-        co_await look_up(frontend, item);
-    co_await list_books(frontend);
-    const auto orders = context_.seen.order_numbers;
-    for (const auto order : orders)
-        co_await look_up_order(frontend, order);
+    // The journal comes first, so that the books must show its last entry.
     JournalRead page;
     page.limit = 1'000;
     for (bool more = true; more;) {
         const std::uint64_t next = co_await read_journal(frontend, page);
         more = std::exchange(page.after, next) < next;
     }
+    for (std::uint64_t item = 1; item < first_novel + 2; ++item)
+        co_await look_up(frontend, item);
+    co_await list_books(frontend);
+    co_await list_topics(frontend);
+    for (int i = 0; i < 8; ++i)
+        co_await select_books(frontend);
+    const auto orders = context_.seen.order_numbers;
+    for (const auto order : orders)
+        co_await look_up_order(frontend, order);
 }
 
 // ---- Purchases ----
@@ -192,7 +196,7 @@ verify::Buy::Outcome Client::outcome_of(const http::Response& response, verify::
         record_order(response, buy, lines);
         return bought;
     case 404:
-        return unknown_item;
+        return outcome_of_unknown_item(buy, lines);
     case 409:
         return outcome_of_conflict(response, buy);
     case 422:
@@ -217,7 +221,18 @@ verify::Buy::Outcome Client::outcome_of_conflict(const http::Response& response,
     const auto total = problem.at("total").to_number<std::int64_t>();
     if (total == key.expected_total.value_or(total))
         context_.fail("the total of the key " + buy.key + " was refused without reason");
-    key.total_refused = true;
+    key.refused = true;
+    return verify::Buy::Outcome::refused;
+}
+
+/// The history does not know which books are unlisted. The journal has to explain those refusals.
+verify::Buy::Outcome Client::outcome_of_unknown_item(const verify::Buy& buy, const Lines& lines) {
+    Observations& seen = context_.seen;
+    Observations::Key& key = seen.keys[buy.key];
+    seen.unknown_items.push_back({key.first_used.time_since_epoch().count(), now(), lines});
+    const auto corrected = [&](const verify::BuyLine& line) { return seen.corrected.contains(line.item); };
+    if (std::ranges::none_of(buy.lines, corrected)) return verify::Buy::Outcome::unknown_item;
+    key.refused = true;
     return verify::Buy::Outcome::refused;
 }
 
@@ -252,31 +267,46 @@ void Client::record_order(const http::Response& response, verify::Buy& buy, cons
 
 awaitable<void> Client::read(HostId frontend, std::string path, http::Headers query,
                              std::set<std::uint64_t> expected) {
+    Observations& seen = context_.seen;
     const auto call = now();
-    const auto response =
-        co_await request(frontend, make_request(http::Verb::get, std::move(path), std::move(query)));
+    auto newest = seen.newest;
+    const auto sent = make_request(http::Verb::get, std::move(path), std::move(query));
+    const auto response = co_await request(frontend, sent);
     if (!response || response->status == 503) {
-        ++context_.seen.unknown;
+        ++seen.unknown;
         co_return;
     }
     if (response->status != 200 && response->status != 404)
         context_.fail("status " + std::to_string(response->status) + " for a read: " + response->body);
     auto missing = std::move(expected);
+    std::optional<json::object> body;
     if (response->status == 200) {
-        for (auto& book : parse_books(*response)) {
+        body = std::move(json::parse(response->body).as_object());
+        for (auto& book : parse_books(*response, *body)) {
+            if (book.version < newest[book.read.item] && !seen.may_forget())
+                context_.fail("a stale read: " + describe(sent) + " shows version " +
+                              std::to_string(book.version) + " of item " + std::to_string(book.read.item) +
+                              " after version " + std::to_string(newest[book.read.item]));
             missing.erase(book.read.item);
             record(call, true, std::move(book.read));
         }
+        std::erase_if(missing, [&](std::uint64_t item) { return seen.corrected.contains(item); });
     }
     const auto source = std::string(response->header("Bookstore-Source").value_or(""));
     for (const auto item : missing)
         record(call, true, verify::Read{item, std::nullopt, 0, source});
+    record_read(call, sent, std::move(body));
+}
+
+void Client::record_read(verify::Instant call, const http::Request& request,
+                         std::optional<json::object> answer) {
+    context_.seen.book_reads.push_back(
+        {call, now(), request.path, {request.query.begin(), request.query.end()}, std::move(answer)});
     ++context_.seen.reads;
 }
 
 /// Parses one book or {"books": [...]}. Checks that a change number always shows the same book.
-std::vector<Client::ShownBook> Client::parse_books(const http::Response& response) {
-    const auto body = json::parse(response.body).as_object();
+std::vector<Client::ShownBook> Client::parse_books(const http::Response& response, const json::object& body) {
     const json::array books = body.contains("books") ? body.at("books").as_array() : json::array{body};
     std::vector<ShownBook> shown;
     for (const auto& value : books) {
@@ -289,6 +319,8 @@ std::vector<Client::ShownBook> Client::parse_books(const http::Response& respons
         next.read.source = response.header("Bookstore-Source").value_or("");
         context_.seen.costs[next.read.item] = next.read.shown->cost;
         next.version = positive(book.at("version"));
+        std::uint64_t& newest = context_.seen.newest[next.read.item];
+        newest = std::max(newest, next.version);
         const auto [known, is_new] = context_.seen.versions.try_emplace(next.version, next.read);
         if (!is_new && (known->second.item != next.read.item || known->second.shown != next.read.shown))
             context_.fail("version " + std::to_string(next.version) +
@@ -312,7 +344,7 @@ awaitable<void> Client::look_up(HostId frontend, std::uint64_t item) {
 }
 
 awaitable<void> Client::search_topic(HostId frontend) {
-    const std::string topic = one_in(context_.random, 2) ? "ds" : "gs";
+    const std::string topic = random_of(topic_pool);
     const auto expected = existing([&](std::uint64_t, const std::string& its) { return its == topic; });
     if (one_in(context_.random, 2))
         return read(frontend, "/v1/books", {{"topic", topic}, {"limit", "1000"}}, expected);
@@ -332,21 +364,51 @@ awaitable<void> Client::list_books(HostId frontend) {
                 existing([](std::uint64_t, const std::string&) { return true; }));
 }
 
+awaitable<void> Client::select_books(HostId frontend) {
+    auto& random = context_.random;
+    http::Headers query;
+    const auto kind = random.below(10);
+    if (kind < 2) {
+        const auto first = random_item();
+        query = {{"ids", std::to_string(first + 1 + random.below(2)) + "," + std::to_string(first)}};
+    } else if (kind < 4) {
+        query = {{"isbn", random_of(isbn_pool)}};
+    } else if (kind < 5) {
+        query = {
+            {"topic", random_of(topic_pool)}, {"limit", "2"}, {"after", std::to_string(random.below(3))}};
+    } else if (kind < 8) {
+        const char* words = random_of(title_pool);
+        if (one_in(random, 2)) words = one_in(random, 3) ? random_of(isbn_pool) : random_of(author_pool);
+        query = {{"q", words}, {"limit", "1000"}};
+    } else {
+        query = {{"limit", "1000"},
+                 sim::pick<http::Headers::value_type>(random, {{"in_stock", "true"},
+                                                               {"in_stock", "true"},
+                                                               {"stock_max", "1"},
+                                                               {"listed", "false"},
+                                                               {"sort", "price"},
+                                                               {"sort", "title"}})};
+        if (one_in(random, 2)) query.emplace_back("topic", random_of(topic_pool));
+    }
+    return read(frontend, "/v1/books", std::move(query), {});
+}
+
 awaitable<void> Client::list_topics(HostId frontend) {
-    std::set<std::string> missing;
-    for (const auto& [item, topic] : context_.seen.topics)
-        missing.insert(topic);
-    const auto response = co_await request(frontend, make_request(http::Verb::get, "/v1/topics"));
+    Observations& seen = context_.seen;
+    const auto call = now();
+    const auto known = seen.topics;
+    const auto sent = make_request(http::Verb::get, "/v1/topics", http::Headers(1, {"limit", "1000"}));
+    const auto response = co_await request(frontend, sent);
     if (!response || response->status != 200) {
-        ++context_.seen.unknown;
+        ++seen.unknown;
         co_return;
     }
-    const auto body = json::parse(response->body).as_object();
-    for (const auto& topic : body.at("topics").as_array())
-        missing.erase(std::string(topic.as_string()));
-    if (!missing.empty() && !context_.seen.may_forget())
-        context_.fail("the list of topics lacks " + *missing.begin());
-    ++context_.seen.reads;
+    auto body = json::parse(response->body).as_object();
+    for (const auto& [item, topic] : known)
+        if (std::ranges::count(body.at("topics").as_array(), json::value(topic)) == 0 &&
+            !seen.corrected.contains(item) && !seen.may_forget())
+            context_.fail("the list of topics lacks " + topic);
+    record_read(call, sent, std::move(body));
 }
 
 awaitable<void> Client::look_up_order(HostId frontend, std::uint64_t order) {
@@ -409,85 +471,7 @@ awaitable<std::uint64_t> Client::read_journal(HostId frontend, JournalRead wante
     co_return context_.seen.journal_reads.emplace_back(std::move(wanted)).next;
 }
 
-// ---- Changes to books ----
-
-awaitable<void> Client::update_book() {
-    auto& random = context_.random;
-    verify::Update update;
-    update.item = random_item();
-    if (!one_in(random, 4)) update.delta = static_cast<std::int64_t>(random.below(7)) - 2;
-    if (!update.delta || one_in(random, 3)) update.cost = 1 + static_cast<std::int64_t>(random.below(500));
-    json::object body;
-    if (update.delta) body["delta"] = *update.delta;
-    if (update.cost) body["cost"] = *update.cost;
-    auto sent = make_request(http::Verb::patch, "/v1/books/" + std::to_string(update.item), {},
-                             json::serialize(body));
-    const auto call = now();
-    const std::string key = new_change_key();
-    const auto response = co_await request_with_key(std::move(sent), key);
-    std::uint64_t version = 0;
-    using enum verify::Update::Outcome;
-    if (response && response->status == 200) {
-        update.outcome = done;
-        const auto after = parse_books(*response);
-        update.after = after.front().read.shown;
-        version = after.front().version;
-    } else if (response && response->status == 409) {
-        update.outcome = refused;
-    } else if (response && response->status == 404) {
-        update.outcome = unknown_item;
-    } else if (response && response->status != 503) {
-        context_.fail("status " + std::to_string(response->status) + " for an update");
-    }
-    if (update.outcome != unknown)
-        context_.seen.changes.push_back({call, now(), key, update.item, update.delta.value_or(0), version});
-    record(call, update.outcome != unknown, update);
-}
-
-awaitable<void> Client::add_book() {
-    auto& random = context_.random;
-    verify::Add add;
-    add.shown = {static_cast<std::int64_t>(random.below(4)),
-                 1 + static_cast<std::int64_t>(random.below(300))};
-    const std::string title = "Novel " + std::to_string(++keys_);
-    const std::string topic = one_in(random, 3)   ? title + " by " + std::to_string(number_)
-                              : one_in(random, 2) ? "ds"
-                                                  : "gs";
-    const json::object body{
-        {"title", title}, {"topic", topic}, {"cost", add.shown.cost}, {"stock", add.shown.stock}};
-    const auto call = now();
-    auto sent = make_request(http::Verb::post, "/v1/books", {}, json::serialize(body));
-    const std::string key = new_change_key();
-    const auto response = co_await request_with_key(std::move(sent), key);
-    if (response && response->status == 201) {
-        const auto added = parse_books(*response);
-        add.item = added.front().read.item;
-        add.outcome = verify::Add::Outcome::done;
-        context_.seen.topics[add.item] = topic;
-        context_.seen.changes.push_back({call, now(), key, add.item, add.shown.stock, added.front().version});
-    } else if (response && response->status != 503) {
-        context_.fail("status " + std::to_string(response->status) + " for a new book");
-    }
-    record(call, add.outcome == verify::Add::Outcome::done, add);
-}
-
 // ---- Requests ----
-
-std::string Client::new_change_key() {
-    return "change" + std::to_string(number_) + "-" + std::to_string(++keys_);
-}
-
-awaitable<Client::Result> Client::request_with_key(http::Request request, std::string key) {
-    request.headers.emplace_back("Idempotency-Key", std::move(key));
-    Result response = base::Errc::timed_out;
-    for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
-        http::Request sent = request;
-        response = co_await this->request(random_frontend(), std::move(sent));
-        if (response && response->status != 503) break;
-        co_await pause(retry_pause);
-    }
-    co_return response;
-}
 
 awaitable<Client::Result> Client::request(HostId frontend, http::Request request) {
     const std::string what = context_.trace ? describe(request) : std::string();
@@ -504,6 +488,10 @@ awaitable<void> Client::pause(sim::DurationRange duration) {
     Loop& loop = *context_.self->loop;
     const auto end = loop.now() + sim::random_duration(context_.random, duration);
     co_await net::sleep_until(loop, end);
+}
+
+std::int64_t Client::random_number(std::int64_t min, std::int64_t max) {
+    return min + static_cast<std::int64_t>(context_.random.below(static_cast<std::uint64_t>(max - min) + 1));
 }
 
 Client::Lines Client::random_lines() {

@@ -2,6 +2,7 @@
 /// \file
 /// Simulated clients. Each performs one random operation after another through any frontend and records it in
 /// the observations, which the checker examines in the end.
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -19,6 +20,12 @@
 #include "sim/shop/observations.hpp"
 
 namespace bookstore::shopsim {
+
+/// The ISBNs, and the words of titles and authors, that the staff gives to books and readers ask for.
+inline constexpr std::array isbn_pool{"9780131103627", "9780201633610", "9780262033848", "9780141439518"};
+inline constexpr std::array title_pool{"Zebra", "Quokka"};
+inline constexpr std::array author_pool{"Austen", "Melville"};
+inline constexpr std::array topic_pool{"ds", "gs", "poetry"};
 
 /// Shared by all clients; outlives them.
 struct ClientContext {
@@ -45,6 +52,7 @@ public:
 private:
     using Lines = std::vector<shop::Line>;
     using Result = base::result<http::Response>;
+    static constexpr sim::DurationRange retry_pause{base::milliseconds(1), base::milliseconds(200)};
     struct ShownBook {
         verify::Read read;
         std::uint64_t version = 0; ///< change number
@@ -57,33 +65,49 @@ private:
     boost::asio::awaitable<bool> attempt_purchase(std::string key, Lines lines);
     verify::Buy::Outcome outcome_of(const http::Response& response, verify::Buy& buy, const Lines& lines);
     verify::Buy::Outcome outcome_of_conflict(const http::Response& response, verify::Buy& buy);
+    verify::Buy::Outcome outcome_of_unknown_item(const verify::Buy& buy, const Lines& lines);
     void record_order(const http::Response& response, verify::Buy& buy, const Lines& lines);
 
     boost::asio::awaitable<void> look_up(HostId frontend, std::uint64_t item);
     boost::asio::awaitable<void> search_topic(HostId frontend);
     boost::asio::awaitable<void> search_title(HostId frontend);
     boost::asio::awaitable<void> list_books(HostId frontend);
+    /// Several ids, ISBNs, words of corrections, filters and sorted pages. The history has the books that
+    /// they show; the journal tells which ones they must show.
+    boost::asio::awaitable<void> select_books(HostId frontend);
     /// Fails when a topic is missing whose first book was added before.
     boost::asio::awaitable<void> list_topics(HostId frontend);
-    /// `expected`: books that the response must contain.
+    /// `expected`: books that the response must contain, unless they were corrected.
     boost::asio::awaitable<void> read(HostId frontend, std::string path, http::Headers query,
                                       std::set<std::uint64_t> expected);
     boost::asio::awaitable<void> look_up_order(HostId frontend, std::uint64_t order);
     /// Sends the parameters in `wanted`. Returns `next`, or `after` when the read has failed.
     boost::asio::awaitable<std::uint64_t> read_journal(HostId frontend, JournalRead wanted);
     boost::asio::awaitable<void> follow_journal(HostId frontend);
-    std::vector<ShownBook> parse_books(const http::Response& response);
+    void record_read(verify::Instant call, const http::Request& request,
+                     std::optional<boost::json::object> answer);
+    std::vector<ShownBook> parse_books(const http::Response& response, const boost::json::object& body);
     std::set<std::uint64_t> existing(const std::function<bool(std::uint64_t, const std::string&)>& filter);
 
+    // The staff: staff.cpp.
     boost::asio::awaitable<void> update_book();
     boost::asio::awaitable<void> add_book();
+    boost::asio::awaitable<void> random_correction();
+    SentChange random_edit();
+    SentChange random_stock_change();
+    SentChange random_import(const std::string& key);
+    std::string new_description();
+    boost::asio::awaitable<void> correct(SentChange change);
+    /// Retries until there is an outcome, at most Scenario::attempts_max times, and records `change`. Returns
+    /// the books of the answer.
+    boost::asio::awaitable<std::vector<ShownBook>> send_change(SentChange& change);
+    std::string new_change_key();
 
     boost::asio::awaitable<Result> request(HostId frontend, http::Request request);
-    /// Retries with an idempotency key until there is an outcome, at most Scenario::attempts_max times.
-    boost::asio::awaitable<Result> request_with_key(http::Request request, std::string key);
-    std::string new_change_key();
     boost::asio::awaitable<void> pause(sim::DurationRange duration);
 
+    const char* random_of(const auto& pool) { return pool.at(context_.random.below(pool.size())); }
+    std::int64_t random_number(std::int64_t min, std::int64_t max);
     Lines random_lines();
     HostId random_frontend();
     std::uint64_t random_item();
@@ -97,6 +121,9 @@ private:
     std::uint64_t keys_ = 0;   ///< used by this client
     std::uint64_t cursor_ = 0; ///< in the journal
 };
+
+http::Request make_request(http::Verb verb, std::string path, http::Headers query = {},
+                           std::string body = {});
 
 /// Compares items and quantities only.
 bool same_lines(const std::vector<verify::BuyLine>& a, const std::vector<verify::BuyLine>& b);

@@ -44,15 +44,15 @@ public:
     JournalChecker(const shop::CatalogState& catalog, test::StateDisk& orders, const Observations& seen)
         : catalog_(catalog), disk_(orders), seen_(seen) {}
 
-    void run() {
+    CheckedJournal run() {
         load_entries();
         check_numbers();
         check_cursor();
         check_stock();
         check_movements();
         check_orders();
-        check_changes();
-        const auto known = known_entries();
+        auto decisions = find_decisions();
+        auto known = known_entries(decisions);
         for (const JournalRead& read : seen_.journal_reads) {
             if (seen_.may_have_gap() && seen_.may_be_lost(read.call)) continue;
             // A frontend serves waiting readers from its memory until it hears of the recovery.
@@ -63,15 +63,10 @@ public:
             check_contents(read);
             check_recency(read, known);
         }
+        return {std::move(decisions), std::move(known)};
     }
 
 private:
-    /// A client knew at `since` that the journal has the entry `number`.
-    struct Known {
-        verify::Instant since = 0;
-        std::uint64_t number = 0;
-    };
-
     std::vector<base::Row> rows(OrderState::Table table) {
         return test::MemoryState(disk_).read({table, 0, std::numeric_limits<std::size_t>::max()});
     }
@@ -83,8 +78,6 @@ private:
             const Entry& entry = entries_[number(last_.number)] = stored.entry;
             if (entry.type == entry_type::order_placed && !by_order_.try_emplace(entry.order, &entry).second)
                 reject_entry(entry, "places an order again");
-            if (!entry.key.empty() && !by_key_.try_emplace(entry.key, &entry).second && !seen_.may_have_gap())
-                reject_entry(entry, "makes a change again");
         }
         if (entries_.empty()) throw sim::Failure("the order group has no journal");
     }
@@ -133,7 +126,7 @@ private:
                 reject_entry(entry, "shows another stock than the sum of the deltas");
         }
         Copies stock;
-        for (const shop::Book* book : catalog_.page(std::nullopt, shop::ItemId{0}, catalog_.size()))
+        for (const shop::StoredBook* book : catalog_.all(shop::ItemId{0}, catalog_.size()))
             stock[book->id] = book->stock;
         if (sums != stock) throw sim::Failure("the journal's deltas do not add up to the catalog's stock");
         Copies stored;
@@ -180,51 +173,51 @@ private:
         if (!unmatched.empty()) reject_entry(*unmatched.begin()->second, "has no order");
     }
 
-    /// The last change number before the journal. All books are opened at once, because they are few.
-    std::uint64_t version_at_start() const {
-        std::uint64_t version = 0;
+    /// Finds the request of each change, which must have been made once.
+    std::vector<Decision> find_decisions() const {
+        std::map<std::string, const SentChange*> sent;
+        for (const SentChange& change : seen_.changes)
+            sent[change.key] = &change;
+        std::set<const SentChange*> made;
+        std::vector<Decision> decisions;
         for (const Entry& entry : entries_ | std::views::values) {
-            if (entry.type != entry_type::stock_opened) break;
-            version = std::max(version, entry.book.value().change_number);
-        }
-        return version;
-    }
-
-    void check_changes() const {
-        if (seen_.may_have_gap()) return;
-        const std::uint64_t start = version_at_start();
-        for (const AnsweredChange& change : seen_.changes) {
-            if (seen_.may_be_lost(change.call)) continue;
-            const auto found = by_key_.find(change.key);
-            if (found == by_key_.end()) {
-                if (change.version > start) throw sim::Failure("the change " + change.key + " has no entry");
+            if (entry.type == entry_type::order_placed || entry.type == entry_type::stock_opened ||
+                entry.type == entry_type::shop_restored) {
+                decisions.push_back({{entry}});
                 continue;
             }
-            const Entry& entry = *found->second;
-            const shop::ItemId item{change.item};
-            if (change.version <= start)
-                reject_entry(entry, "belongs to a change that was refused, or made before the journal");
-            if (entry.items() != std::vector{item} || deltas_of(entry)[item] != change.delta)
-                reject_entry(entry, "differs from its change");
+            // The rows of an import have its key as their publisher.
+            const auto found = sent.find(entry.key.empty() && entry.book ? entry.book->publisher : entry.key);
+            if (found == sent.end()) reject_entry(entry, "belongs to no request");
+            const SentChange* change = found->second;
+            if (change->kind == SentChange::Kind::import && decisions.back().change == change) {
+                decisions.back().entries.push_back(entry);
+                continue;
+            }
+            if (!made.insert(change).second && !seen_.may_have_gap())
+                reject_entry(entry, "makes a change again");
+            decisions.push_back({{entry}, change});
         }
+        return decisions;
     }
 
-    /// From answered purchases, changes and reads of the journal. Both members rise.
-    std::vector<Known> known_entries() const {
-        std::vector<Known> known;
+    /// From answered purchases, changes and reads of the journal.
+    std::vector<KnownEntry> known_entries(const std::vector<Decision>& decisions) const {
+        std::vector<KnownEntry> known{{seen_.journal_started.value(), 1}};
         for (const verify::Operation& operation : seen_.history) {
             const auto* buy = std::get_if<verify::Buy>(&operation.what);
             if (buy == nullptr || !operation.returned || seen_.may_be_lost(operation.call)) continue;
             if (const auto found = by_order_.find(shop::OrderNumber{buy->order}); found != by_order_.end())
                 known.push_back({*operation.returned, number(found->second->number)});
         }
-        for (const AnsweredChange& change : seen_.changes)
-            if (const auto found = by_key_.find(change.key);
-                found != by_key_.end() && !seen_.may_be_lost(change.call))
-                known.push_back({change.returned, number(found->second->number)});
+        std::set<const SentChange*> made;
+        for (const auto& [entries, change] : decisions)
+            if (change != nullptr && made.insert(change).second && change->returned &&
+                !seen_.may_be_lost(change->call))
+                known.push_back({*change->returned, number(entries.back().number)});
         for (const JournalRead& read : seen_.journal_reads)
             known.push_back({read.returned, read.next});
-        std::ranges::sort(known, {}, &Known::since);
+        std::ranges::sort(known, {}, &KnownEntry::since);
         for (std::size_t i = 1; i < known.size(); ++i)
             known[i].number = std::max(known[i].number, known[i - 1].number);
         return known;
@@ -248,14 +241,13 @@ private:
                               (stored == expected.end() ? "nothing" : stored->second));
     }
 
-    static void check_recency(const JournalRead& read, const std::vector<Known>& known) {
+    static void check_recency(const JournalRead& read, const std::vector<KnownEntry>& known) {
         if (read.waits || read.entries.size() == read.limit) return;
         // The limit counts the order's entry even if that concerns other items.
         if (read.order != 0 && read.item != 0 && read.limit == 1) return;
-        const auto later = std::ranges::lower_bound(known, read.call, {}, &Known::since);
-        if (later != known.begin() && read.next < std::prev(later)->number)
-            reject_read(read, "ends before entry " + to_string(std::prev(later)->number) +
-                                  ", which was answered earlier");
+        const std::uint64_t last = known_before(known, read.call);
+        if (read.next < last)
+            reject_read(read, "ends before entry " + to_string(last) + ", which was answered earlier");
     }
 
     const shop::CatalogState& catalog_;
@@ -263,14 +255,19 @@ private:
     const Observations& seen_;
     std::map<std::uint64_t, Entry> entries_; ///< by number
     std::map<shop::OrderNumber, const Entry*> by_order_;
-    std::map<std::string, const Entry*> by_key_; ///< of changes
     shop::Cursor last_;
 };
 
 } // namespace
 
-void check_journal(const shop::CatalogState& catalog, test::StateDisk& orders, const Observations& seen) {
-    JournalChecker(catalog, orders, seen).run();
+std::uint64_t known_before(const std::vector<KnownEntry>& known, verify::Instant time) {
+    const auto later = std::ranges::lower_bound(known, time, {}, &KnownEntry::since);
+    return later == known.begin() ? 0 : std::prev(later)->number;
+}
+
+CheckedJournal check_journal(const shop::CatalogState& catalog, test::StateDisk& orders,
+                             const Observations& seen) {
+    return JournalChecker(catalog, orders, seen).run();
 }
 
 } // namespace bookstore::shopsim

@@ -85,10 +85,11 @@ int run(const Arguments& arguments) {
     const auto hours = std::chrono::duration<double, std::ratio<3600>>(total.virtual_time).count();
     std::cout << arguments.seeds << " seeds, " << hours << " virtual hours, " << total.events << " events, "
               << total.purchases << " purchases answered, " << total.reads << " reads, "
-              << total.journal_reads << " reads of the journal, " << total.unknown << " unknown outcomes, "
-              << total.upgraded << " shops upgraded midway (" << total.upgraded_among_faults
-              << " before the faults ended), " << total.recovered << " recovered (" << total.gaps
-              << " across a gap), no promise broken\n";
+              << total.compared_reads << " of them compared with the journal, " << total.corrections
+              << " corrections, stock changes and imports, " << total.journal_reads
+              << " reads of the journal, " << total.unknown << " unknown outcomes, " << total.upgraded
+              << " shops upgraded midway (" << total.upgraded_among_faults << " before the faults ended), "
+              << total.recovered << " recovered (" << total.gaps << " across a gap), no promise broken\n";
     return 0;
 }
 

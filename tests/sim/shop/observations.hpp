@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include <boost/json/object.hpp>
+
 #include <bookstore/shop/order.hpp>
 #include <bookstore/verify/history.hpp>
 
@@ -26,13 +28,35 @@ struct JournalRead {
     std::uint64_t next = 0;
 };
 
-/// An answered change of a book, or a new book.
-struct AnsweredChange {
+/// An answered read of books or topics.
+struct BookRead {
     verify::Instant call = 0, returned = 0;
-    std::string key;
-    std::uint64_t item = 0;
-    std::int64_t delta = 0;
-    std::uint64_t version = 0; ///< of the book afterwards; 0: the change was refused
+    std::string path;
+    std::map<std::string, std::string> query;
+    std::optional<boost::json::object> answer; ///< none: 404
+};
+
+/// A request of the staff, with all attempts under its key.
+struct SentChange {
+    enum class Kind { edit, add, stock, import };
+
+    Kind kind = Kind::edit;
+    std::uint64_t item = 0; ///< of an edit
+    boost::json::object body = {};
+    /// The client has recorded its effect in the history. The effect of other changes depends on the state,
+    /// and is taken from the journal.
+    bool in_history = false;
+    std::string key = {};
+    verify::Instant call = 0, last_call = 0;      ///< of the first and the last attempt
+    std::optional<verify::Instant> returned = {}; ///< none: the outcome is unknown
+    int status = 0;
+    boost::json::object answer = {};
+};
+
+/// A purchase that was answered with 404.
+struct UnknownItemAnswer {
+    verify::Instant call = 0, returned = 0; ///< `call`: of the key's first attempt
+    std::vector<shop::Line> lines;
 };
 
 struct Observations {
@@ -42,7 +66,7 @@ struct Observations {
         std::optional<std::int64_t> expected_total; ///< of all attempts
         std::set<std::vector<shop::Line>> requested;
         std::optional<std::vector<shop::Line>> bought;
-        bool total_refused = false;
+        bool refused = false; ///< for its total, or for an unlisted book
     };
 
     /// Entries may be lost that readers have seen: neither group has had all of them.
@@ -60,14 +84,21 @@ struct Observations {
     std::map<std::uint64_t, std::int64_t> costs;    ///< by id, as last shown
     std::set<std::uint64_t> order_numbers;          ///< of successful purchases
     std::map<std::uint64_t, verify::Read> versions; ///< by change number: the book as it was shown
-    std::vector<AnsweredChange> changes;
+    std::map<std::uint64_t, std::uint64_t> newest;  ///< by id: the highest change number that was shown
+    std::set<std::uint64_t> corrected;              ///< books that may have moved between lists
+    std::vector<SentChange> changes;
+    std::vector<BookRead> book_reads;
+    std::vector<UnknownItemAnswer> unknown_items;
     std::vector<JournalRead> journal_reads;
+    std::optional<verify::Instant> journal_started; ///< when the order group was seen to have an entry
+    bool catalog_upgraded = false;                  ///< every catalog host has today's feature level
     /// When a group was recovered from one replica.
     std::optional<verify::Instant> catalog_recovered, orders_recovered;
     bool short_retention = false; ///< see Scenario
     std::uint64_t purchases = 0;  ///< successful ones
     std::uint64_t reads = 0;
-    std::uint64_t unknown = 0; ///< operations with an unknown outcome
+    std::uint64_t corrections = 0; ///< successful corrections, stock changes and imports
+    std::uint64_t unknown = 0;     ///< operations with an unknown outcome
 };
 
 } // namespace bookstore::shopsim

@@ -60,11 +60,17 @@ void Simulation::upgrade_next_host() {
     former_hosts_.pop_back();
     trace("upgrade " + host.name());
     host.install(shop::feature_level);
+    note_upgrades();
     if (!host.running()) return; // a fault has ended its process, and will start the next one
     const auto restart = [this, &host] { start(host); };
     if (!host.process()->stopping() && !one_in(3)) return host.stop(restart);
     host.crash(false);
     restart();
+}
+
+void Simulation::note_upgrades() {
+    seen_.catalog_upgraded = std::ranges::none_of(
+        former_hosts_, [](const Host* host) { return host->config().role == Role::catalog; });
 }
 
 // ---- Recovery ----

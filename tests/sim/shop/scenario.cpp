@@ -80,7 +80,7 @@ void set_repeated_registrations(Scenario& s) {
 Upgrade draw_upgrade(base::Random& random) {
     using enum cluster::Role;
     Upgrade upgrade;
-    upgrade.from_level = pick<std::uint64_t>(random, {3, 4, 5, 5});
+    upgrade.from_level = pick<std::uint64_t>(random, {3, 4, 5, 5, 6, 6});
     upgrade.roles =
         pick<std::set<cluster::Role>>(random, {{catalog}, {order}, {catalog, order}, {catalog, order}});
     if (one_in(random, 2)) upgrade.roles.insert(frontend);
@@ -156,6 +156,7 @@ Scenario Scenario::draw(base::Random& random) {
         set_recovery(s, random);
     s.attempts_max = pick(random, {1u, 3u, 6u});
     s.readers = pick(random, {0u, 1u, 1u, 2u});
+    s.corrections_percent = pick(random, {3u, 8u, 16u});
     return s;
 }
 

@@ -32,7 +32,7 @@ enum class Fault : std::size_t {
 };
 inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::disk_loss) + 1;
 
-/// Hosts begin below the journal's feature level, and are upgraded one by one.
+/// Hosts begin at an earlier feature level, and are upgraded one by one.
 struct Upgrade {
     std::uint64_t from_level = 0;
     std::set<cluster::Role> roles; ///< the hosts of other roles are upgraded already
@@ -56,9 +56,10 @@ struct Scenario {
     /// Average time between two faults of a kind; zero: never.
     sim::Interval& every(Fault fault) { return every_[static_cast<std::size_t>(fault)]; }
 
-    sim::DurationRange think_time{}; ///< of a client between two operations
-    base::Duration client_timeout{}; ///< for one response
-    unsigned attempts_max = 4;       ///< per purchase or change
+    sim::DurationRange think_time{};  ///< of a client between two operations
+    base::Duration client_timeout{};  ///< for one response
+    unsigned corrections_percent = 0; ///< of operations: corrections, stock changes and imports
+    unsigned attempts_max = 4;        ///< per purchase or change
 
     std::optional<Upgrade> upgrade;
     std::set<cluster::Role> recovered; ///< groups that are recovered from one replica

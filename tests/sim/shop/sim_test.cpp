@@ -18,6 +18,8 @@ TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
     WARN(seeds << " seeds, no promise broken");
     CHECK(total.purchases > 10 * seeds); // the faults leave time for work
     CHECK(total.reads > 30 * seeds);
+    CHECK(total.compared_reads > total.reads / 3);
+    CHECK(total.corrections > 2 * seeds);
     CHECK(total.journal_reads > 5 * seeds);
 }
 

@@ -20,9 +20,10 @@ constexpr base::Duration recovery_timeout = seconds(30);
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count : {&Stats::events, &Stats::purchases, &Stats::reads, &Stats::operations,
-                             &Stats::unknown, &Stats::journal_reads, &Stats::upgraded,
-                             &Stats::upgraded_among_faults, &Stats::recovered, &Stats::gaps})
+    for (const auto count :
+         {&Stats::events, &Stats::purchases, &Stats::reads, &Stats::operations, &Stats::unknown,
+          &Stats::journal_reads, &Stats::corrections, &Stats::compared_reads, &Stats::upgraded,
+          &Stats::upgraded_among_faults, &Stats::recovered, &Stats::gaps})
         this->*count += other.*count;
     return *this;
 }
@@ -43,6 +44,7 @@ Simulation::Simulation(const Options& options)
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
     add_hosts();
     choose_former_hosts();
+    note_upgrades();
     seen_.short_retention = scenario_.short_retention;
     add_clients();
 }
@@ -97,10 +99,13 @@ Stats Simulation::run() {
     const auto begin = schedule_.now();
     open_shop();
     run_with_faults();
-    const bool journal_started = replica_checker_.has_journal();
+    const bool upgraded_among_faults = scenario_.upgrade && uses_todays_level();
     end_faults();
     read_everything();
-    const auto violations = check_history(seen_, replica_checker_.check(seen_));
+    const auto [orders, journal] = replica_checker_.check(seen_);
+    const std::uint64_t compared_reads = check_books(journal, seen_, scenario_.config.timings);
+    complete_history(journal, seen_);
+    const auto violations = check_history(seen_, orders);
     if (violations) fail(*violations);
     if (failure_) throw_failure();
     for (const auto& host : hosts_)
@@ -112,8 +117,10 @@ Stats Simulation::run() {
             .operations = seen_.history.size(),
             .unknown = seen_.unknown,
             .journal_reads = seen_.journal_reads.size(),
+            .corrections = seen_.corrections,
+            .compared_reads = compared_reads,
             .upgraded = scenario_.upgrade.has_value(),
-            .upgraded_among_faults = scenario_.upgrade && journal_started,
+            .upgraded_among_faults = upgraded_among_faults,
             .recovered = seen_.catalog_recovered || seen_.orders_recovered,
             .gaps = scenario_.short_retention && replica_checker_.was_restored()};
 }
@@ -141,6 +148,7 @@ void Simulation::open_shop() {
 void Simulation::run_with_faults() {
     for (const auto& client : clients_)
         spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
+    watch_for_journal();
     schedule_faults();
     schedule_upgrades();
     for (const Role role : scenario_.recovered)
@@ -148,8 +156,15 @@ void Simulation::run_with_faults() {
     run_for(options_.fault_time);
     if (!scenario_.upgrade || scenario_.upgrade->stalls) return;
     // A group raises its level only while all its members answer. Give that up to twice the time again.
-    for (int round = 0; round < 8 && !replica_checker_.has_journal(); ++round)
+    for (int round = 0; round < 8 && !uses_todays_level(); ++round)
         run_for(options_.fault_time / 4);
+}
+
+void Simulation::watch_for_journal() {
+    if (replica_checker_.has_journal())
+        seen_.journal_started = schedule_.now().time_since_epoch().count();
+    else
+        schedule_.after(milliseconds(50), [this] { watch_for_journal(); });
 }
 
 void Simulation::run_for(base::Duration duration) {

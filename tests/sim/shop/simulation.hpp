@@ -30,9 +30,11 @@ struct Stats {
     std::uint64_t events = 0; ///< handlers, timers and messages
     std::uint64_t purchases = 0, reads = 0, operations = 0, unknown = 0;
     std::uint64_t journal_reads = 0;
+    std::uint64_t corrections = 0;    ///< successful corrections, stock changes and imports
+    std::uint64_t compared_reads = 0; ///< reads of books that were compared with the journal
     // Numbers of shops.
     std::uint64_t upgraded = 0;
-    std::uint64_t upgraded_among_faults = 0; ///< the journal started before the faults ended
+    std::uint64_t upgraded_among_faults = 0; ///< it had a journal and a correction before the faults ended
     std::uint64_t recovered = 0;
     std::uint64_t gaps = 0; ///< the catalog had forgotten entries that a recovered order group lacked
 
@@ -58,6 +60,8 @@ private:
     // The phases of run().
     void open_shop();
     void run_with_faults();
+    void watch_for_journal();
+    bool uses_todays_level() const { return seen_.journal_started && seen_.corrections > 0; }
     void end_faults();
     void finish_upgrade();
     void wait_until_converged();
@@ -91,6 +95,7 @@ private:
     void choose_former_hosts();
     void schedule_upgrades();
     void upgrade_next_host();
+    void note_upgrades();
     void schedule_recovery(Role role);
     void recover(Role role, Host& survivor);
 

@@ -1,3 +1,4 @@
+#include <array>
 #include <map>
 #include <optional>
 
@@ -13,13 +14,7 @@ namespace {
 
 using namespace shop;
 
-std::vector<Tag> affected_tags(const CatalogCommand& command, const CatalogState& state) {
-    AffectedTags tags(state);
-    tags.add(command);
-    return tags.take();
-}
-
-/// Protocol mistakes that the test must detect. Names as in tests/model/coherence.pml.
+/// Protocol mistakes that the test must detect. Names as in tests/model.
 enum class Mistake {
     none,
     late,         ///< invalidates after the commit instead of before the proposal
@@ -28,6 +23,9 @@ enum class Mistake {
     no_fence,     ///< reads a miss at any version
     no_topic,     ///< invalidates the item but not its topic
     no_new,       ///< does not invalidate "new" for an unknown item
+    lists,        ///< a correction invalidates "new" and its item instead of "all"
+    isbn,         ///< a stock change by ISBN does not invalidate its item
+    behind,       ///< trusts the leader's state although a correction is not applied yet
 };
 
 /// Simulates one frontend's cache and the catalog's log. The leader invalidates, then commits; its state may
@@ -48,7 +46,7 @@ public:
 
 private:
     struct Query {
-        char kind; ///< 'i'tem, 't'opic or 'a'll
+        char kind; ///< 'i'tem, 't'opic, 'a'll, 's'earch for a title, or ISB'n'
         std::uint64_t item;
         std::string topic;
         std::string key() const { return kind + std::to_string(item) + topic; }
@@ -58,7 +56,8 @@ private:
         Cache::Ticket ticket;
         std::uint64_t asked_at; ///< last committed version then
     };
-    using Costs = std::map<std::uint64_t, std::pair<std::string, std::int64_t>>; ///< topic and cost, by id
+    using Books = std::map<std::uint64_t, StoredBook>; ///< by id
+    static constexpr const char* isbn = "9780131103627";
 
     void step() {
         switch (random_.below(10)) {
@@ -89,29 +88,60 @@ private:
         if (mistake_ == Mistake::late && random_.below(2) == 0) invalidate(last());
         pending_.reset();
     }
-    /// A new book, or an update of a book that the leader may not know yet. The cost identifies the version.
+    /// A new book, or a change of a book that the leader may not know yet.
     CatalogCommand next_command() {
         const auto cost = static_cast<std::int64_t>(last() + 1);
         if (random_.below(8) == 0 && history_.back().size() < 40)
-            return AddBook{{ItemId{0}, "T", random_.below(2) == 0 ? "ds" : "gs", cost, 1}};
+            return AddBook{{ItemId{0}, "T", random_topic(), cost, 1}};
+        if (random_.below(5) == 0) return next_correction();
+        if (random_.below(5) == 0) return ChangeStock{"delivery", {{.isbn = isbn, .delta = 1}}};
         return Update{ItemId{1 + random_.below(history_.back().size())}, std::nullopt, cost};
     }
+    /// Moves one of the first books into or out of a topic, the search, all lists, or the ISBN.
+    CatalogCommand next_correction() {
+        EditBook edit{ItemId{1 + random_.below(2)}, {}};
+        Book& values = edit.patch.values;
+        edit.patch.members = {std::array{"topic", "title", "listed", "isbn", "isbn"}.at(random_.below(5))};
+        values.topic = random_topic();
+        values.title = random_.below(2) == 0 ? "T" : "Wanted";
+        values.listed = random_.below(3) != 0;
+        values.isbn = truth_.find(edit.item)->isbn == 0 ? isbn : "";
+        if (random_.below(4) != 0) return edit;
+        record::Patch<ImportedBook> row{{values}, edit.patch.members};
+        row.values.id = edit.item;
+        row.members.emplace_back("id");
+        return ImportBooks{.books = {row}, .update = true};
+    }
+    std::string random_topic() { return random_.below(2) == 0 ? "ds" : "gs"; }
+
     void invalidate(std::uint64_t index) {
         const bool known = !std::holds_alternative<Update>(*pending_) ||
                            leader_.find(std::get<Update>(*pending_).item) != nullptr;
-        for (const Tag& tag : affected_tags(*pending_, leader_)) {
+        AffectedTags affected(leader_, applied_ >= last_placing_ || mistake_ == Mistake::behind);
+        affected.add(*pending_);
+        if (affected.places_books()) last_placing_ = index;
+        for (const Tag& tag : affected.take()) {
             if (mistake_ == Mistake::no_topic && tag.starts_with("topic/")) continue;
             if (mistake_ == Mistake::no_new && !known && tag == new_books_tag()) continue;
-            cache_.invalidate(tag, index);
+            if (mistake_ == Mistake::isbn && std::holds_alternative<ChangeStock>(*pending_) &&
+                tag.starts_with("item/"))
+                continue;
+            const auto* edit = std::get_if<EditBook>(&*pending_);
+            if (mistake_ == Mistake::lists && edit != nullptr && tag == all_tag()) {
+                cache_.invalidate(new_books_tag(), index);
+                cache_.invalidate(item_tag(edit->item), index);
+            } else {
+                cache_.invalidate(tag, index);
+            }
         }
     }
     void commit(const CatalogCommand& command) {
         log_.push_back(command);
         truth_.apply(command);
-        Costs costs;
-        for (const shop::StoredBook* book : truth_.page(std::nullopt, ItemId{0}, 1000))
-            costs[number(book->id)] = {book->topic, book->cost};
-        history_.push_back(std::move(costs));
+        Books books;
+        for (const StoredBook* book : truth_.all(ItemId{0}, 1000))
+            books[number(book->id)] = *book;
+        history_.push_back(std::move(books));
     }
     void catch_up() {
         if (applied_ < log_.size()) leader_.apply(log_[applied_++]);
@@ -123,7 +153,7 @@ private:
 
     void ask() {
         const std::uint64_t item = 1 + random_.below(history_.back().size() + 1);
-        const char kind = "iita"[random_.below(4)];
+        const char kind = "iiittasn"[random_.below(8)];
         const Query query{kind, kind == 'i' ? item : 0, kind == 't' ? (item % 2 == 0 ? "ds" : "gs") : ""};
         if (const CachedResponse* hit = cache_.find(query.key())) {
             if (hit->body != body(query, last())) ++stale_;
@@ -155,23 +185,25 @@ private:
     }
 
     std::uint64_t last() const { return history_.size(); } ///< versions begin at 1
-    bool shows(const Query& query, std::uint64_t id, const std::string& topic) const {
-        return query.kind == 'a' || (query.kind == 'i' && id == query.item) ||
-               (query.kind == 't' && topic == query.topic);
+    static bool shows(const Query& query, const StoredBook& book) {
+        if (query.kind == 'i') return number(book.id) == query.item;
+        if (query.kind == 'n') return book.isbn != 0;
+        return !book.unlisted && (query.kind == 'a' || (query.kind == 't' && book.topic == query.topic) ||
+                                  (query.kind == 's' && book.title == "Wanted"));
     }
     std::string body(const Query& query, std::uint64_t version) const {
         std::string text;
         for (const auto& [id, book] : history_[version - 1])
-            if (shows(query, id, book.first))
-                text += std::to_string(id) + '=' + std::to_string(book.second) + ' ';
+            if (shows(query, book))
+                text += std::to_string(id) + '=' + std::to_string(book.change_number) + ' ';
         return text;
     }
     std::vector<Tag> tags(const Query& query, std::uint64_t version) const {
         std::vector<Tag> tags;
         for (const auto& [id, book] : history_[version - 1])
-            if (shows(query, id, book.first)) tags.push_back(item_tag(ItemId{id}));
+            if (shows(query, book)) tags.push_back(item_tag(ItemId{id}));
         if (query.kind == 't') tags.push_back(topic_tag(query.topic));
-        if (query.kind == 'a' || (query.kind == 'i' && tags.empty())) tags.push_back(new_books_tag());
+        if (query.kind != 't' && (query.kind != 'i' || tags.empty())) tags.push_back(new_books_tag());
         if (query.kind == 'i') tags.push_back(item_tag(ItemId{query.item}));
         return tags;
     }
@@ -182,8 +214,9 @@ private:
     CatalogState truth_;
     CatalogState leader_;
     std::vector<CatalogCommand> log_;
-    std::size_t applied_ = 0; ///< of log_, by leader_
-    std::vector<Costs> history_;
+    std::size_t applied_ = 0;      ///< of log_, by leader_
+    std::size_t last_placing_ = 0; ///< version of the last command that places books
+    std::vector<Books> history_;
     std::optional<CatalogCommand> pending_;
     std::vector<Miss> misses_;
     int stale_ = 0;
@@ -200,11 +233,12 @@ TEST_CASE("no read through the cache is stale", "[shop][cache][property]") {
 }
 
 TEST_CASE("every protocol mistake causes stale reads", "[shop][cache][property]") {
-    const auto mistake = GENERATE(Mistake::late, Mistake::registration, Mistake::fill, Mistake::no_fence,
-                                  Mistake::no_topic, Mistake::no_new);
+    const auto mistake =
+        GENERATE(Mistake::late, Mistake::registration, Mistake::fill, Mistake::no_fence, Mistake::no_topic,
+                 Mistake::no_new, Mistake::lists, Mistake::isbn, Mistake::behind);
     CAPTURE(static_cast<int>(mistake));
     int seeds_that_show_it = 0;
-    for (std::uint64_t seed = 1; seed <= 30; ++seed)
+    for (std::uint64_t seed = 1; seed <= 30 && seeds_that_show_it == 0; ++seed)
         if (Shop(seed, mistake).stale_after(4'000) > 0) ++seeds_that_show_it;
     CHECK(seeds_that_show_it > 0);
 }

@@ -1,0 +1,229 @@
+// Replays the journal to get the books after each decision, and compares changes and reads with them.
+
+#include <algorithm>
+#include <functional>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include <bookstore/record/json.hpp>
+
+#include "sim/shop/catalog_model.hpp"
+#include "sim/shop/journal_checker.hpp"
+#include "sim/simulator.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+namespace json = boost::json;
+
+std::string text_of_change(const SentChange& change) {
+    return "the change " + change.key + " " + json::serialize(change.body) +
+           (change.returned
+                ? ", answered " + std::to_string(change.status) + " " + json::serialize(change.answer)
+                : "");
+}
+
+std::string text_of_read(const BookRead& read) {
+    std::string text = "GET " + read.path;
+    for (const auto& [name, value] : read.query)
+        text.append(" ").append(name).append("=").append(value);
+    return text + ", answered " + (read.answer ? json::serialize(*read.answer) : "404");
+}
+
+/// An entry has the description only if it is new.
+json::object book_after(const shop::Entry& entry, const shop::Book& entered, const json::object* old) {
+    json::object book = std::move(json::parse(record::to_json(entered)).as_object());
+    book.erase("version");
+    if (book.contains("description")) return book;
+    if (entry.type == shop::entry_type::stock_opened)
+        book["description"] = nullptr; // from before the journal, or from entries that it has lost
+    else if (old != nullptr && old->contains("description") &&
+             std::ranges::count(entry.changed, "description") == 0)
+        book["description"] = old->at("description");
+    return book;
+}
+
+void replay_entry(const shop::Entry& entry, BookSet& books) {
+    if (entry.book)
+        return put_book(books, book_after(entry, *entry.book, find_book(books, number(entry.book->id))));
+    for (const auto& [item, delta] : entry.stock) {
+        json::object book = *books.at(number(item));
+        if (entry.type == shop::entry_type::order_placed && book.contains("listed"))
+            throw sim::Failure("an unlisted book was sold: " + record::to_json(entry));
+        book["stock"] = book.at("stock").to_number<std::int64_t>() + delta;
+        put_book(books, std::move(book));
+    }
+}
+
+bool same_books(const BookSet& predicted, const BookSet& replayed) {
+    return std::ranges::equal(predicted, replayed, [](const auto& one, const auto& other) {
+        if (one == other || !one || !other) return one == other;
+        json::object book = *other;
+        // The removal of a description that is not known may have changed nothing.
+        if (!one->contains("description") && book["description"].is_null()) book.erase("description");
+        return *one == book;
+    });
+}
+
+class BookChecker {
+public:
+    BookChecker(const Observations& seen, const cluster::Timings& timings) : seen_(seen) {
+        // A frontend shows the books of a lost catalog until its lease has expired.
+        if (seen.catalog_recovered)
+            leases_expired_ = *seen.catalog_recovered + (timings.lease + timings.drift_margin).count();
+    }
+
+    std::uint64_t run(const CheckedJournal& journal) {
+        for (const Decision& decision : journal.decisions)
+            replay(decision);
+        for (const SentChange& change : seen_.changes)
+            add_answer(change);
+        for (const UnknownItemAnswer& answer : seen_.unknown_items)
+            add_answer(answer);
+        for (const BookRead& read : seen_.book_reads)
+            answers_.push_back({read.call, read.returned,
+                                [&read](const BookSet& books) { return explains(books, read); },
+                                [&read] { return text_of_read(read); }, true});
+        return check_answers(journal.known);
+    }
+
+private:
+    /// The books after a decision.
+    struct Step {
+        std::uint64_t number = 0;     ///< of its last entry
+        verify::Instant earliest = 0; ///< no answer can show it before this time
+        BookSet books;
+    };
+    /// An answer that must fit the books of one step.
+    struct Answer {
+        verify::Instant call = 0, returned = 0;
+        std::function<bool(const BookSet&)> fits;
+        std::function<std::string()> describe;
+        bool is_read = false;
+    };
+
+    void replay(const Decision& decision) {
+        Step step = steps_.empty() ? Step{} : steps_.back();
+        for (const shop::Entry& entry : decision.entries)
+            replay_entry(entry, step.books);
+        const shop::Entry& last = decision.entries.back();
+        step.number = number(last.number);
+        if (decision.change != nullptr) {
+            step.earliest = std::max(step.earliest, decision.change->call);
+            check_change(*decision.change, last, step.books);
+        }
+        if (last.type == shop::entry_type::shop_restored) first_ = step.number;
+        // All books are opened at once, because they are few.
+        if (last.type == shop::entry_type::stock_opened && !steps_.empty()) steps_.pop_back();
+        steps_.push_back(std::move(step));
+    }
+
+    void check_change(const SentChange& change, const shop::Entry& entry, const BookSet& after) {
+        made_.insert(&change);
+        const Prediction prediction = predict(steps_.back().books, change);
+        const json::value* reason = change.body.if_contains("reason");
+        if (prediction.status >= 400 || !same_books(prediction.books, after) ||
+            (reason != nullptr && *reason != json::value(entry.reason)))
+            throw sim::Failure("an entry differs from " + text_of_change(change) + ": " +
+                               record::to_json(entry));
+        // A shop with a gap may have made the change twice.
+        if (!change.returned || seen_.may_have_gap() || seen_.may_be_lost(change.last_call)) return;
+        if (!explains(prediction, change))
+            throw sim::Failure("an answer differs from its entry: " + text_of_change(change) + ": " +
+                               record::to_json(entry));
+    }
+
+    void add_answer(const SentChange& change) {
+        if (!change.returned) return;
+        const auto describe = [&change] { return text_of_change(change); };
+        if (!made_.contains(&change)) { // then it was refused, or had nothing to change
+            const auto fits = [&change](const BookSet& books) {
+                const Prediction prediction = predict(books, change);
+                return explains(prediction, change) && same_books(prediction.books, books);
+            };
+            answers_.push_back({change.call, *change.returned, fits, describe});
+        }
+        if (change.status >= 400 || !change.answer.contains("id")) return;
+        // The frontend reads the description after the change, so it may be that of a later one.
+        const auto fits = [&change](const BookSet& books) {
+            const json::object* book = find_book(books, change.answer.at("id").to_number<std::uint64_t>());
+            return book != nullptr && has_description_of(change.answer, *book);
+        };
+        answers_.push_back({change.call, *change.returned, fits, describe});
+    }
+
+    void add_answer(const UnknownItemAnswer& answer) {
+        const auto fits = [&answer](const BookSet& books) {
+            return std::ranges::any_of(answer.lines, [&](const shop::Line& line) {
+                const json::object* book = find_book(books, number(line.item));
+                return book == nullptr || book->contains("listed");
+            });
+        };
+        answers_.push_back({answer.call, answer.returned, fits,
+                            [] { return std::string("a purchase that was refused as an unknown item"); }});
+    }
+
+    /// Gives each answer the earliest step that fits. That leaves the most steps for the later answers.
+    std::uint64_t check_answers(const std::vector<KnownEntry>& known) {
+        std::ranges::stable_sort(answers_, {}, &Answer::returned);
+        std::vector<KnownEntry> shown{{0, 0}};
+        std::uint64_t reads = 0;
+        for (const Answer& answer : answers_) {
+            const std::uint64_t least =
+                std::max(known_before(known, answer.call), known_before(shown, answer.call));
+            if (least < first_ || answer.call <= leases_expired_) continue;
+            auto step = std::ranges::lower_bound(steps_, least, {}, &Step::number);
+            const auto may_show = [&] { return step != steps_.end() && step->earliest <= answer.returned; };
+            while (may_show() && !answer.fits(step->books))
+                ++step;
+            if (!may_show())
+                throw sim::Failure("a stale or wrong answer: the books from entry " + std::to_string(least) +
+                                   " on do not explain " + answer.describe() + ", called at " +
+                                   std::to_string(answer.call));
+            shown.push_back({answer.returned, std::max(shown.back().number, step->number)});
+            reads += answer.is_read ? 1 : 0;
+        }
+        return reads;
+    }
+
+    const Observations& seen_;
+    verify::Instant leases_expired_ = 0;
+    std::uint64_t first_ = 1; ///< from this entry on, the journal lacks no decision
+    std::vector<Step> steps_;
+    std::set<const SentChange*> made_;
+    std::vector<Answer> answers_;
+};
+
+} // namespace
+
+std::uint64_t check_books(const CheckedJournal& journal, const Observations& seen,
+                          const cluster::Timings& timings) {
+    return BookChecker(seen, timings).run(journal);
+}
+
+void complete_history(const CheckedJournal& journal, Observations& seen) {
+    for (const auto& [entries, change] : journal.decisions) {
+        if (change == nullptr || change->in_history) continue;
+        const auto add = [&seen, change = change](decltype(verify::Operation::what) what) {
+            seen.history.push_back({0, change->call, change->returned, std::move(what)});
+        };
+        constexpr auto done = verify::Update::Outcome::done;
+        for (const shop::Entry& entry : entries) {
+            if (entry.book && entry.type == shop::entry_type::book_added) {
+                add(verify::Add{number(entry.book->id),
+                                {entry.book->stock, entry.book->cost},
+                                verify::Add::Outcome::done});
+            } else if (entry.book) {
+                const std::int64_t delta = entry.stock.empty() ? 0 : entry.stock.front().delta;
+                add(verify::Update{number(entry.book->id), delta, entry.book->cost, done,
+                                   verify::BookState{entry.book->stock, entry.book->cost}});
+            } else {
+                for (const auto& [item, delta] : entry.stock)
+                    add(verify::Update{number(item), delta, std::nullopt, done});
+            }
+        }
+    }
+}
+
+} // namespace bookstore::shopsim

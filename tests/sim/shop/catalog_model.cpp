@@ -1,0 +1,279 @@
+#include "sim/shop/catalog_model.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <functional>
+
+#include <boost/json/value.hpp>
+
+namespace bookstore::shopsim {
+namespace {
+
+namespace json = boost::json;
+using Ids = std::vector<std::uint64_t>;
+
+std::string_view text_in(const json::object& object, std::string_view name) {
+    const json::value* value = object.if_contains(name);
+    return value == nullptr ? std::string_view() : std::string_view(value->as_string());
+}
+
+std::int64_t number_in(const json::object& object, std::string_view name) {
+    return object.at(name).to_number<std::int64_t>();
+}
+
+std::uint64_t id_in(const json::object& object, std::string_view name = "id") {
+    return object.at(name).to_number<std::uint64_t>();
+}
+
+bool is_listed(const json::object& book) {
+    return !book.contains("listed");
+}
+
+Ids ids_where(const BookSet& books, const std::function<bool(const json::object&)>& wanted) {
+    Ids ids;
+    for (std::uint64_t id = 0; id < books.size(); ++id)
+        if (books[id] && wanted(*books[id])) ids.push_back(id);
+    return ids;
+}
+
+// ---- Answers ----
+
+/// The original routes show the members up to `version` only.
+enum class Members : std::uint8_t { original, all };
+
+/// Ignores the version and the description.
+bool shows_book(const json::object& shown, const json::object& book, Members members) {
+    const auto is_original = [](std::string_view name) {
+        return name == "id" || name == "title" || name == "topic" || name == "cost" || name == "stock";
+    };
+    std::size_t count = shown.count("version") + shown.count("description");
+    for (const auto& [name, value] : book) {
+        if (name == "description" || (members == Members::original && !is_original(name))) continue;
+        const json::value* other = shown.if_contains(name);
+        if (other == nullptr || *other != value) return false;
+        ++count;
+    }
+    return count == shown.size();
+}
+
+/// In any order, and without descriptions.
+bool shows_books(const json::object& answer, const BookSet& books, Ids ids, Members members) {
+    const json::array& list = answer.at("books").as_array();
+    if (list.size() != ids.size()) return false;
+    return std::ranges::all_of(list, [&](const json::value& value) {
+        const json::object& shown = value.as_object();
+        return std::erase(ids, id_in(shown)) == 1 && !shown.contains("description") &&
+               shows_book(shown, *books[id_in(shown)], members);
+    });
+}
+
+// ---- Reads ----
+
+/// A word of `text` begins with `word`.
+bool has_word(std::string_view text, std::string_view word) {
+    const auto same = [](unsigned char a, unsigned char b) { return std::tolower(a) == std::tolower(b); };
+    for (std::size_t i = 0; i < text.size(); ++i)
+        if ((i == 0 || text[i - 1] == ' ') && std::ranges::equal(text.substr(i, word.size()), word, same))
+            return true;
+    return false;
+}
+
+bool is_found_by(const json::object& book, std::string_view word) {
+    if (has_word(text_in(book, "title"), word) || text_in(book, "isbn") == word) return true;
+    return book.contains("authors") &&
+           std::ranges::any_of(book.at("authors").as_array(),
+                               [&](const auto& name) { return has_word(name.as_string(), word); });
+}
+
+bool is_in_list(const json::object& book, const std::map<std::string, std::string>& query) {
+    if (is_listed(book) == query.contains("listed")) return false;
+    return std::ranges::all_of(query, [&](const auto& parameter) {
+        const auto& [name, value] = parameter;
+        if (name == "topic") return text_in(book, "topic") == value;
+        if (name == "q") return is_found_by(book, value);
+        if (name == "after") return id_in(book) > std::stoull(value);
+        if (name == "in_stock") return number_in(book, "stock") > 0;
+        if (name == "stock_max") return number_in(book, "stock") <= std::stoll(value);
+        return true;
+    });
+}
+
+Ids selected_by(const std::map<std::string, std::string>& query, const BookSet& books) {
+    if (query.contains("isbn"))
+        return ids_where(books, [&](const auto& book) { return text_in(book, "isbn") == query.at("isbn"); });
+    if (query.contains("ids")) {
+        const std::string list = "," + query.at("ids") + ",";
+        return ids_where(books, [&](const auto& book) {
+            return list.find("," + std::to_string(id_in(book)) + ",") != std::string::npos;
+        });
+    }
+    Ids ids = ids_where(books, [&](const auto& book) { return is_in_list(book, query); });
+    if (query.contains("limit"))
+        ids.resize(std::min<std::size_t>(ids.size(), std::stoull(query.at("limit"))));
+    return ids;
+}
+
+bool shows_topics(const json::object& answer, const BookSet& books) {
+    std::set<std::string_view> topics;
+    for (const std::uint64_t id : ids_where(books, is_listed))
+        topics.insert(text_in(*books[id], "topic"));
+    return answer.at("topics").as_array() == json::array(topics.begin(), topics.end());
+}
+
+// ---- Changes ----
+
+/// Null, and `"listed": true`, remove a member.
+void merge_into(json::object& book, const json::object& patch) {
+    for (const auto& [name, value] : patch) {
+        if (name == "delta")
+            book["stock"] = number_in(book, "stock") + number_in(patch, "delta");
+        else if (value.is_null() || value == json::value(true))
+            book.erase(name);
+        else
+            book[name] = value;
+    }
+}
+
+/// The books with the ISBN and the variant of `wanted`.
+Ids same_edition(const BookSet& books, const json::object& wanted) {
+    return ids_where(books, [&](const json::object& book) {
+        return book.contains("isbn") && text_in(book, "isbn") == text_in(wanted, "isbn") &&
+               text_in(book, "variant") == text_in(wanted, "variant");
+    });
+}
+
+Prediction predict_put(const BookSet& books, json::object book, int status) {
+    const std::uint64_t id = id_in(book);
+    Ids others = same_edition(books, book);
+    std::erase(others, id);
+    if (!others.empty() || number_in(book, "stock") < 0) return {409, books};
+    Prediction prediction{status, books, {id}};
+    put_book(prediction.books, std::move(book));
+    return prediction;
+}
+
+Prediction predict_edit(const BookSet& books, const SentChange& change) {
+    const json::object* old = find_book(books, change.item);
+    if (old == nullptr) return {404, books};
+    json::object book = *old;
+    merge_into(book, change.body);
+    return predict_put(books, std::move(book), 200);
+}
+
+Prediction predict_add(const BookSet& books, json::object book) {
+    book["id"] = books.size();
+    return predict_put(books, std::move(book), 201);
+}
+
+Ids named_by(const json::object& line, const BookSet& books) {
+    if (line.contains("item"))
+        return ids_where(books, [&](const auto& book) { return id_in(book) == id_in(line, "item"); });
+    if (Ids exact = same_edition(books, line); !exact.empty() || line.contains("variant")) return exact;
+    return ids_where(books, [&](const auto& book) { return text_in(book, "isbn") == text_in(line, "isbn"); });
+}
+
+Prediction predict_stock(const BookSet& books, const json::object& body) {
+    Prediction prediction{200, books};
+    bool is_short = false;
+    for (const json::value& value : body.at("changes").as_array()) {
+        const json::object& line = value.as_object();
+        const Ids named = named_by(line, books);
+        if (named.size() != 1) return {named.empty() ? 404 : 409, books};
+        json::object book = *prediction.books[named.front()];
+        book["stock"] = line.contains("counted") ? number_in(line, "counted")
+                                                 : number_in(book, "stock") + number_in(line, "delta");
+        is_short = is_short || number_in(book, "stock") < 0;
+        put_book(prediction.books, std::move(book));
+        if (std::ranges::count(prediction.items, named.front()) == 0)
+            prediction.items.push_back(named.front());
+    }
+    return is_short ? Prediction{409, books} : prediction;
+}
+
+Ids recognised_by(const json::object& row, const BookSet& books) {
+    if (row.contains("id")) return {id_in(row)};
+    if (row.contains("isbn")) return same_edition(books, row);
+    return ids_where(books, [&](const json::object& book) {
+        return book.at("title") == row.at("title") && book.contains("authors") &&
+               book.at("authors") == row.at("authors") && !book.contains("variant");
+    });
+}
+
+Prediction predict_import(const BookSet& books, const json::object& body) {
+    Prediction prediction{200, books};
+    for (const json::value& value : body.at("books").as_array()) {
+        json::object row = value.as_object();
+        const Ids known = recognised_by(row, prediction.books);
+        const bool is_new = known.empty();
+        json::object book = is_new ? body.at("defaults").as_object() : *prediction.books[known.front()];
+        if (is_new) merge_into(book, {{"id", prediction.books.size()}, {"stock", 0}});
+        if (!is_new && !body.at("update_stock").as_bool()) row.erase("stock");
+        merge_into(book, row);
+        prediction.items.push_back(id_in(book));
+        prediction.results.emplace_back(is_new                                   ? "added"
+                                        : book == *prediction.books[id_in(book)] ? "same"
+                                        : body.at("update").as_bool()            ? "updated"
+                                                                                 : "differs");
+        if (prediction.results.back() != "differs") put_book(prediction.books, std::move(book));
+    }
+    return prediction;
+}
+
+} // namespace
+
+const json::object* find_book(const BookSet& books, std::uint64_t id) {
+    return id < books.size() ? books[id].get() : nullptr;
+}
+
+void put_book(BookSet& books, json::object book) {
+    const std::uint64_t id = id_in(book);
+    books.resize(std::max<std::size_t>(books.size(), id + 1));
+    books[id] = std::make_shared<const json::object>(std::move(book));
+}
+
+bool has_description_of(const json::object& shown, const json::object& book) {
+    if (book.contains("description") && book.at("description").is_null()) return true;
+    return text_in(shown, "description") == text_in(book, "description");
+}
+
+bool explains(const BookSet& books, const BookRead& read) {
+    constexpr std::string_view one_book = "/v1/books/";
+    if (read.path == "/lookup" || read.path.starts_with(one_book)) {
+        const bool original = read.path == "/lookup";
+        const std::uint64_t id =
+            std::stoull(original ? read.query.at("item") : read.path.substr(one_book.size()));
+        const json::object* book = find_book(books, id);
+        if (book == nullptr || !read.answer) return book == nullptr && !read.answer;
+        if (original) return shows_books(*read.answer, books, {id}, Members::original);
+        return shows_book(*read.answer, *book, Members::all) && has_description_of(*read.answer, *book);
+    }
+    if (!read.answer) return false;
+    if (read.path == "/v1/topics") return shows_topics(*read.answer, books);
+    return shows_books(*read.answer, books, selected_by(read.query, books),
+                       read.path == "/search" ? Members::original : Members::all);
+}
+
+Prediction predict(const BookSet& books, const SentChange& change) {
+    using enum SentChange::Kind;
+    if (change.kind == edit) return predict_edit(books, change);
+    if (change.kind == add) return predict_add(books, change.body);
+    return change.kind == stock ? predict_stock(books, change.body) : predict_import(books, change.body);
+}
+
+bool explains(const Prediction& prediction, const SentChange& change) {
+    using enum SentChange::Kind;
+    if (change.status != prediction.status || change.status >= 400) return change.status == prediction.status;
+    if (change.kind == stock)
+        return shows_books(change.answer, prediction.books, prediction.items, Members::all);
+    if (change.kind != import)
+        return shows_book(change.answer, *prediction.books[prediction.items.front()], Members::all);
+    Ids items;
+    std::vector<std::string> results;
+    for (const json::value& row : change.answer.at("results").as_array()) {
+        items.push_back(row.as_object().contains("item") ? id_in(row.as_object(), "item") : 0);
+        results.emplace_back(text_in(row.as_object(), "result"));
+    }
+    return items == prediction.items && results == prediction.results;
+}
+
+} // namespace bookstore::shopsim

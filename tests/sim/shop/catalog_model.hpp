@@ -1,0 +1,39 @@
+#pragma once
+
+/// \file
+/// The answers that the HTTP interface promises for a given set of books. It shares no code with the shop,
+/// and covers only the requests of the simulated clients.
+
+#include <memory>
+#include <vector>
+
+#include "sim/shop/observations.hpp"
+
+namespace bookstore::shopsim {
+
+/// The books by id, as JSON without `version`; null where there is none. A `description` of null is not
+/// known, and matches any.
+using BookSet = std::vector<std::shared_ptr<const boost::json::object>>;
+
+const boost::json::object* find_book(const BookSet& books, std::uint64_t id);
+void put_book(BookSet& books, boost::json::object book);
+
+/// Whether `shown` has the description of `book`, or both have none.
+bool has_description_of(const boost::json::object& shown, const boost::json::object& book);
+
+/// Whether the answer has exactly the books or topics that the request selects, with all their members.
+bool explains(const BookSet& books, const BookRead& read);
+
+/// The outcome of a change.
+struct Prediction {
+    int status = 200;
+    BookSet books = {};                    ///< afterwards
+    std::vector<std::uint64_t> items = {}; ///< of the answer
+    std::vector<std::string> results = {}; ///< of an import, for each item
+};
+Prediction predict(const BookSet& books, const SentChange& change);
+
+/// Whether the change got the predicted answer, apart from a description.
+bool explains(const Prediction& prediction, const SentChange& change);
+
+} // namespace bookstore::shopsim

@@ -1,0 +1,203 @@
+// The requests of the staff: changes to books, corrections, stock changes and imports.
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "sim/shop/client.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+namespace json = boost::json;
+using boost::asio::awaitable;
+using sim::one_in;
+
+http::Request request_for(const SentChange& change) {
+    using enum SentChange::Kind;
+    const std::string path = change.kind == edit    ? "/v1/books/" + std::to_string(change.item)
+                             : change.kind == add   ? "/v1/books"
+                             : change.kind == stock ? "/v1/stock-changes"
+                                                    : "/v1/book-batches";
+    auto request = make_request(change.kind == edit ? http::Verb::patch : http::Verb::post, path, {},
+                                json::serialize(change.body));
+    request.headers.emplace_back("Idempotency-Key", change.key);
+    return request;
+}
+
+} // namespace
+
+awaitable<void> Client::update_book() {
+    auto& random = context_.random;
+    verify::Update update;
+    update.item = random_item();
+    if (!one_in(random, 4)) update.delta = random_number(-2, 4);
+    if (!update.delta || one_in(random, 3)) update.cost = random_number(1, 500);
+    SentChange change{.item = update.item, .in_history = true, .key = new_change_key()};
+    if (update.delta) change.body["delta"] = *update.delta;
+    if (update.cost) change.body["cost"] = *update.cost;
+    const auto books = co_await send_change(change);
+    using enum verify::Update::Outcome;
+    if (change.returned)
+        update.outcome = change.status == 200 ? done : change.status == 409 ? refused : unknown_item;
+    if (update.outcome == done) update.after = books.at(0).read.shown;
+    record(change.call, change.returned.has_value(), update);
+}
+
+awaitable<void> Client::add_book() {
+    auto& random = context_.random;
+    verify::Add add;
+    add.shown = {random_number(0, 3), random_number(1, 300)};
+    const std::string title = "Novel " + std::to_string(++keys_);
+    const std::string topic =
+        one_in(random, 3) ? title + " by " + std::to_string(number_) : random_of(topic_pool);
+    SentChange change{.kind = SentChange::Kind::add, .in_history = true, .key = new_change_key()};
+    change.body = {{"title", title}, {"topic", topic}, {"cost", add.shown.cost}, {"stock", add.shown.stock}};
+    if (one_in(random, 4)) {
+        change.body["description"] = new_description();
+        change.body["isbn"] = random_of(isbn_pool);
+        change.body["variant"] = "used";
+    }
+    const auto books = co_await send_change(change);
+    if (change.status == 409) co_return; // the ISBN is taken
+    if (change.returned) {
+        add.item = books.at(0).read.item;
+        add.outcome = verify::Add::Outcome::done;
+        context_.seen.topics[add.item] = topic;
+    }
+    record(change.call, change.returned.has_value(), add);
+}
+
+/// Only the journal tells the history the effect of a stock change or an import, so these wait for its start.
+awaitable<void> Client::random_correction() {
+    const std::string key = new_change_key();
+    const auto kind = context_.seen.journal_started ? context_.random.below(10) : 0;
+    SentChange change = kind < 6 ? random_edit() : kind < 9 ? random_stock_change() : random_import(key);
+    change.key = key;
+    return correct(std::move(change));
+}
+
+SentChange Client::random_edit() {
+    auto& random = context_.random;
+    SentChange change{.item = random_item()};
+    json::object& body = change.body;
+    const auto or_null = [&](json::value value) { return one_in(random, 4) ? nullptr : std::move(value); };
+    const auto kind = random.below(12);
+    if (kind < 2) {
+        body["title"] = random_of(title_pool) + (" " + std::to_string(change.item));
+    } else if (kind < 4) {
+        body["topic"] = random_of(topic_pool);
+    } else if (kind < 5) {
+        body["authors"] = or_null(json::array(1, random_of(author_pool)));
+    } else if (kind < 8) {
+        body["isbn"] = or_null(random_of(isbn_pool));
+        if (one_in(random, 4)) body["variant"] = or_null("signed");
+    } else if (kind < 10) {
+        body["listed"] = !one_in(random, 3);
+    }
+    if (!body.empty()) context_.seen.corrected.insert(change.item);
+    if (body.empty() || one_in(random, 5)) body["description"] = or_null(json::value(new_description()));
+    if (context_.seen.journal_started && one_in(random, 4))
+        body[sim::pick(random, {"stock", "delta", "cost"})] = random_number(1, 6);
+    return change;
+}
+
+/// May name a book twice.
+SentChange Client::random_stock_change() {
+    auto& random = context_.random;
+    json::array changes;
+    while (changes.empty() || one_in(random, 4)) {
+        json::object line;
+        if (one_in(random, 3)) {
+            line["item"] = random_item();
+        } else {
+            line["isbn"] = random_of(isbn_pool);
+            if (one_in(random, 8)) line["variant"] = "signed";
+        }
+        if (one_in(random, 3))
+            line["counted"] = random_number(0, 6);
+        else
+            line["delta"] = random_number(-2, 4);
+        changes.push_back(std::move(line));
+    }
+    SentChange change{.kind = SentChange::Kind::stock};
+    change.body = {{"reason", "delivery " + std::to_string(keys_)}, {"changes", std::move(changes)}};
+    return change;
+}
+
+/// Rows name their books by id, ISBN, or title and authors. Each has the key as its publisher, by which the
+/// checker finds its entry.
+SentChange Client::random_import(const std::string& key) {
+    auto& random = context_.random;
+    json::array rows;
+    for (int kind = 0; kind < 3; ++kind) {
+        if (one_in(random, 2) && (kind < 2 || !rows.empty())) continue;
+        json::object row{{"publisher", key}, {"cost", random_number(1, 300)}};
+        if (kind == 0) {
+            row["id"] = random_number(1, 3);
+        } else if (kind == 1) {
+            row["isbn"] = random_of(isbn_pool);
+            row["title"] = random_of(title_pool) + (" " + key);
+        } else {
+            row["title"] = "Volume " + std::to_string(random.below(3));
+            row["authors"] = json::array(1, random_of(author_pool));
+        }
+        if (one_in(random, 2)) row["stock"] = random_number(0, 6);
+        if (one_in(random, 3)) row["description"] = new_description();
+        rows.push_back(std::move(row));
+    }
+    const bool update = !one_in(random, 3);
+    SentChange change{.kind = SentChange::Kind::import};
+    change.body["books"] = std::move(rows);
+    change.body["defaults"].emplace_object()["topic"] = random_of(topic_pool);
+    change.body["update"] = update;
+    change.body["update_stock"] = update && one_in(random, 2);
+    return change;
+}
+
+std::string Client::new_description() {
+    return "Text " + std::to_string(++keys_) + "\nof client " + std::to_string(number_);
+}
+
+awaitable<void> Client::correct(SentChange change) {
+    co_await send_change(change);
+    Observations& seen = context_.seen;
+    if (!change.returned) {
+        ++seen.unknown;
+        co_return;
+    }
+    if (!seen.catalog_upgraded)
+        context_.fail("the change " + change.key + " was decided before the catalog was upgraded");
+    if (change.status == 200) ++seen.corrections;
+}
+
+awaitable<std::vector<Client::ShownBook>> Client::send_change(SentChange& change) {
+    std::vector<ShownBook> books;
+    change.call = now();
+    for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
+        change.last_call = now();
+        auto sent = request_for(change);
+        const auto response = co_await request(random_frontend(), std::move(sent));
+        if (!response || response->status == 503) {
+            co_await pause(retry_pause);
+            continue;
+        }
+        change.returned = now();
+        change.status = response->status;
+        change.answer = json::parse(response->body).as_object();
+        const int success = change.kind == SentChange::Kind::add ? 201 : 200;
+        if (change.status != success && change.status != 404 && change.status != 409)
+            context_.fail("status " + std::to_string(change.status) + " for the change " + change.key + ": " +
+                          response->body);
+        if (change.status == success && change.kind != SentChange::Kind::import)
+            books = parse_books(*response, change.answer);
+        break;
+    }
+    context_.seen.changes.push_back(change);
+    co_return books;
+}
+
+std::string Client::new_change_key() {
+    return "change" + std::to_string(number_) + "-" + std::to_string(++keys_);
+}
+
+} // namespace bookstore::shopsim
