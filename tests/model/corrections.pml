@@ -81,18 +81,17 @@ inline choose_tags() {
        last_placing = commit + 1
   :: write == PRICE -> tag_book(); tag_new = behind
   :: write == STOCK ->
-       if
-#ifdef BUG_BEHIND
-       :: owner[applied] == NOBODY -> tag_all = true
-#else
-       :: owner[applied] == NOBODY || behind -> tag_all = true
+#ifndef BUG_BEHIND
+       tag_all = behind;
 #endif
-       :: else ->
 #ifndef BUG_ISBN
-            if :: owner[applied] == THIS -> tag_book() :: else -> tag_other = true fi;
+       if
+       :: owner[applied] == THIS -> tag_book()
+       :: owner[applied] == OTHER -> tag_other = true
+       :: else /* it will be refused */
+       fi;
 #endif
-            tag_new = behind
-       fi
+       tag_new = behind
   fi
 }
 

@@ -135,22 +135,14 @@ private:
     }
 
     void add_answer(const SentChange& change) {
-        if (!change.returned) return;
-        const auto describe = [&change] { return text_of_change(change); };
-        if (!made_.contains(&change)) { // then it was refused, or had nothing to change
-            const auto fits = [&change](const BookSet& books) {
-                const Prediction prediction = predict(books, change);
-                return explains(prediction, change) && same_books(prediction.books, books);
-            };
-            answers_.push_back({change.call, *change.returned, fits, describe});
-        }
-        if (change.status >= 400 || !change.answer.contains("id")) return;
-        // The frontend reads the description after the change, so it may be that of a later one.
+        if (!change.returned || made_.contains(&change)) return;
+        // It has no entry, so it was refused or had nothing to change.
         const auto fits = [&change](const BookSet& books) {
-            const json::object* book = find_book(books, change.answer.at("id").to_number<std::uint64_t>());
-            return book != nullptr && has_description_of(change.answer, *book);
+            const Prediction prediction = predict(books, change);
+            return explains(prediction, change) && same_books(prediction.books, books);
         };
-        answers_.push_back({change.call, *change.returned, fits, describe});
+        answers_.push_back(
+            {change.call, *change.returned, fits, [&change] { return text_of_change(change); }});
     }
 
     void add_answer(const UnknownItemAnswer& answer) {

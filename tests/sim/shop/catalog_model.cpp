@@ -56,6 +56,12 @@ bool shows_book(const json::object& shown, const json::object& book, Members mem
     return count == shown.size();
 }
 
+/// Whether `shown` has the description of `book`, or both have none.
+bool has_description_of(const json::object& shown, const json::object& book) {
+    if (book.contains("description") && book.at("description").is_null()) return true;
+    return text_in(shown, "description") == text_in(book, "description");
+}
+
 /// In any order, and without descriptions.
 bool shows_books(const json::object& answer, const BookSet& books, Ids ids, Members members) {
     const json::array& list = answer.at("books").as_array();
@@ -174,7 +180,6 @@ Ids named_by(const json::object& line, const BookSet& books) {
 
 Prediction predict_stock(const BookSet& books, const json::object& body) {
     Prediction prediction{200, books};
-    bool is_short = false;
     for (const json::value& value : body.at("changes").as_array()) {
         const json::object& line = value.as_object();
         const Ids named = named_by(line, books);
@@ -182,12 +187,12 @@ Prediction predict_stock(const BookSet& books, const json::object& body) {
         json::object book = *prediction.books[named.front()];
         book["stock"] = line.contains("counted") ? number_in(line, "counted")
                                                  : number_in(book, "stock") + number_in(line, "delta");
-        is_short = is_short || number_in(book, "stock") < 0;
         put_book(prediction.books, std::move(book));
         if (std::ranges::count(prediction.items, named.front()) == 0)
             prediction.items.push_back(named.front());
     }
-    return is_short ? Prediction{409, books} : prediction;
+    const auto is_short = [](const json::object& book) { return number_in(book, "stock") < 0; };
+    return ids_where(prediction.books, is_short).empty() ? prediction : Prediction{409, books};
 }
 
 Ids recognised_by(const json::object& row, const BookSet& books) {
@@ -195,7 +200,7 @@ Ids recognised_by(const json::object& row, const BookSet& books) {
     if (row.contains("isbn")) return same_edition(books, row);
     return ids_where(books, [&](const json::object& book) {
         return book.at("title") == row.at("title") && book.contains("authors") &&
-               book.at("authors") == row.at("authors") && !book.contains("variant");
+               book.at("authors") == row.at("authors");
     });
 }
 
@@ -231,11 +236,6 @@ void put_book(BookSet& books, json::object book) {
     books[id] = std::make_shared<const json::object>(std::move(book));
 }
 
-bool has_description_of(const json::object& shown, const json::object& book) {
-    if (book.contains("description") && book.at("description").is_null()) return true;
-    return text_in(shown, "description") == text_in(book, "description");
-}
-
 bool explains(const BookSet& books, const BookRead& read) {
     constexpr std::string_view one_book = "/v1/books/";
     if (read.path == "/lookup" || read.path.starts_with(one_book)) {
@@ -265,8 +265,13 @@ bool explains(const Prediction& prediction, const SentChange& change) {
     if (change.status != prediction.status || change.status >= 400) return change.status == prediction.status;
     if (change.kind == stock)
         return shows_books(change.answer, prediction.books, prediction.items, Members::all);
-    if (change.kind != import)
-        return shows_book(change.answer, *prediction.books[prediction.items.front()], Members::all);
+    if (change.kind != import) {
+        const json::object& book = *prediction.books[prediction.items.front()];
+        // The frontend reads a description that the request does not have, and leaves it out if that fails.
+        const bool left_out = !change.answer.contains("description") && !change.body.contains("description");
+        return shows_book(change.answer, book, Members::all) &&
+               (left_out || has_description_of(change.answer, book));
+    }
     Ids items;
     std::vector<std::string> results;
     for (const json::value& row : change.answer.at("results").as_array()) {

@@ -18,9 +18,6 @@ using BookSet = std::vector<std::shared_ptr<const boost::json::object>>;
 const boost::json::object* find_book(const BookSet& books, std::uint64_t id);
 void put_book(BookSet& books, boost::json::object book);
 
-/// Whether `shown` has the description of `book`, or both have none.
-bool has_description_of(const boost::json::object& shown, const boost::json::object& book);
-
 /// Whether the answer has exactly the books or topics that the request selects, with all their members.
 bool explains(const BookSet& books, const BookRead& read);
 
@@ -33,7 +30,7 @@ struct Prediction {
 };
 Prediction predict(const BookSet& books, const SentChange& change);
 
-/// Whether the change got the predicted answer, apart from a description.
+/// Whether the change got the predicted answer.
 bool explains(const Prediction& prediction, const SentChange& change);
 
 } // namespace bookstore::shopsim

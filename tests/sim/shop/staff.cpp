@@ -82,6 +82,8 @@ SentChange Client::random_edit() {
     json::object& body = change.body;
     const auto or_null = [&](json::value value) { return one_in(random, 4) ? nullptr : std::move(value); };
     const auto kind = random.below(12);
+    // Imported books keep their authors and ISBN, so that no row of an import is ambiguous.
+    if (kind >= 4 && kind < 8) change.item = 1 + change.item % 5;
     if (kind < 2) {
         body["title"] = random_of(title_pool) + (" " + std::to_string(change.item));
     } else if (kind < 4) {
