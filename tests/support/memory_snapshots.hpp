@@ -19,28 +19,35 @@
 
 namespace bookstore::test {
 
-/// A snapshot in memory: index, term and digest, then the rows.
+/// A snapshot in memory: index, term and digest, then the rows. A row may lack the columns of later feature
+/// levels, so the number of its values precedes it.
 inline std::string encode_snapshot(const StateContent& content) {
     base::ByteWriter out;
     out.u64(content.position.index);
     out.u64(content.position.term);
     out.u64(content.digest);
-    for (const auto& [key, row] : content.rows)
+    for (const auto& [key, row] : content.rows) {
+        out.u8(static_cast<std::uint8_t>(row.size()));
         write_row(out, key.first, row);
+    }
     return out.take();
 }
 
 /// `bytes` match their checksum.
 inline StateContent decode_snapshot(std::string_view bytes, std::span<const base::Table> tables) {
-    constexpr std::size_t head_bytes = 3 * sizeof(std::uint64_t);
     StateContent content;
-    base::ByteReader head(bytes.substr(0, head_bytes));
-    content.position.index = head.u64();
-    content.position.term = head.u64();
-    content.digest = head.u64();
-    INVARIANT(read_rows(bytes.substr(head_bytes), tables, [&](std::uint8_t table, const base::Row& row) {
+    base::ByteReader in(bytes);
+    content.position.index = in.u64();
+    content.position.term = in.u64();
+    content.digest = in.u64();
+    while (in.remaining() > 0 && !in.failed()) {
+        const std::size_t count = in.u8();
+        const std::uint8_t table = in.u8();
+        INVARIANT(table < tables.size() && count <= tables[table].columns.size());
+        const base::Row row = read_values(in, tables[table].columns.first(count));
         content.rows.emplace(std::pair{table, row.at(0)}, row);
-    }));
+    }
+    INVARIANT(in.complete());
     return content;
 }
 

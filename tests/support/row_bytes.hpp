@@ -23,6 +23,17 @@ inline void write_row(base::ByteWriter& out, std::uint8_t table, const base::Row
     }
 }
 
+inline base::Row read_values(base::ByteReader& in, std::span<const base::Column> columns) {
+    base::Row row;
+    for (const base::Column& column : columns) {
+        if (column.type == base::ColumnType::integer)
+            row.emplace_back(in.zigzag());
+        else
+            row.emplace_back(std::string(in.string()));
+    }
+    return row;
+}
+
 /// False when `bytes` are not what write_row() wrote; some rows may have been visited.
 inline bool read_rows(std::string_view bytes, std::span<const base::Table> tables,
                       const std::function<void(std::uint8_t table, const base::Row& row)>& visit) {
@@ -30,13 +41,7 @@ inline bool read_rows(std::string_view bytes, std::span<const base::Table> table
     while (in.remaining() > 0) {
         const std::uint8_t table = in.u8();
         if (table >= tables.size()) return false;
-        base::Row row;
-        for (const base::Column& column : tables[table].columns) {
-            if (column.type == base::ColumnType::integer)
-                row.emplace_back(in.zigzag());
-            else
-                row.emplace_back(std::string(in.string()));
-        }
+        const base::Row row = read_values(in, tables[table].columns);
         if (in.failed()) return false;
         visit(table, row);
     }
