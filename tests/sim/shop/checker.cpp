@@ -32,6 +32,8 @@ void check_catalog(const shop::CatalogState& catalog, GroupFiles& files) {
         if (key.first == shop::descriptions_table)
             stored[static_cast<shop::ItemId>(std::get<std::int64_t>(row.at(0)))] =
                 shop::description_hash(std::get<std::string>(row.at(1)));
+    std::erase_if(stored,
+                  [](const auto& hash) { return hash.second == 0; }); // the empty row of a removed one
     if (stored != expected) throw sim::Failure("a replica's descriptions are not those of its books");
 }
 

@@ -157,7 +157,7 @@ SentChange Client::random_import(const std::string& key) {
 }
 
 std::string Client::new_description() {
-    return "Text " + std::to_string(++keys_) + "\nof client " + std::to_string(number_);
+    return "Text " + std::to_string(++keys_) + " of client " + std::to_string(number_);
 }
 
 awaitable<void> Client::correct(SentChange change) {
