@@ -53,6 +53,18 @@ TEST_CASE("one refused connection makes it down at once", "[cluster][health]") {
     CHECK(health.view().state == ReplicaState::up); // the refusal is forgotten
 }
 
+TEST_CASE("only a ready replica tells the feature level of its group", "[cluster][health]") {
+    ReplicaHealth health(1, 1);
+    const auto level_after = [&](bool is_ready, std::uint64_t level) {
+        health.answered({.ready = is_ready, .group_feature_level = level}, base::WallTime{1});
+        return health.view().last.group_feature_level;
+    };
+    CHECK(level_after(false, 1) == 0);
+    CHECK(level_after(true, 7) == 7);
+    CHECK(level_after(false, 1) == 7); // restarted
+    CHECK(level_after(true, 5) == 5);  // restored from an older backup
+}
+
 TEST_CASE("up but not ready is resyncing", "[cluster][health]") {
     ReplicaHealth health(1, 1);
     health.answered(behind, base::WallTime{1});
