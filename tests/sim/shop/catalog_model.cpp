@@ -263,8 +263,9 @@ Prediction predict(const BookSet& books, const SentChange& change) {
 bool explains(const Prediction& prediction, const SentChange& change) {
     using enum SentChange::Kind;
     if (change.status != prediction.status || change.status >= 400) return change.status == prediction.status;
-    if (change.kind == stock)
-        return shows_books(change.answer, prediction.books, prediction.items, Members::all);
+    if (change.kind == stock || change.answer.contains("books"))
+        return shows_books(change.answer, prediction.books, prediction.items,
+                           change.kind == stock ? Members::all : Members::original);
     if (change.kind != import) {
         const json::object& book = *prediction.books[prediction.items.front()];
         // The frontend reads a description that the request does not have, and leaves it out if that fails.

@@ -3,6 +3,8 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <bookstore/shop/journal.hpp>
+
 #include "sim/shop/client.hpp"
 
 namespace bookstore::shopsim {
@@ -22,6 +24,23 @@ http::Request request_for(const SentChange& change) {
                                 json::serialize(change.body));
     request.headers.emplace_back("Idempotency-Key", change.key);
     return request;
+}
+
+/// The query of a list that `change` may alter.
+http::Headers list_showing(const SentChange& change) {
+    const json::object* members = &change.body;
+    for (const char* rows : {"changes", "books"})
+        if (change.body.contains(rows)) members = &change.body.at(rows).as_array().front().as_object();
+    for (const auto& [name, value] : *members) {
+        const json::value& first = value.is_array() ? value.as_array().front() : value;
+        if (!first.is_string()) continue;
+        const std::string text(first.as_string());
+        if (name == "isbn") return {{"isbn", text}};
+        if (name == "topic") return {{"topic", text}, {"limit", "1000"}};
+        if (name == "title" || name == "authors")
+            return {{"q", text.substr(0, text.find(' '))}, {"limit", "1000"}};
+    }
+    return {{"limit", "1000"}};
 }
 
 } // namespace
@@ -160,7 +179,12 @@ std::string Client::new_description() {
     return "Text " + std::to_string(++keys_) + " of client " + std::to_string(number_);
 }
 
+/// Often reads a list before and after the change. Random reads seldom find their list in a cache.
 awaitable<void> Client::correct(SentChange change) {
+    const bool looks = one_in(context_.random, 2);
+    const HostId frontend = random_frontend();
+    const auto look = [&] { return read(frontend, "/v1/books", list_showing(change), {}); };
+    if (looks) co_await look();
     co_await send_change(change);
     Observations& seen = context_.seen;
     if (!change.returned) {
@@ -170,6 +194,7 @@ awaitable<void> Client::correct(SentChange change) {
     if (!seen.catalog_upgraded)
         context_.fail("the change " + change.key + " was decided before the catalog was upgraded");
     if (change.status == 200) ++seen.corrections;
+    if (looks) co_await look();
 }
 
 awaitable<std::vector<Client::ShownBook>> Client::send_change(SentChange& change) {
@@ -192,6 +217,12 @@ awaitable<std::vector<Client::ShownBook>> Client::send_change(SentChange& change
                           response->body);
         if (change.status == success && change.kind != SentChange::Kind::import)
             books = parse_books(*response, change.answer);
+        // A frontend that still works below the journal's level changes stock and cost as an earlier release
+        // does, and gets only the original members. Such an answer is recorded like one of /lookup.
+        const auto& upgrade = context_.scenario.upgrade;
+        if (upgrade && upgrade->from_level < shop::journal_level && change.in_history &&
+            change.status == 200 && change.answer.size() == bookstore::record::original_count<shop::Book>)
+            change.answer = json::object{{"books", json::array(1, change.answer)}};
         break;
     }
     context_.seen.changes.push_back(change);
