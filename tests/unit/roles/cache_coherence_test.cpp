@@ -93,7 +93,7 @@ private:
         const auto cost = static_cast<std::int64_t>(last() + 1);
         if (random_.below(8) == 0 && history_.back().size() < 40)
             return AddBook{{ItemId{0}, "T", random_topic(), cost, 1}};
-        if (random_.below(5) == 0) return next_correction();
+        if (random_.below(8) == 0) return next_correction();
         if (random_.below(5) == 0) return ChangeStock{"delivery", {{.isbn = isbn, .delta = 1}}};
         return Update{ItemId{1 + random_.below(history_.back().size())}, std::nullopt, cost};
     }
@@ -226,7 +226,7 @@ TEST_CASE("no read through the cache is stale", "[shop][cache][property]") {
     const auto seed = GENERATE(range<std::uint64_t>(1, 31));
     CAPTURE(seed);
     Shop shop(seed, Mistake::none);
-    CHECK(shop.stale_after(4'000) == 0);
+    CHECK(shop.stale_after(8'000) == 0);
     CHECK(shop.stats().hits > 100);
     CHECK(shop.stats().invalidations > 20);
     CHECK(shop.stats().fills_rejected > 10);
