@@ -202,14 +202,14 @@ std::string plain_words(std::string_view text, Umlauts umlauts) {
     return out;
 }
 
+} // namespace
+
 std::string lower_ascii(std::string_view text) {
     std::string out(text);
     for (char& c : out)
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
     return out;
 }
-
-} // namespace
 
 // ICU's macro converts integers implicitly.
 #pragma GCC diagnostic push

@@ -40,7 +40,7 @@ Edited edited(const StoredBook& stored, const record::Patch<Values>& patch) {
     return edit;
 }
 
-/// `moves`: the change concerns the stock, also if its number stays.
+/// `moves`: the entry gets a delta, which may be 0.
 void publish_edit(Catalog& catalog, const StoredBook& stored, Edited edit, bool moves, Entry entry) {
     entry.type = entry_type::stock_changed;
     if (moves) entry.stock = {{stored.id, edit.book.stock - stored.stock}};
@@ -129,15 +129,12 @@ RowDecision refuse_row(std::string problem, ItemId item = {}) {
     return {{std::string(import_result::refused), item, {}, std::move(problem)}};
 }
 
-RowDecision decide_new(const Catalog& catalog, const ImportBooks& import, const ImportRow& row) {
-    Book book;
-    import.defaults.apply_to(book);
-    row.apply_to(book);
+/// `book` is `row` with the defaults.
+RowDecision decide_new(const Catalog& catalog, const ImportBooks& import, const ImportRow& row, Book book) {
     for (const char* needed : {"title", "topic", "cost"})
         if (!row.has(needed) && !import.defaults.has(needed))
             return refuse_row("the shop does not have this book, and a new one needs a " +
                               std::string(needed == std::string_view("cost") ? "price" : needed));
-    book.id = row.values.id;
     if (book.id == ItemId{} && catalog.inventory.find(row.values.new_id) == nullptr)
         book.id = row.values.new_id;
     if (book.id == ItemId{}) book.id = catalog.inventory.next_free().value_or(ItemId{});
@@ -154,7 +151,10 @@ RowDecision decide_known(const Catalog& catalog, const ImportBooks& import, Impo
     const auto differs = [&](std::string_view name) { return std::ranges::count(edit.changed, name) > 0; };
     // An id from another system must not turn a book into another one.
     const bool both_have_isbns = book.isbn != 0 && !row.values.isbn.empty();
-    if (row.values.id == book.id && differs("title") && (both_have_isbns ? differs("isbn") : !import.update))
+    const bool same_title = row.has("title") && !differs("title");
+    const bool other_book =
+        both_have_isbns ? differs("isbn") && !same_title : differs("title") && !import.update;
+    if (row.values.id == book.id && other_book)
         return refuse_row("the shop has another book with the id " + std::to_string(number(book.id)),
                           book.id);
     ImportResult result{std::string(edit.changed.empty() ? import_result::same : import_result::differs),
@@ -171,8 +171,13 @@ RowDecision decide_known(const Catalog& catalog, const ImportBooks& import, Impo
 }
 
 RowDecision decide_row(const Catalog& catalog, const ImportBooks& import, const ImportRow& row) {
-    const auto books = recognise(catalog.inventory, row.values);
-    if (books.empty()) return decide_new(catalog, import, row);
+    // Defaults help to recognise a book, so that a repetition finds what the first import has added.
+    Book book;
+    import.defaults.apply_to(book);
+    row.apply_to(book);
+    book.id = row.values.id;
+    const auto books = recognise(catalog.inventory, book);
+    if (books.empty()) return decide_new(catalog, import, row, std::move(book));
     if (books.size() == 1) return decide_known(catalog, import, row, *books.front());
     return refuse_row("this may be item " + std::to_string(number(books[0]->id)) + " or item " +
                       std::to_string(number(books[1]->id)) + "; give its id, or its ISBN and variant");

@@ -30,26 +30,41 @@ std::optional<std::string> remembered_form(const Catalog& catalog, const std::st
     return other && is_remembered(*other) && !is_remembered(key) ? std::move(other) : std::nullopt;
 }
 
+/// Gives each of `books`, which differ in their ids, the texts that it had at its version.
+void complete_books(const Catalog& catalog, std::vector<Updated>& books) {
+    std::map<ItemId, Updated*> outdated;
+    std::uint64_t oldest = UINT64_MAX;
+    for (Updated& one : books) {
+        const StoredBook* current = catalog.inventory.find(one.book.id);
+        INVARIANT(current != nullptr);
+        one = {with_numbers_of(current->book(), one.book), current->description_hash};
+        if (one.book.change_number == current->change_number) continue;
+        outdated.emplace(one.book.id, &one);
+        oldest = std::min(oldest, one.book.change_number);
+    }
+    for (const FormerBook& former : catalog.former_books.rows_from(oldest)) {
+        const auto found = outdated.find(former.book.id);
+        if (found == outdated.end() || former.version < found->second->book.change_number) continue;
+        *found->second = {with_numbers_of(former.book, found->second->book), former.description_hash};
+        outdated.erase(found);
+    }
+}
+
 /// A remembered outcome has only the numbers of its books. This adds the rest.
 CatalogOutcome with_books(const Catalog& catalog, CatalogOutcome outcome) {
     const auto complete = [&](const Book& numbers) {
-        const StoredBook* current = catalog.inventory.find(numbers.id);
-        INVARIANT(current != nullptr);
-        const auto later = catalog.former_books.rows_from(numbers.change_number);
-        const auto former =
-            current->change_number == numbers.change_number
-                ? later.end()
-                : std::ranges::find(later, numbers.id, [](const FormerBook& row) { return row.book.id; });
-        Updated whole =
-            former == later.end() ? updated(*current) : Updated{(*former).book, (*former).description_hash};
-        whole.book = with_numbers_of(std::move(whole.book), numbers);
-        return whole;
+        std::vector<Updated> books{{numbers}};
+        complete_books(catalog, books);
+        return books.front();
     };
     if (auto* one = std::get_if<Updated>(&outcome)) *one = complete(one->book);
-    if (auto* several = std::get_if<StockChanged>(&outcome))
-        for (Book& book : several->books)
-            book = complete(book).book;
     if (auto* refused = std::get_if<UpdateRefused>(&outcome)) refused->book = complete(refused->book).book;
+    if (auto* several = std::get_if<StockChanged>(&outcome)) {
+        std::vector<Updated> books(several->books.size());
+        std::ranges::transform(several->books, books.begin(), [](const Book& book) { return Updated{book}; });
+        complete_books(catalog, books);
+        std::ranges::transform(books, several->books.begin(), &Updated::book);
+    }
     if (auto* changed = std::get_if<TotalChanged>(&outcome))
         for (SoldLine& line : changed->lines)
             if (const StoredBook* book = catalog.inventory.find(line.item)) line.title = book->title;

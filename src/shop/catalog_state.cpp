@@ -74,8 +74,9 @@ std::vector<const StoredBook*> CatalogState::with_isbn(std::string_view isbn) co
     return impl_->inventory.with_isbn(isbn);
 }
 
-const std::string* CatalogState::description(ItemId item) const {
-    return impl_->inventory.descriptions().find(item);
+base::Selection CatalogState::select_description(const StoredBook& book) {
+    const auto key = static_cast<std::int64_t>(book.description_key);
+    return {.table = descriptions_table, .after = key - 1, .limit = 1, .keys = {key}};
 }
 
 CatalogOutcome CatalogState::preview(const ImportBooks& import) const {

@@ -6,35 +6,20 @@
 #include <utility>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {
-
-struct DescriptionRow {
-    ItemId id{};
-    std::string_view description;
-    static constexpr auto fields() {
-        return list(field("id", &DescriptionRow::id), field("description", &DescriptionRow::description));
-    }
-};
 
 constexpr int variant_bits = 20; ///< the 13 digits of an ISBN take the other 44
 constexpr int authors_bits = 24; ///< the hash of a title takes the other 40
 constexpr std::size_t namesakes_max = 8;
 
-/// Only ASCII letters: decisions must not depend on the version of ICU.
-std::string ascii_lower(std::string_view text) {
-    std::string lower(text);
-    for (char& c : lower)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return lower;
-}
-
 std::string authors_and_variant(const Book& book) {
     std::string text = book.variant;
     for (const std::string& author : book.authors)
         (text += '\n') += author;
-    return ascii_lower(text);
+    return base::lower_ascii(text);
 }
 
 std::uint64_t isbn_key(std::string_view isbn, std::string_view variant) {
@@ -44,7 +29,7 @@ std::uint64_t isbn_key(std::string_view isbn, std::string_view variant) {
 }
 
 std::uint64_t title_key(std::string_view title) {
-    return base::hash64(ascii_lower(title)) << authors_bits;
+    return base::hash64(base::lower_ascii(title)) << authors_bits;
 }
 
 std::uint64_t name_key(const Book& book, bool has_isbn) {
@@ -54,29 +39,6 @@ std::uint64_t name_key(const Book& book, bool has_isbn) {
 
 } // namespace
 
-// ---- Descriptions ----
-
-Descriptions::Descriptions(record::Tables& tables)
-    : AnyTable(tables, {descriptions_table, "descriptions", details_level},
-               record::columns_of<DescriptionRow>) {
-    layout_.archived = true;
-    layout_.in_digest = false;
-}
-
-const std::string* Descriptions::find(ItemId item) const {
-    for (const auto* texts : {&changed_, &in_store_})
-        if (const auto found = texts->find(item); found != texts->end()) return &found->second;
-    return nullptr;
-}
-
-void Descriptions::take_changes(base::RowChanges& into) {
-    for (const auto& [item, text] : changed_)
-        record::write_row(into, index_, DescriptionRow{item, text});
-    in_store_ = std::exchange(changed_, {});
-}
-
-// ---- Inventory ----
-
 Inventory::Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* observer)
     : shop_(shop),
       observer_(observer),
@@ -85,7 +47,7 @@ Inventory::Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* o
                  index(book, book.book());
                  shop_.changes = std::max(shop_.changes, book.change_number);
              }),
-      descriptions_(tables) {}
+      descriptions_(tables, {descriptions_table, "descriptions", details_level}, &shop.descriptions_digest) {}
 
 Inventory::Books Inventory::books_after(const ById& books, ItemId after, std::size_t limit) {
     Books page;
@@ -132,15 +94,16 @@ const StoredBook* Inventory::find(std::string_view isbn, std::string_view varian
 
 Inventory::Books Inventory::with_title(std::string_view title) const {
     Books books = books_at(by_name_, title_key(title), authors_bits, namesakes_max);
-    std::erase_if(books,
-                  [&](const StoredBook* found) { return ascii_lower(found->title) != ascii_lower(title); });
+    std::erase_if(books, [&](const StoredBook* found) {
+        return base::lower_ascii(found->title) != base::lower_ascii(title);
+    });
     return books;
 }
 
 Inventory::Books Inventory::with_name(const Book& book, bool has_isbn) const {
     Books books = books_at(by_name_, name_key(book, has_isbn), 0, namesakes_max);
     std::erase_if(books, [&](const StoredBook* found) {
-        return ascii_lower(found->title) != ascii_lower(book.title) ||
+        return base::lower_ascii(found->title) != base::lower_ascii(book.title) ||
                authors_and_variant(found->book()) != authors_and_variant(book);
     });
     return books;
@@ -173,13 +136,15 @@ const StoredBook& Inventory::put(const Book& book, bool described) {
         if (reindex) leave_indexes(*old);
         next.sold = old->sold;
         next.description_hash = old->description_hash;
+        next.description_key = old->description_key;
     }
+    next.change_number = ++shop_.changes;
     if (const auto hash = description_hash(book.description); described && hash != next.description_hash) {
         next.description_hash = hash;
-        descriptions_.put(book.id, book.description);
+        next.description_key = hash == 0 ? 0 : next.change_number;
+        if (hash != 0) descriptions_.put({next.description_key, book.description});
     }
     next.received = next.stock + next.sold;
-    next.change_number = ++shop_.changes;
     const StoredBook& stored = books_.put(std::move(next));
     if (reindex)
         index(stored, book);

@@ -18,23 +18,12 @@
 
 namespace bookstore::shop {
 
-/// The table `descriptions`. A text stays in memory only until it is stored.
-class Descriptions final : record::AnyTable {
-public:
-    explicit Descriptions(record::Tables& tables);
-
-    void put(ItemId item, const std::string& text) { changed_[item] = text; }
-    /// See CatalogState::description.
-    const std::string* find(ItemId item) const;
-
-private:
-    void load(record::RowReader& in) override { in.reject_row("is archived, and cannot be loaded"); }
-    void take_changes(base::RowChanges& into) override;
-    std::size_t changed_rows() const override { return changed_.size(); }
-    void changes_stored() override { in_store_.clear(); }
-    std::uint64_t digest() const override { return 0; }
-
-    std::map<ItemId, std::string> changed_, in_store_;
+struct DescriptionRow {
+    std::uint64_t key = 0;
+    std::string_view description;
+    static constexpr auto fields() {
+        return list(field("key", &DescriptionRow::key), field("description", &DescriptionRow::description));
+    }
 };
 
 /// Thread: the event loop. References to books are valid as long as the inventory. Callers validate commands;
@@ -49,7 +38,6 @@ public:
     InventoryObserver* observer() const { return observer_; }
     std::size_t size() const { return books_.size(); }
     const StoredBook* find(ItemId item) const { return books_.find(item); }
-    const Descriptions& descriptions() const { return descriptions_; }
 
     // See CatalogState for these.
     Books page(std::optional<std::string_view> topic, ItemId after, std::size_t limit) const;
@@ -69,7 +57,8 @@ public:
 
     // Each of these functions gives the book the next change number.
 
-    /// Adds a valid book, or replaces the one with its id. That keeps its description unless `described`.
+    /// Adds a valid book, or replaces the one with its id. `described`: book.description counts; otherwise a
+    /// replaced book keeps its description.
     const StoredBook& put(const Book& book, bool described);
     /// Adds `delta` to the stock: copies that were sold or are not sold after all, else a delivery or a loss.
     const StoredBook& move(ItemId item, std::int64_t delta, bool sale);
@@ -92,7 +81,7 @@ private:
     ShopRow& shop_;
     InventoryObserver* observer_;
     record::Table<StoredBook, std::unordered_map> books_;
-    Descriptions descriptions_;
+    record::Archive<DescriptionRow> descriptions_;
     ById listed_, unlisted_;
     std::map<std::string, ById, std::less<>> topics_; ///< listed books
     ByKey by_isbn_, by_name_;

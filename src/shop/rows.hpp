@@ -46,6 +46,7 @@ struct ShopRow {
     std::uint64_t confirmed_hash = 0;
     ItemId opening{};
     std::uint64_t opening_change = 0;
+    std::uint64_t descriptions_digest = 0;
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -63,7 +64,8 @@ struct ShopRow {
                     field("confirmed", &S::confirmed, counter), field("confirmed_hash", &S::confirmed_hash),
                     field("forgotten", &S::forgotten, counter), field("restored", &S::restored, counter),
                     field("opening", &S::opening, item_rules),
-                    field("opening_change", &S::opening_change, counter));
+                    field("opening_change", &S::opening_change, counter),
+                    field("descriptions_digest", &S::descriptions_digest));
     }
 };
 

@@ -70,9 +70,9 @@ std::size_t bytes_of(const base::Row& row) {
 }
 
 /// One pass of a scrub. Reading the archived rows can take hours, and one transaction for them would make the
-/// write-ahead log grow all that time. They never change, so each piece is a transaction of its own; new rows
-/// outside the unread range enter the digest when they are committed. Then one transaction reads all other
-/// rows.
+/// write-ahead log grow all that time. Those in the digest never change, so each piece is a transaction of
+/// its own; new rows outside the unread range enter the digest when they are committed. Then one transaction
+/// reads all other rows.
 class ScrubPass {
 public:
     ScrubPass(const std::string& path, std::span<const base::Table> tables)

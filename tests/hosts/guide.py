@@ -83,7 +83,7 @@ def follow(packages, init_options=''):
     for host in ALL:
         for package in packages:
             run(HOSTS, 'copy', package, host, f'/root/{package.name}')
-    _, install, init, buy = COMMANDS
+    _, install, init, add, buy = COMMANDS
     began = time.monotonic()
     for host in ALL:
         on(host, install)
@@ -91,8 +91,9 @@ def follow(packages, init_options=''):
     assert len(printed) == 2 * len(ALL), printed
     for command in printed:
         on(1, command)
+    on(1, add)
     assert 'total' in on(1, buy)
-    print(f'{len(ALL) + 1 + len(printed) + 1} commands, {time.monotonic() - began:.0f} s until the first purchase', flush=True)
+    print(f'{len(ALL) + 1 + len(printed) + 2} commands, {time.monotonic() - began:.0f} s until the first purchase', flush=True)
     wait_until(is_whole, 'all replicas are up')
 
 

@@ -65,7 +65,7 @@ class Packages(unittest.TestCase):
         on(3, 'sed -i /colour/d /etc/bookstored/bookstored.conf; systemctl restart bookstored@frontend-2')
 
     def test_5_a_host_boots_alone_and_the_shop_survives_a_power_cut(self):
-        order = on(1, 'bookstorectl --output=json buy 2 --key=before-the-cut')
+        order = on(1, 'bookstorectl --output=json buy 1 --key=before-the-cut')
         for host in ALL:
             on(host, 'sync -f /etc')    # scp wrote the configuration a moment ago
         for host in ALL:
@@ -76,7 +76,7 @@ class Packages(unittest.TestCase):
         for host in ALL[1:]:
             run(HOSTS, 'boot', host)
         wait_until(is_whole, 'all replicas are up after the power cut')
-        self.assertEqual(order, on(2, 'bookstorectl --output=json buy 2 --key=before-the-cut'))
+        self.assertEqual(order, on(2, 'bookstorectl --output=json buy 1 --key=before-the-cut'))
         on(1, 'bookstorectl audit --wait=60')
         self.assertIn('peer connected', on(1, 'journalctl -b -q -o cat -u bookstored@catalog-0'))
 

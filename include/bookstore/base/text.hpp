@@ -9,6 +9,8 @@
 namespace bookstore::base {
 
 bool is_ascii(std::string_view text);
+/// Changes only A to Z, so the result depends on no locale and on no version of ICU.
+std::string lower_ascii(std::string_view text);
 
 /// Removes the first code point from `text`, which must not be empty, and returns it. Returns nothing and
 /// keeps `text` when it does not begin with valid UTF-8. The result does not depend on the version of ICU.

@@ -150,8 +150,8 @@ struct Invalidation {
     std::uint64_t index = 0;   ///< of the write
     std::uint64_t session = 0; ///< of the lease; a frontend with another session answers not_ready
     std::vector<Tag> tags;
-    /// `tags` has "all". A frontend that does not know this tag cannot decode the message, and loses its
-    /// lease.
+    /// `tags` has "all". This field makes the message undecodable for a frontend that does not know that tag,
+    /// on purpose: such a frontend loses its lease, and with it its cache.
     bool has_all = false;
     static constexpr auto fields() {
         return list(&Invalidation::term, &Invalidation::index, field(&Invalidation::session, {.fixed = true}),

@@ -62,7 +62,7 @@ struct Book {
     /// rising order and never reuses a number.
     std::uint64_t change_number = 0;
     bool listed = true;           ///< false: in no list or search, and not for sale
-    std::string description = {}; ///< only the disk has it: see CatalogState::description()
+    std::string description = {}; ///< only the disk has it: see CatalogState::select_description()
     std::string isbn = {};        ///< 13 digits; unique together with `variant`
     std::vector<std::string> authors = {};
     std::string variant = {};
@@ -112,6 +112,7 @@ struct StoredBook {
     std::uint64_t isbn = 0;             ///< 0: none
     std::string details = {};           ///< JSON of the members of Book after `isbn`; empty: it has none
     std::uint64_t description_hash = 0; ///< 0: it has no description
+    std::uint64_t description_key = 0;  ///< of its row in the table `descriptions`
     bool unlisted = false;
 
     static constexpr auto fields() {
@@ -125,12 +126,13 @@ struct StoredBook {
                     field("version", &B::change_number, {.min = 1, .max = change_number_max}),
                     field("isbn", &B::isbn, added), field("details", &B::details, added),
                     field("description_hash", &B::description_hash, added),
+                    field("description_key", &B::description_key, added),
                     field("unlisted", &B::unlisted, added));
     }
     bool operator==(const StoredBook&) const = default;
     record::Problem problem() const;
 
-    /// Leaves `sold`, `received` and `description_hash` 0.
+    /// Leaves `sold`, `received` and the members for the description 0.
     static StoredBook of(const Book& book);
     /// Without the description. Takes about a microsecond for a book with details. Throws std::runtime_error
     /// when `details` is invalid.

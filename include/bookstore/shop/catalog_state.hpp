@@ -51,11 +51,12 @@ struct Catalog;
 /// O(log n) time for each line, key and book in it.
 ///
 /// Tables, which operators read with sqlite3:
-///   books(id, title, topic, cost, stock, sold, received, version, isbn, details, description_hash, unlisted)
+///   books(id, title, topic, cost, stock, sold, received, version, isbn, details, description_hash,
+///         description_key, unlisted)
 ///       received = stock + sold, counted separately as a check. `details` is JSON. The columns after
 ///       `version` appear with the first book that needs them.
-///   descriptions(id, description)
-///       on disk only; the digest covers them through description_hash
+///   descriptions(key, description)
+///       on disk only. The key is the version at which a book got the text. Replaced texts stay.
 ///   sales(number, key, at, total, lines)
 ///       sales before the journal whose order is perhaps not recorded yet, by its number. `lines` has a line
 ///       of text per item, e.g. "3 x 2 @ 300 Xen and the Art of Surviving Graduate School" (item x quantity @
@@ -85,6 +86,7 @@ struct Catalog;
 ///       forgotten the last entry that has left the disk
 ///       restored  the last shop.restored
 ///       opening, opening_change   books from this id on with at most this version lack their stock.opened
+///       descriptions_digest   the part of the digest that the table `descriptions` has
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
@@ -113,9 +115,8 @@ public:
     const StoredBook* find(ItemId item) const;
     /// The books with this ISBN of 13 digits, listed or not, by id.
     std::vector<const StoredBook*> with_isbn(std::string_view isbn) const;
-    /// The description of a book that the store perhaps does not have yet. Otherwise it is the row of the
-    /// book in descriptions_table, if that matches StoredBook::description_hash.
-    const std::string* description(ItemId item) const;
+    /// Selects the row with the description of `book`, which has one. The text is the row's last value.
+    static base::Selection select_description(const StoredBook& book);
     std::uint64_t last_change() const;    ///< last change number used
     std::int64_t sold(ItemId item) const; ///< copies sold ever; 0 for an unknown item
     /// The outcome of `import` if each book were its only one.

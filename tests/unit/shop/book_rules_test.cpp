@@ -57,6 +57,11 @@ struct BookRules {
         return outcome;
     }
     Book book(std::uint64_t item) const { return shop.find(ItemId{item})->book(); }
+    /// From the rows that are not stored yet.
+    std::string description(std::uint64_t item) const {
+        const auto rows = shop.not_stored(CatalogState::select_description(*shop.find(ItemId{item})));
+        return rows.empty() ? "" : std::get<std::string>(rows.front().back());
+    }
     Entry last_entry() const { return decode_entry(shop.waiting_entries({}).entries.back()).value(); }
 
     CatalogState shop;
@@ -112,7 +117,7 @@ TEST_CASE_METHOD(BookRules, "a correction replaces the given members and keeps t
          R"({"title":"RPCs","authors":["A","B"],"isbn":"0131103628","description":"Long.","topic":"new"})");
     CHECK(last_entry().changed == Lines{"title", "topic", "isbn", "authors", "description"});
     CHECK(last_entry().by == "alice");
-    CHECK(*shop.description(ItemId{2}) == "Long.");
+    CHECK(description(2) == "Long.");
     CHECK(shop.page("new", {}, 9).size() == 1);
 
     const auto outcome = std::get<Updated>(edit(2, R"({"authors":null,"stock":9,"description":"Long."})"));
@@ -128,8 +133,9 @@ TEST_CASE_METHOD(BookRules, "a description is stored apart, and a sale does not 
     edit(2, R"({"description":"Long.","publisher":"P","listed":true})");
     test::StoredRows disk;
     disk.store(shop);
-    CHECK(shop.description(ItemId{2}) == nullptr);
-    CHECK(disk.row(descriptions_table, 2) == base::Row{2, "Long."});
+    CHECK(description(2).empty());
+    CHECK(disk.digest() == shop.digest()); // so a scrub misses no text
+    CHECK(disk.row(descriptions_table, 8) == base::Row{8, "Long."});
 
     apply(test::sell("k", {{ItemId{2}, 1}}));
     const auto changes = shop.take_changes();
@@ -216,7 +222,7 @@ TEST_CASE_METHOD(BookRules, "a catalog that takes entries over has their details
     apply(RenumberChanges{7, 8});
     REQUIRE(apply(take) == CatalogOutcome{Done{}});
     apply(ResumeJournal{cursor, {}, EntryNumber{100}, OrderNumber{1}, test::noon});
-    CHECK(*shop.description(ItemId{2}) == "Long.");
+    CHECK(description(2) == "Long.");
     CHECK(book(2).authors == Lines{"A"});
     CHECK(send<ChangeStock>(delivery, "d") == CatalogOutcome{StockChanged{{book(1), book(2)}}});
     CHECK(book(1).stock == std::get<StockChanged>(first).books.at(0).stock);
@@ -257,6 +263,16 @@ TEST_CASE_METHOD(BookRules, "a frontend of a release without details gets outcom
         CHECK(record::feature_level_of<CatalogOutcome>(shop.apply(encode(Update{ItemId{2}, delta, {}}))) ==
               1);
     CHECK(std::get<Updated>(apply(Update{ItemId{2}, 1, {}, terms("")})).book.authors == Lines{"A"});
+}
+
+TEST_CASE_METHOD(BookRules, "a default variant and a foreign id change no other book", "[shop][import]") {
+    edit(1, R"({"isbn":"0131103628"})");
+    const auto used = parsed<ImportBooks>(R"({"update":true,"defaults":{"variant":"used","topic":"t"},
+        "books":[{"title":"Emma","cost":3},{"isbn":"0131103628","title":"C","cost":3}]})");
+    CHECK(apply(used) == CatalogOutcome{Imported{{{"added", ItemId{8}}, {"added", ItemId{9}}}}});
+    CHECK(apply(used) == CatalogOutcome{Imported{{{"same", ItemId{8}}, {"same", ItemId{9}}}}});
+    CHECK(import(R"({"id":1,"isbn":"0201633612","cost":1})", R"(,"update":true)") == Lines{"refused 1"});
+    CHECK(book(1).cost == 100);
 }
 
 } // namespace
