@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/base/text.hpp>
+
 namespace bookstore::shop::files {
 
 inline constexpr std::string_view decimal_digits = "0123456789";
@@ -23,7 +25,7 @@ constexpr bool is_ascii_letter(char c) {
 std::vector<std::string_view> split(std::string_view text, std::string_view separators);
 std::string join(const std::vector<std::string>& parts, std::string_view separator);
 std::string_view trimmed(std::string_view text);
-std::string lower_ascii(std::string_view text);
+using base::lower_ascii;
 std::string replaced(std::string_view text, std::string_view from, std::string_view to);
 /// Whether `word` is one of the blank-separated `words`.
 bool is_among(std::string_view word, std::string_view words);

@@ -22,7 +22,7 @@ std::optional<http::Response> set_terms(const ChangePath& path, http::Request& r
                                         shop::CatalogCommand& command) {
     const bool conditional =
         std::holds_alternative<shop::Update>(command) || std::holds_alternative<shop::EditBook>(command);
-    if (!conditional) // what does not exist yet has none of the excluded versions
+    if (!conditional) // a new book has none of the excluded versions
         std::erase_if(request.headers, [](const auto& header) {
             return http::find_header({header}, "If-None-Match").has_value();
         });

@@ -16,7 +16,7 @@
 
 namespace bookstore::roles {
 
-/// How a process reaches the catalog group. Thread: the loop.
+/// A process's connection to the catalog group. Thread: the loop.
 struct ChangePath {
     const NodeContext& context;
     std::function<boost::asio::awaitable<base::result<replication::CommandResult>>(

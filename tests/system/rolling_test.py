@@ -57,14 +57,14 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(503, shop.get('/v1/topics').status)
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
-            wait_until(lambda: levels() == [6, 6], what='the new feature level')
+            wait_until(lambda: levels() == [7, 7], what='the new feature level')
             self.assertEqual(['ds'], shop.get('/v1/topics').json()['topics'])
 
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
             self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
-            self.assertIn('its group uses feature level 6, and this process supports 1', catalog.log_tail())
+            self.assertIn('its group uses feature level 7, and this process supports 1', catalog.log_tail())
 
     def test_a_shop_without_a_journal_gets_one_under_load(self):
         """FORMER_BIN: a folder with the bookstored of ce5ceac. Without it, this program acts as one of that level."""

@@ -66,8 +66,6 @@ object schema_of(Source source, const Rules& rules = {}) {
         object schema = schema_of<typename T::value_type>(source, rules);
         if (source == Source::own && !rules.optional) schema["type"] = array{schema.at("type"), "null"};
         return schema;
-    } else if constexpr (std::is_pointer_v<T>) {
-        return schema_of<std::remove_const_t<std::remove_pointer_t<T>>>(source, rules);
     } else if constexpr (std::is_same_v<T, bool>) {
         return {{"type", "boolean"}};
     } else if constexpr (std::is_same_v<T, base::WallTime>) {

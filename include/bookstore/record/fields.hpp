@@ -73,15 +73,6 @@ constexpr auto list(auto... fields) {
     return std::tuple(field(fields)...);
 }
 
-/// `fields` with `more` before the field at `At`.
-template <std::size_t At>
-constexpr auto insert(auto fields, auto... more) {
-    return [&]<std::size_t... Before, std::size_t... After>(std::index_sequence<Before...>,
-                                                            std::index_sequence<After...>) {
-        return list(std::get<Before>(fields)..., more..., std::get<At + After>(fields)...);
-    }(std::make_index_sequence<At>(), std::make_index_sequence<std::tuple_size_v<decltype(fields)> - At>());
-}
-
 /// The fields from `First` on, at most `Count`.
 template <std::size_t First, std::size_t Count = SIZE_MAX>
 constexpr auto slice(auto fields) {

@@ -45,7 +45,7 @@ void append_json(std::string& out, const T& value, Hidden hidden = Hidden::left_
         for (const auto& element : value)
             append_json(out += std::exchange(separator, ','), element, hidden);
         out += separator == '[' ? "[]" : "]";
-    } else if constexpr (is_optional<T> || std::is_pointer_v<T>) {
+    } else if constexpr (is_optional<T>) {
         value ? append_json(out, *value, hidden) : void(out += "null");
     } else if constexpr (std::is_same_v<T, bool>) {
         out += value ? "true" : "false";

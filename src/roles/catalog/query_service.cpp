@@ -174,22 +174,15 @@ boost::asio::awaitable<base::result<QueryAnswer>> QueryService::answer_in_turn(c
     const shop::StoredBook* book = replica_.state().find(shop::ItemId{query.item});
     if (query.shape != Query::Shape::book || book == nullptr || book->description_hash == 0)
         co_return answer_now(query);
-    const auto description = co_await read_description(shop::ItemId{query.item}, deadline);
-    if (!description) co_return description.error();
-    // The book may have changed during the read. The frontend then asks again.
-    book = replica_.state().find(shop::ItemId{query.item});
-    if (book == nullptr || book->description_hash != shop::description_hash(*description))
-        co_return Errc::not_ready;
-    co_return answer_now(query, *description);
-}
-
-boost::asio::awaitable<base::result<std::string>> QueryService::read_description(shop::ItemId item,
-                                                                                 base::TimePoint deadline) {
-    if (const std::string* text = replica_.state().description(item)) co_return *text;
-    base::Selection selection{shop::descriptions_table, static_cast<std::int64_t>(item) - 1, 1};
-    auto rows = co_await replica_.read_stored(std::move(selection), deadline);
+    const std::uint64_t hash = book->description_hash;
+    auto selection = shop::CatalogState::select_description(*book);
+    const auto rows = co_await read_archive(replica_, replica_.state(), std::move(selection), deadline);
     if (!rows) co_return rows.error();
-    co_return rows->empty() ? std::string() : std::get<std::string>(std::move(rows->front().back()));
+    if (rows->empty()) co_return Errc::storage_failed; // the scrub finds this damage, and repairs it
+    // The book may have got another description during the read. The frontend then asks again.
+    book = replica_.state().find(shop::ItemId{query.item});
+    if (book == nullptr || book->description_hash != hash) co_return Errc::not_ready;
+    co_return answer_now(query, std::get<std::string>(rows->front().back()));
 }
 
 base::result<QueryAnswer> QueryService::answer_now(const Query& query, std::string_view description) const {

@@ -38,9 +38,6 @@ public:
 private:
     boost::asio::awaitable<base::result<QueryAnswer>> answer_in_turn(const Query& query,
                                                                      base::TimePoint deadline);
-    /// From memory or from the disk.
-    boost::asio::awaitable<base::result<std::string>> read_description(shop::ItemId item,
-                                                                       base::TimePoint deadline);
     base::result<QueryAnswer> answer_now(const Query& query, std::string_view description = {}) const;
 
     base::Scheduler& scheduler_;

@@ -186,11 +186,11 @@ awaitable<base::result<FindOrderAnswer>> PurchaseHandler::ask_for_order(FindOrde
 }
 
 /// Order numbers are easy to guess; keys are not. Without secret files everybody is an administrator, but not
-/// on the public listener.
+/// on the public listener. With public-office there is always an admin-secret-file.
 bool PurchaseHandler::may_read(const shop::Order& order, const http::Request& request) const {
     const auto key = request.header("Idempotency-Key");
     return (key && http::same_secret(shop::unquoted_key(*key), shop::unquoted_key(order.key))) ||
-           (!request.is_public &&
+           ((!request.is_public || context_.config.public_office) &&
             http::administrator(context_.config.credentials, request.headers).has_value());
 }
 

@@ -59,6 +59,7 @@ awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint d
         const auto catalog = co_await fetch_journal(catalog_, std::nullopt, deadline);
         if (!lacks_journal(catalog) && !catalog) co_return catalog.error();
         if (catalog) head = catalog->journal.head.number;
+        if (catalog && catalog->journal.started && !catalog->journal.opening) opened_ = true;
         const bool may_be_behind = !catalog || !catalog->journal.started || catalog->waiting;
         if (may_be_behind && (has_journal() || head != shop::EntryNumber{})) co_return Errc::not_ready;
     }
@@ -90,7 +91,8 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::read(ReadJournal reque
         reached = co_await wait_for(next, now + std::min(wait, (deadline - now) / 2));
     }
     if (!reached) reached = co_await catch_up(deadline);
-    if (reached) reached = co_await wait_for(shop::EntryNumber{1}, deadline); // the journal is about to start
+    // The journal is about to start. That of a shop without books stays empty.
+    if (reached && !opened_) reached = co_await wait_for(shop::EntryNumber{1}, deadline);
     if (!reached) co_return reached.error();
     co_return co_await select(request, deadline);
 }

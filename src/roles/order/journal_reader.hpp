@@ -52,6 +52,7 @@ private:
     NodeContext context_;
     OrderReplica& replica_;
     cluster::LeaderClient& catalog_;
+    bool opened_ = false; ///< the catalog has started its journal and opened the stock
 };
 
 } // namespace bookstore::roles::order
