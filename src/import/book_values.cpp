@@ -206,8 +206,8 @@ std::optional<std::int64_t> BookValues::whole_number_of(const RawBook& raw, Fiel
                           : ""));
 }
 
-/// The first valid candidate. Without one, a candidate that was meant to be an ISBN refuses the row: without
-/// its ISBN the book would not be recognised once the file is corrected.
+/// The first valid candidate. Without one, a candidate that was meant to be an ISBN refuses a row without an
+/// id: that book would not be recognised once the file is corrected.
 std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row) {
     std::string problem;
     std::string_view other;
@@ -233,7 +233,9 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
                                    "and enter the ISBN again"
                                  : " is no ISBN: its length or its check digit is wrong");
     }
-    if (!problem.empty()) return refuse_value(row, "isbn", problem);
+    if (!problem.empty() && !raw.has("id") && !options_.first_id) return refuse_value(row, "isbn", problem);
+    if (!problem.empty())
+        notes_.count(row.line, "the ISBN is wrong or destroyed, and is left out", raw.codes.front().second);
     if (!other.empty()) notes_.count(row.line, "the barcode is no ISBN and is left out", other);
     return std::nullopt;
 }

@@ -61,7 +61,8 @@ public:
         co_await flush();
         report_.answered = total;
         if (repeated_.overflowed())
-            context_.warn("the file is too long to find all repeated rows; some may count as new books");
+            context_.warn(
+                "the file is too long to find all repeated rows; the shop decides about the others");
     }
 
 private:
@@ -78,9 +79,12 @@ private:
             co_return;
         }
         if (++report_.valid <= ImportReport::books_max) report_.first_valid.push_back(row.book);
-        // In a dry run the shop judges each book alone.
-        if (is_dry() && repeated_.is_repeated(row)) {
-            ++report_.repeated;
+        // The first row about a book counts. With --update, a later one would overwrite it.
+        if (repeated_.is_repeated(row)) {
+            constexpr std::uint64_t named_max = 20;
+            if (++report_.repeated <= named_max)
+                context_.warn("line " + std::to_string(row.line) +
+                              " repeats the book of an earlier row, and is left out");
             co_return;
         }
         std::string json = record::to_json(shop::to_patch(row));

@@ -288,4 +288,12 @@ TEST_CASE("a file without a book is no success", "[ctl][import]") {
     CHECK(ctl::at(ctl::nowhere, {"import", "/dev/null", "--encoding=klingon"}).status == 2);
 }
 
+TEST_CASE("a row that repeats an ISBN is named and left out", "[ctl][import]") {
+    ctl::FakeShop shop(results_by_title({}));
+    const ctl::TempFile file(".csv", "isbn,title,topic,price\n0141439580,a,t,1\n9780141439587,b,t,2\n");
+    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--update"});
+    CHECK_THAT(ran.out, EndsWith("1 book added, 1 row repeats an earlier one\n"));
+    CHECK_THAT(ran.err, Contains("line 3 repeats the book of an earlier row"));
+}
+
 } // namespace

@@ -85,6 +85,9 @@ TEST_CASE("a wrong ISBN refuses its row, and another code does not", "[import]")
     CHECK_THAT(with_cell("EAN", "9780141439588").problems.at(0), Contains("check digit"));
     CHECK(with_cell("isbn13\tisbn", "9.78014E+12\t141439580").books.at(0).isbn == "9780141439587");
     CHECK(with_cell("ISBN", "=\"\"").books.at(0).isbn.empty());
+    const auto with_id = with_cell("id\tISBN", "7\t9.78014E+12");
+    CHECK(with_id.books.at(0).isbn.empty());
+    CHECK_THAT(with_id.notes, Contains("the ISBN is wrong or destroyed"));
     CHECK(with_cell("SKU", "0141439580").books.at(0).isbn.empty());
     CHECK_THAT(with_cell("EAN", "4006381333931").notes, Contains("the barcode is no ISBN"));
 }
