@@ -233,7 +233,7 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
                                    "and enter the ISBN again"
                                  : " is no ISBN: its length or its check digit is wrong");
     }
-    if (!problem.empty() && !raw.has("id") && !options_.first_id) return refuse_value(row, "isbn", problem);
+    if (!problem.empty() && !raw.has("id")) return refuse_value(row, "isbn", problem);
     if (!problem.empty())
         notes_.count(row.line, "the ISBN is wrong or destroyed, and is left out", raw.codes.front().second);
     if (!other.empty()) notes_.count(row.line, "the barcode is no ISBN and is left out", other);

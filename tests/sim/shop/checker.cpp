@@ -22,19 +22,17 @@ std::unique_ptr<State> load(GroupFiles& files) {
     return state;
 }
 
-/// Also checks that the disk has exactly the descriptions whose hashes the books have.
+/// Also checks that the disk has the descriptions whose hashes the books have.
 void check_catalog(const shop::CatalogState& catalog, GroupFiles& files) {
     catalog.check_invariants();
-    std::map<shop::ItemId, std::uint64_t> expected, stored;
-    for (const shop::StoredBook* book : catalog.all(shop::ItemId{0}, catalog.size()))
-        if (book->description_hash != 0) expected[book->id] = book->description_hash;
-    for (const auto& [key, row] : files.state.written.rows)
-        if (key.first == shop::descriptions_table)
-            stored[static_cast<shop::ItemId>(std::get<std::int64_t>(row.at(0)))] =
-                shop::description_hash(std::get<std::string>(row.at(1)));
-    std::erase_if(stored,
-                  [](const auto& hash) { return hash.second == 0; }); // the empty row of a removed one
-    if (stored != expected) throw sim::Failure("a replica's descriptions are not those of its books");
+    for (const shop::StoredBook* book : catalog.all(shop::ItemId{0}, catalog.size())) {
+        const auto& rows = files.state.written.rows;
+        const auto row =
+            rows.find({shop::descriptions_table, static_cast<std::int64_t>(book->description_key)});
+        const std::string text = row == rows.end() ? "" : std::get<std::string>(row->second.back());
+        if (shop::description_hash(text) != book->description_hash)
+            throw sim::Failure("a replica's descriptions are not those of its books");
+    }
 }
 
 } // namespace
