@@ -5,7 +5,7 @@
 namespace bookstore::roles {
 namespace {
 
-constexpr base::Duration first_heartbeat_time = base::milliseconds(200);
+constexpr base::Duration level_check_interval = base::milliseconds(10);
 
 shop::ChangeTerms& terms_of(shop::CatalogCommand& command) {
     shop::ChangeTerms* terms = nullptr;
@@ -91,11 +91,15 @@ boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Req
     if (dry_run != "true" && dry_run != "false")
         co_return http::problem(400, "The parameter \"dry_run\" must be true or false.");
     use_oldest_command(*command.value);
-    // A new frontend learns the level from its first heartbeats. Without it, the entry would lack its author.
-    base::Scheduler& clock = path.context.scheduler;
-    for (const auto until = clock.now() + first_heartbeat_time;
-         path.feature_level() == 0 && clock.now() < until;)
-        co_await net::sleep_until(clock, clock.now() + first_heartbeat_time / 20);
+    // A new frontend learns the level from its first heartbeats. Without it, the entry would lack its author,
+    // and the answer the details of the book.
+    for (base::Scheduler& clock = path.context.scheduler; path.feature_level() == 0;) {
+        const auto next = clock.now() + level_check_interval;
+        if (next >= request.deadline)
+            co_return http::problem_from(base::Errc::not_ready,
+                                         "No catalog replica has answered yet; nothing was changed.");
+        co_await net::sleep_until(clock, next);
+    }
     if (auto refusal = set_terms(path, request, *command.value)) co_return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(*command.value);
     const auto repeat = terms.key.empty() ? cluster::Repeat::if_refused : cluster::Repeat::always;

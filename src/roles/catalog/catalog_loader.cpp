@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include <bookstore/base/log.hpp>
 #include <bookstore/base/money.hpp>
 #include <bookstore/shop/book.hpp>
 
@@ -71,6 +72,9 @@ std::optional<shop::LoadCatalog> CatalogLoader::next() {
         part.books.push_back(std::move(*ahead_));
     }
     part.last = part.waits_for_order_number = finished_ = !ahead_;
+    if (finished_ && rows_)
+        for (const std::string& note : rows_->notes())
+            base::log::info("read the catalogue file", {{"file", file_.string()}, {"note", note}});
     return part;
 }
 
