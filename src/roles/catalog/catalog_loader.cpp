@@ -74,7 +74,7 @@ std::optional<shop::LoadCatalog> CatalogLoader::next() {
     part.last = part.waits_for_order_number = finished_ = !ahead_;
     if (finished_ && rows_)
         for (const std::string& note : rows_->notes())
-            base::log::info("read the catalogue file", {{"file", file_.string()}, {"note", note}});
+            base::log::info("read the catalogue file", {{"file", file_}, {"note", note}});
     return part;
 }
 
