@@ -158,7 +158,7 @@ private:
 
     /// Gives each answer the earliest step that fits. That leaves the most steps for the later answers.
     std::uint64_t check_answers(const std::vector<KnownEntry>& known) {
-        std::ranges::stable_sort(answers_, {}, &Answer::returned);
+        std::ranges::sort(answers_, {}, &Answer::returned);
         std::vector<KnownEntry> shown{{0, 0}};
         std::uint64_t reads = 0;
         for (const Answer& answer : answers_) {
@@ -197,8 +197,8 @@ std::uint64_t check_books(const CheckedJournal& journal, const Observations& see
 void complete_history(const CheckedJournal& journal, Observations& seen) {
     for (const auto& [entries, change] : journal.decisions) {
         if (change == nullptr || change->in_history) continue;
-        const auto add = [&seen, change = change](decltype(verify::Operation::what) what) {
-            seen.history.push_back({0, change->call, change->returned, std::move(what)});
+        const auto add = [&seen, sent = change](decltype(verify::Operation::what) what) {
+            seen.history.push_back({0, sent->call, sent->returned, std::move(what)});
         };
         constexpr auto done = verify::Update::Outcome::done;
         for (const shop::Entry& entry : entries) {
