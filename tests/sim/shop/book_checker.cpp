@@ -69,9 +69,12 @@ bool same_books(const BookSet& predicted, const BookSet& replayed) {
 class BookChecker {
 public:
     BookChecker(const Observations& seen, const cluster::Timings& timings) : seen_(seen) {
+        // The journal does not tell the books before its start, although it has entries for sales of that
+        // time.
+        compared_from_ = seen.journal_started.value();
         // A frontend shows the books of a lost catalog until its lease has expired.
         if (seen.catalog_recovered)
-            leases_expired_ = *seen.catalog_recovered + (timings.lease + timings.drift_margin).count();
+            compared_from_ = *seen.catalog_recovered + (timings.lease + timings.drift_margin).count();
     }
 
     std::uint64_t run(const CheckedJournal& journal) {
@@ -164,7 +167,7 @@ private:
         for (const Answer& answer : answers_) {
             const std::uint64_t least =
                 std::max(known_before(known, answer.call), known_before(shown, answer.call));
-            if (least < first_ || answer.call <= leases_expired_) continue;
+            if (least < first_ || answer.call <= compared_from_) continue;
             auto step = std::ranges::lower_bound(steps_, least, {}, &Step::number);
             const auto may_show = [&] { return step != steps_.end() && step->earliest <= answer.returned; };
             while (may_show() && !answer.fits(step->books))
@@ -180,7 +183,7 @@ private:
     }
 
     const Observations& seen_;
-    verify::Instant leases_expired_ = 0;
+    verify::Instant compared_from_ = 0;
     std::uint64_t first_ = 1; ///< from this entry on, the journal lacks no decision
     std::vector<Step> steps_;
     std::set<const SentChange*> made_;
