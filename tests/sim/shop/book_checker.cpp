@@ -124,6 +124,9 @@ private:
 
     void check_change(const SentChange& change, const shop::Entry& entry, const BookSet& after) {
         made_.insert(&change);
+        // The order group may store its first entry much later.
+        if (change.returned && !seen_.catalog_recovered)
+            compared_from_ = std::min(compared_from_, *change.returned);
         const Prediction prediction = predict(steps_.back().books, change);
         const json::value* reason = change.body.if_contains("reason");
         if (prediction.status >= 400 || !same_books(prediction.books, after) ||
