@@ -282,7 +282,42 @@ class BackOffice(unittest.TestCase):
         books = [self.now(plain), self.now(signed), *self.by_isbn(unknown), self.now({'id': 1})]
         self.assertEqual([11, 12, 1, 11], [book['stock'] for book in books])
 
+    def test_a_mistyped_number_of_copies_holds_up_the_booking(self):
+        office, book = self.office, self.add('Mast')
+        office.go('Delivery')
+        office.scan(book['isbn'])
+        office.wait_lines([('Mast', 1)])
+        office.type('.scanned input', '2o')
+        office.run('arguments[0].click()', office.find(BOOK, 'Book the delivery'))
+        office.find('[role=alert]', 'Mast: “2o” is not a number of copies.')
+        office.scan(book['isbn'])
+        office.find('.summary', '2 copies')
+        self.assertEqual('2o', office.find('.scanned [aria-invalid=true]').get_property('value'))
+        office.type('.scanned input', '20\n')
+        office.click(BOOK, 'Book the delivery')
+        office.find('.notice', '20 copies of 1 book')
+        self.assertEqual(30, self.now(book)['stock'])
+
     # Files
+
+    def test_a_row_overwrites_no_book_of_the_same_file(self):
+        office, known = self.office, self.add('Keel')
+        first = known['id'] + 100
+        self.upload(f'id,title,topic,price\n{first},One,Deck,1\n,Two,Deck,2\n,Three,Deck,4\n{first + 1},Three,Deck,3\n'
+                    f'{known["id"]},Keel,Sea,5\n')
+        self.assertEqual([3, 1, 0, 1], office.counts())
+        office.click('.confirm button', 'Save 4 books')
+        office.find('.notice', 'New books: 3. Changed books: 1.')
+        books = self.staff('get', '/v1/books?topic=Deck')['books']
+        self.assertEqual([(0, 'One', 100), (1, 'Three', 300), (2, 'Two', 200)],
+                         [(book['id'] - first, book['title'], book['cost']) for book in books])
+
+    def test_onix_gives_the_price_of_today(self):
+        prices = '<price><j151>5</j151><j162>20010101</j162></price><price><j151>6</j151><j161>20010102</j161></price>'
+        self.upload('<ONIXmessage><header><m182>20000101</m182></header>'
+                    f'<product><b028>Kim</b028><supplydetail>{prices}</supplydetail></product></ONIXmessage>')
+        self.office.type('[name=topic]', 'Novels\n')
+        self.office.find('.rows.added tr', '$6.00')
 
     def test_the_preview_shows_what_a_file_would_change(self):
         office, same, dearer, new = self.office, self.add('Gull'), self.add('Tern'), next(isbns)

@@ -8,7 +8,7 @@ import {link} from '../common/route';
 import {price} from '../common/settings';
 import {count_text, parse_copies, parse_isbn, split_scan} from './numbers';
 import {BookName, Explained, Field, PageHead} from './parts';
-import {Line, ScanList, book_of, copies_in, ready_lines} from './scans';
+import {Line, ScanList, book_of, copies_in, is_mistyped, ready_lines} from './scans';
 import {t} from './texts';
 
 const focus_scanner = () => document.querySelector<HTMLElement>('[data-scanner]')?.focus({preventScroll: true});
@@ -63,16 +63,22 @@ function Copies({list, line}: {list: ScanList; line: Line}) {
     const commit = (field: HTMLInputElement) => {
         const {rest, isbn} = split_scan(field.value);
         const copies = parse_copies(rest);
-        if (copies !== undefined && copies >= least && copies !== line.copies) list.edit(line.id, {copies});
-        field.value = String(line.copies);
+        const is_only_scan = is_barcode(rest) || (isbn !== undefined && rest === '');
+        if (copies === undefined || copies < least) {
+            if (!is_only_scan) list.edit(line.id, {mistyped: rest.trim()});
+        } else if (copies !== line.copies || is_mistyped(line)) {
+            list.edit(line.id, {copies, mistyped: undefined});
+        }
+        field.value = line.mistyped ?? String(line.copies);
         setTyped(undefined);
         if (isbn || is_barcode(rest)) list.scan(isbn ?? rest);
     };
-    const step = (change: number) => list.edit(line.id, {copies: line.copies + change});
+    const step = (change: number) => list.edit(line.id, {copies: line.copies + change, mistyped: undefined});
     return (
         <div class="copies" role="group" aria-label={`${t.how_many}: ${book_of(line)?.title ?? line.code}`}>
             <button type="button" aria-label={t.fewer} disabled={line.copies <= least} onClick={() => step(-1)}>−</button>
-            <input class="number" inputMode="numeric" autocomplete="off" aria-label={t.how_many} value={typed ?? line.copies}
+            <input class="number" inputMode="numeric" autocomplete="off" aria-label={t.how_many}
+                value={typed ?? line.mistyped ?? line.copies} aria-invalid={is_mistyped(line)}
                 onFocus={event => event.currentTarget.select()} onInput={event => setTyped(event.currentTarget.value)}
                 onBlur={event => commit(event.currentTarget)} onKeyDown={event => { if (event.key === 'Enter') { event.preventDefault(); focus_scanner(); } }} />
             <button type="button" aria-label={t.another} onClick={() => step(1)}>+</button>
@@ -117,7 +123,7 @@ function ScannedLine({list, line}: {list: ScanList; line: Line}) {
 function Summary({list}: {list: ScanList}) {
     const {lines, note, sent} = list.state.use();
     const ready = ready_lines(lines), texts = t[list.kind];
-    const is_looking_up = lines.some(line => !line.books);
+    const is_looking_up = lines.some(line => !line.books), mistyped = lines.find(is_mistyped);
     const take_scan = (event: KeyboardEvent) => {
         if (event.key !== 'Enter') return;
         event.preventDefault();
@@ -134,9 +140,10 @@ function Summary({list}: {list: ScanList}) {
             <div><p class="figure number">{copies_text(ready)}</p><p class="soft">{t.of_books(ready.length)}</p></div>
             <Field name="note" label={texts.note} hint={t.note_hint} value={note} change={text => list.change({note: text})} onKeyDown={take_scan} />
             {!is_looking_up && ready.length < lines.length && <p class="small invalid">{t.lines_stay(lines.length - ready.length)}</p>}
-            <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || ready.length === 0} onClick={book}>
+            <button type="button" class="button main" aria-disabled={Boolean(sent) || is_looking_up || Boolean(mistyped) || ready.length === 0} onClick={book}>
                 {sent ? t.saving : is_looking_up ? t.looking_up : texts.book}
             </button>
+            {mistyped && <p class="small invalid" role="alert">{book_of(mistyped)?.title ?? mistyped.code}: {t.bad_copies(mistyped.mistyped ?? '')}</p>}
             {lines.length > 0 && <button type="button" class="button quiet" onClick={clear}>{t.clear}</button>}
         </section>
     );

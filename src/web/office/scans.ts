@@ -13,6 +13,7 @@ export interface Line {
     id: string;
     code: string;   ///< as scanned, or the 13 digits of an ISBN; empty when the book was chosen by hand
     copies: number;
+    mistyped?: string; ///< typed for `copies`, but no number; it holds up the booking
     books?: Book[]; ///< those with this code; undefined until the shop has answered
 }
 
@@ -29,6 +30,7 @@ const lookups_max = 100, changes_max = 500;
 
 export const book_of = (line: Line) => line.books?.length === 1 ? line.books[0] : undefined;
 export const copies_in = (lines: Line[]) => lines.reduce((sum, line) => sum + line.copies, 0);
+export const is_mistyped = (line: Line) => line.mistyped !== undefined;
 /** The lines of the next booking. The others stay in the list. */
 export const ready_lines = (lines: Line[]) => lines.filter(book_of).slice(-changes_max);
 
@@ -37,7 +39,8 @@ function joined(lines: Line[]) {
     const result = new Map<number | string, Line>();
     for (const line of lines) {
         const name = book_of(line)?.id ?? line.code, first = result.get(name);
-        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies} : line);
+        const mistyped = first?.mistyped ?? line.mistyped;
+        result.set(name, first ? {...first, id: line.id, code: first.code || line.code, copies: first.copies + line.copies, mistyped} : line);
     }
     return [...result.values()];
 }
@@ -100,11 +103,11 @@ export class ScanList {
         this.is_looking_up = false;
     }
 
-    /** Books the lines whose book is known. Does nothing while a booking or a look-up is under way. */
+    /** Books the lines whose book is known. Does nothing while a booking or a look-up is under way, or a number is mistyped. */
     book() {
         const {lines, note, sent, key} = this.state.value;
         const ready = ready_lines(lines);
-        if (sent || ready.length === 0 || lines.some(line => !line.books)) return;
+        if (sent || ready.length === 0 || lines.some(line => !line.books || is_mistyped(line))) return;
         const rest = lines.filter(line => !ready.includes(line));
         this.change({lines: rest, note: rest.length > 0 ? note : '', sent: {lines: ready, note}, key: key ?? new_key()});
         this.report.value = {};

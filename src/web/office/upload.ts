@@ -97,23 +97,31 @@ export function without_options(sentence: string): string {
 export const empty_fields = ({problems = []}: Contents) =>
     ['topic', 'price'].filter(name => problems.some(({field, reason}) => field === name && /is missing|must not be blank/.test(reason)));
 
-/** Equal for two rows that name the same book. */
-function identity({item, book: {id, isbn, variant = '', title = '', authors}}: Row) {
-    return item ?? id ?? JSON.stringify(isbn ? [isbn, variant] : [title, authors ?? [], variant]).toLowerCase();
+/** The keys by which the shop looks for a row's book, and those by which it finds the book once the row is saved. */
+function keys_of({item, book: {id, isbn, variant = '', title = '', authors = []}}: Row) {
+    const key = (...parts: unknown[]) => JSON.stringify([...parts, variant]).toLowerCase();
+    const name = key(title, authors), without_isbn = key(title, authors, 'no ISBN'), number = item ?? id;
+    // Two ISBNs are two editions, but a row can give its ISBN to a book that has none.
+    const sought = number ? [number] : isbn ? [key(isbn), without_isbn] : [name];
+    return {sought, given: item ? [item] : [...id ? [id] : [], name, isbn ? key(isbn) : without_isbn]};
 }
+
+/** Otherwise a new book without an id could get the id of a later row, which would then overwrite it. */
+const ids_first = (rows: Row[]) => [...rows].sort((a, b) => Number(!a.book.id) - Number(!b.book.id) || a.line - b.line);
 
 const refusal_of = ({line, book, problem = ''}: Row): Refused => ({line, title: book.title, reason: problem});
 
-/** The dry run judges each row alone, so repeated rows are found here. The first one counts. */
+/** The dry run judges each row alone, so repeated rows are found here. The one that is saved first counts. */
 function preview_of(contents: Contents, judged: Row[]): Preview {
     const first_lines = new Map<number | string, number>();
-    const rows = judged.map((row): Row => {
+    const rows = ids_first(judged).map((row): Row => {
         if (row.result === 'refused') return row;
-        const first = first_lines.get(identity(row));
+        const {sought, given} = keys_of(row);
+        const first = sought.map(key => first_lines.get(key)).find(Boolean);
         if (first !== undefined) return {...row, result: 'refused', problem: t.repeated_row(first)};
-        first_lines.set(identity(row), row.line);
+        for (const key of given) first_lines.set(key, row.line);
         return row;
-    });
+    }).sort((a, b) => a.line - b.line);
     const having = (result: Result['result']) => rows.filter(row => row.result === result);
     const unread = (contents.problems ?? []).map(({line, field, reason}) => ({line, reason: reason.replace(/^isbn/, 'ISBN'), title: field && label_of(field === 'price' ? 'cost' : field)}));
     return {
@@ -151,7 +159,7 @@ export async function examine(file: File, answers: Answers = {}) {
 export const is_taken = (member: string, choice: Choice) => member === 'stock' ? choice.update_stock : choice.update;
 
 export const rows_to_save = ({added, differing}: Preview, choice: Choice) =>
-    [...added, ...differing.filter(row => row.changed?.some(member => is_taken(member, choice)))].sort((a, b) => a.line - b.line);
+    ids_first([...added, ...differing.filter(row => row.changed?.some(member => is_taken(member, choice)))]);
 
 /** Does nothing unless a preview is shown. */
 export async function save_upload(choice: Choice) {
