@@ -201,7 +201,7 @@ const std::array keys{
         "1: the data directory must be empty and is given the first catalogue. 0: an empty one means that this "
         "replica lost its disk and gets its data from the others. Without it: a directory with data is resumed, "
         "a brand-new cluster starts.", &set_first_start},
-    Key{"process", "catalog-file", "FILE", "", "", {}, "the name of a CSV or JSON file of books",
+    Key{"process", "catalog-file", "FILE", "", "", {}, "the name of a CSV, xlsx, JSON or ONIX file of books",
         "The first catalogue of a new shop. Without it: the seven books of the original.", &set_file<&Config::catalog_file>},
     Key{"process", "listen", "ADDRESS[:PORT]", "", "", {},
         "a local IP address, with or without a port, e.g. 0.0.0.0, 10.0.0.5:3211 or [::]:3211",
