@@ -170,7 +170,7 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& ro
         return refuse(": allowed is " + allowed_price(options_.decimals));
     if (!mark.empty() && options_.currency.empty())
         return refuse(" has a currency, and the shop's is not known");
-    for (const std::string& named : {mark, raw.currency})
+    for (const std::string& named : {mark, cell.currency, raw.currency})
         if (!named.empty() && !options_.currency.empty() && !marks_currency(named, options_.currency))
             return refuse(" is in " + shown(named) + ", but the shop's currency is " + options_.currency);
     char sign = cell.kind == Cell::Kind::number ? '.' : decimal_sign();
@@ -207,7 +207,8 @@ std::optional<std::int64_t> BookValues::whole_number_of(const RawBook& raw, Fiel
 }
 
 /// The first valid candidate. Without one, a candidate that was meant to be an ISBN refuses a row without an
-/// id: that book would not be recognised once the file is corrected.
+/// id: that book would not be recognised once the file is corrected. It also refuses a change, because only
+/// the ISBN can show that the id is another system's.
 std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row) {
     std::string problem;
     std::string_view other;
@@ -233,7 +234,7 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
                                    "and enter the ISBN again"
                                  : " is no ISBN: its length or its check digit is wrong");
     }
-    if (!problem.empty() && !raw.has("id")) return refuse_value(row, "isbn", problem);
+    if (!problem.empty() && (options_.partial || !raw.has("id"))) return refuse_value(row, "isbn", problem);
     if (!problem.empty())
         notes_.count(row.line, "the ISBN is wrong or destroyed, and is left out", raw.codes.front().second);
     if (!other.empty()) notes_.count(row.line, "the barcode is no ISBN and is left out", other);

@@ -87,6 +87,14 @@ constexpr auto column_names = std::to_array<Names>({
     {System::unknown, "currency", "currency waehrung"},
 });
 
+/// Only in a delivery or a count: in a catalogue, "Received" may be a date.
+constexpr std::string_view quantity_keys =
+    "counted count delivered received shipped quantitycounted quantitydelivered quantityreceived "
+    "quantityshipped qtycounted qtydelivered qtyreceived qtyshipped countedquantity deliveredquantity "
+    "receivedquantity countedqty deliveredqty receivedqty newstock gezaehlt geliefert erhalten zaehlung "
+    "zaehlmenge liefermenge istmenge istbestand zaehlbestand inventurmenge inventurbestand gezaehltemenge "
+    "geliefertemenge mengegezaehlt mengegeliefert zugang wareneingang";
+
 /// Lower-case letters, digits and question marks: "In stock?" is no number of copies.
 std::string key_of(std::string_view name) {
     std::string key = base::is_ascii(name) ? lower_ascii(name) : base::fold(name, base::Umlauts::spelled_out);
@@ -185,9 +193,14 @@ bool takes_several(System system, Field field) {
 
 Column column_of(System system, const ColumnName& name, const std::string& text,
                  const CatalogFileOptions& options) {
-    constexpr std::size_t foreign_rank = 10'000, cost_rank = 20'000;
+    constexpr std::size_t foreign_rank = 10'000, cost_rank = 20'000, quantity_rank = 30'000;
     Meaning meaning = meaning_of(system, name, text);
     if (meaning.field == "cost") meaning.rank = cost_rank;
+    if (options.lists_quantities) {
+        if (is_among(name.key, quantity_keys) || name.key.starts_with("newquantity"))
+            meaning = {"stock", quantity_rank};
+        if (meaning.field == "location" && options.columns.contains("stock")) meaning = {};
+    }
     for (const auto& given : options.columns)
         if (group_of(field_named(given.first)) == group_of(meaning.field)) meaning = {};
     for (const auto& [given, theirs] : options.columns)
@@ -238,6 +251,8 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         if (column.field.empty()) continue;
         const auto rival = std::ranges::find(columns.taken, group_of(column.field),
                                              [](const Column& other) { return group_of(other.field); });
+        if (column.field == "stock" && (rival != columns.taken.end() || columns.find("location") != nullptr))
+            columns.other_quantity = column.name;
         if (rival == columns.taken.end() || takes_several(columns.system, column.field)) {
             is_taken[column.index] = true;
             columns.taken.push_back(std::move(column));

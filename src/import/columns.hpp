@@ -26,6 +26,7 @@ struct Columns {
     std::vector<Column> taken;        ///< by rank; some fields have several
     std::vector<std::string> ignored; ///< names
     std::string duplicate;            ///< a name that leaves open which of two columns to take
+    std::string other_quantity;       ///< the name of a column of copies beside the one that is taken
 
     /// The best column of a field, or null.
     const Column* find(Field field) const;

@@ -26,6 +26,7 @@ constexpr std::string_view short_tags =
     "b203=titletext b221=productidtype b244=idvalue b247=prefixtokey b248=suffixtokey b291=publishingrole "
     "b306=date d100=annotation d101=maindescription d102=texttypecode d104=text f114=mediafiletypecode "
     "f116=mediafilelinktypecode f117=mediafilelink j148=pricetypecode j151=priceamount j152=currencycode "
+    "j161=priceeffectivefrom m182=sentdate x307=sentdatetime "
     "j162=priceeffectiveuntil j260=dateformat j261=pricequalifier j263=minimumorderquantity "
     "m185=defaultpricetypecode m186=defaultcurrencycode x310=defaultpricetype x409=titleelementlevel "
     "x410=partnumber x425=mainsubject x426=texttype x435=resourcelink x436=resourcecontenttype "
@@ -199,13 +200,41 @@ void take_publishing(const XmlElement& detail, RawBook& book) {
     book.put("published", {date});
 }
 
+/// The digits of YYYY, YYYYMM or YYYYMMDD with which a date begins.
+std::string day_digits(std::string_view date) {
+    const std::string text = replaced(date, "-", "");
+    return text.substr(0, std::min<std::size_t>(text.find_first_not_of(decimal_digits), 8));
+}
+
+/// Whether the price has begun and not ended on `day`, which is YYYYMMDD. Its last day counts.
+bool is_valid_on(const XmlElement& price, const std::string& day) {
+    const auto includes_day = [&](std::string_view from, std::string_view until) {
+        const std::string first = day_digits(from), last = day_digits(until);
+        return first <= day.substr(0, first.size()) && day.substr(0, last.size()) <= last;
+    };
+    return includes_day(price.value("priceeffectivefrom"), price.value("priceeffectiveuntil")) &&
+           std::ranges::all_of(price.all("pricedate"), [&](const XmlElement* dated) {
+               const std::string_view role = dated->value("pricedaterole"), date = dated->value("date");
+               const std::string_view format =
+                   first_of({dated->child("date").attribute("dateformat"), dated->value("dateformat")});
+               // Of a week, quarter or season only the year is compared.
+               const std::size_t size = is_among(format, "02 03 04 08 09 10") ? 4 : date.size();
+               if (role == "14") return includes_day(date.substr(0, size), "");
+               if (role == "15") return includes_day("", date.substr(0, size));
+               const std::size_t half = date.size() / 2;
+               return role != "24" ||
+                      includes_day(date.substr(0, std::min(half, size)), date.substr(half, size));
+           });
+}
+
 class OnixReader {
 public:
     OnixReader(TextReader& text, const CatalogFileOptions& options, Notes& notes)
         : xml_([&text](char* buffer, std::size_t size) { return text.read(buffer, size); },
                "Header header Product product"),
           options_(options),
-          notes_(notes) {
+          notes_(notes),
+          today_(day_digits(options.today)) {
         if (!is_among(lower_ascii(xml_.root().name), "onixmessage product"))
             throw CatalogFileError("is XML or HTML that begins with " + shown(xml_.root().name) +
                                    ", and no ONIX message; save a spreadsheet as xlsx or \"CSV UTF-8\"");
@@ -220,6 +249,9 @@ public:
             const std::string_view notification = element->value("notificationtype");
             if (element->name == "header") {
                 default_currency_ = element->value("defaultcurrencycode");
+                if (options_.today.empty())
+                    today_ =
+                        day_digits(first_of({element->value("sentdatetime"), element->value("sentdate")}));
                 default_type_ =
                     first_of({element->value("defaultpricetype"), element->value("defaultpricetypecode")});
             } else if (notification == "05") {
@@ -283,6 +315,7 @@ private:
         const XmlElement* best = nullptr;
         std::size_t best_rank = 0;
         std::set<std::string> others, amounts;
+        std::string why_none;
         const auto currency_of = [&](const XmlElement& price) {
             return first_of({price.value("currencycode"), default_currency_});
         };
@@ -294,6 +327,10 @@ private:
                 if (others.size() < 5) others.insert(shown(currency));
                 continue;
             }
+            if (!today_.empty() && !is_valid_on(*price, today_)) {
+                why_none = "the prices have ended or not yet begun on " + parse_date_cell(today_).date;
+                continue;
+            }
             if (best == nullptr || *rank < best_rank) {
                 if (*rank / 2 != best_rank / 2) amounts.clear();
                 best = price;
@@ -302,7 +339,8 @@ private:
             if (*rank / 2 == best_rank / 2) amounts.emplace(price->value("priceamount"));
         }
         if (best == nullptr) {
-            if (others.empty()) return;
+            book.why_no_price = why_none;
+            if (others.empty() || !why_none.empty()) return;
             book.why_no_price = "the prices are in " + join({others.begin(), others.end()}, " and ") +
                                 ", and the shop's currency is " +
                                 std::string(first_of({options_.currency, "not known"}));
@@ -325,6 +363,7 @@ private:
     XmlReader xml_;
     const CatalogFileOptions& options_;
     Notes& notes_;
+    std::string today_; ///< YYYYMMDD; empty if neither the options nor the message have a date
     std::string default_currency_, default_type_;
 };
 

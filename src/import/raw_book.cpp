@@ -37,7 +37,7 @@ void RawBook::put(Field field, const Cell& cell) {
     if (field == "isbn" || field == "barcode" || field == "sku") {
         if (const std::string_view code = unwrapped(value); !code.empty()) codes.emplace_back(field, code);
     } else if (!value.empty()) {
-        cells.emplace(field, Cell{std::move(value), cell.kind});
+        cells.emplace(field, Cell{std::move(value), cell.kind, cell.currency});
     }
 }
 

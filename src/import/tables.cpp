@@ -64,6 +64,14 @@ void note_columns(const Columns& columns, Notes& notes) {
     }
 }
 
+/// "Stock" beside "Counted" is the old stock, but beside "Quantity" either can be meant.
+void require_one_quantity(const Columns& columns, const CatalogFileOptions& options) {
+    if (!options.lists_quantities || columns.other_quantity.empty()) return;
+    const Column* first = columns.find(columns.find("location") == nullptr ? "stock" : "location");
+    throw CatalogFileError("both " + shown(first->name) + " and " + shown(columns.other_quantity) +
+                           " are quantities; choose one with --columns=stock=NAME");
+}
+
 class TableReader {
 public:
     /// `separator` is 0 for a workbook. Reads the first rows.
@@ -168,6 +176,7 @@ private:
                 throw NotUtf8(line_of(header) + "the name of a column", name.text);
             if (names.size() < 30) names.push_back(shown(name.text));
         }
+        require_one_quantity(columns_, options_);
         if (!columns_.duplicate.empty())
             throw CatalogFileError(line_of(header) + "two columns are named " + shown(columns_.duplicate) +
                                    ", or alike; rename one, or choose with --columns=FIELD=NAME");
@@ -181,6 +190,15 @@ private:
             throw CatalogFileError(line_of(header) + "no column is named " + join(missing, ", ") +
                                    "; it names " + join(names, ", ") +
                                    ". `bookstorectl import --columns=title=NAME,...` takes other names");
+        // A workbook stores 12.00 as 12, so its cells do not tell an amount from the smallest unit.
+        const Column* cost = columns_.find("cost");
+        if (cost != nullptr && separator_ == 0 && options_.decimals > 0 && !options_.lists_quantities &&
+            !options_.columns.contains("cost"))
+            throw CatalogFileError(
+                line_of(header) + "the column " + shown(cost->name) +
+                " may have amounts or the smallest unit of the currency; name it Price if it "
+                "has the selling prices; --columns=price=NAME takes it as amounts, and "
+                "--columns=cost=NAME as the smallest unit");
     }
 
     /// The sign that a separator or a quote of CSV is missing or one too many; else empty.
@@ -361,6 +379,7 @@ private:
             known_bytes_ = key.size();
         }
         const Columns& columns = known_.emplace(std::move(key), columns_named(names, options_)).first->second;
+        require_one_quantity(columns, options_);
         note_columns(columns, notes_);
         return columns;
     }

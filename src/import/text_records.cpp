@@ -56,6 +56,12 @@ bool is_blank(int c) {
     return c == ' ' || c == '\t';
 }
 
+void limit_skipping(std::size_t bytes, std::uint64_t line) {
+    if (bytes > skipped_bytes_max)
+        throw CatalogFileError("line " + std::to_string(line) + ": the row does not end within " +
+                               std::to_string(skipped_bytes_max >> 20) + " MiB; this is no file of books");
+}
+
 /// The encoding in <?xml ... ?>. Empty for UTF-8, and for UTF-16, which text with such bytes cannot be.
 std::string declared_encoding(std::string_view bytes) {
     if (!bytes.starts_with("<?xml")) return {};
@@ -145,9 +151,9 @@ TextReader::TextReader(ByteSource source, const std::string& encoding) : source_
     if (!encoding.empty()) converter_.adoptInstead(open_converter(encoding));
 }
 
-void TextReader::skip_line() {
-    for (int c = get(); c != '\n' && c != end;)
-        c = get();
+void TextReader::skip_line(std::size_t seen) {
+    for (int c = get(); c != '\n' && c != end; c = get())
+        limit_skipping(++seen, line_);
 }
 
 std::size_t TextReader::read(char* buffer, std::size_t size) {
@@ -305,7 +311,7 @@ TextRecord CsvReader::read() {
         record.problem = "a quote is opened and not closed; nothing from here on was read";
     } else if (bytes > record_bytes_max) {
         record.problem = "is longer than " + std::to_string(record_bytes_max) + " bytes";
-        if (c != '\n') text_.skip_line();
+        if (c != '\n') text_.skip_line(bytes + 1);
     } else if (!record.problem.empty() && record.last_line > record.line) {
         record.problem += "; the row ends in line " + std::to_string(record.last_line);
     }
@@ -327,7 +333,7 @@ std::optional<TextRecord> JsonReader::next() {
             if (!record.problem.empty()) skip_to_object();
         } else {
             record.problem = "is not a JSON object";
-            text_.skip_line();
+            text_.skip_line(0);
         }
         return record;
     }
@@ -337,8 +343,9 @@ std::optional<TextRecord> JsonReader::next() {
 /// Skips the members after "books". The next page of a list may follow.
 void JsonReader::skip_rest_of_response() {
     bool in_string = false;
-    std::size_t depth = 1;
+    std::size_t depth = 1, bytes = 0;
     for (int c = text_.get(); c != TextReader::end; c = text_.get()) {
+        limit_skipping(++bytes, text_.line());
         if (c == '\\') text_.get();
         if (c == '"') in_string = !in_string;
         if (!in_string && c == '{') ++depth;
@@ -377,15 +384,17 @@ std::string JsonReader::read_object(std::string& object) {
             return {};
         }
     }
-    text_.skip_line();
+    text_.skip_line(object.size());
     return "is longer than " + std::to_string(record_bytes_max) + " bytes";
 }
 
 /// Skips to the next line that begins with a brace, after optional blanks.
 void JsonReader::skip_to_object() {
     bool at_start = true;
+    std::size_t bytes = 0;
     for (int c = text_.peek(); c != TextReader::end && !(at_start && c == '{'); c = text_.peek()) {
         at_start = c == '\n' || (at_start && is_blank(c));
+        limit_skipping(++bytes, text_.line());
         text_.get();
     }
 }

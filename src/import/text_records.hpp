@@ -16,6 +16,8 @@
 namespace bookstore::shop::files {
 
 inline constexpr std::size_t record_bytes_max = 1u << 20;
+/// A longer record is not skipped but ends the reading: it may have no end.
+inline constexpr std::size_t skipped_bytes_max = 16u << 20;
 inline constexpr std::size_t columns_max = 1'024;
 /// The names of the columns are within this many rows from the top.
 inline constexpr std::size_t header_rows_max = 20;
@@ -65,7 +67,8 @@ public:
     std::string_view ahead() { return peek() == end ? "" : std::string_view(text_).substr(at_); }
     void skip(std::size_t bytes) { at_ += bytes; } ///< within ahead() and the current line
 
-    void skip_line();
+    /// `seen`: the bytes of the record so far. Throws CatalogFileError beyond skipped_bytes_max.
+    void skip_line(std::size_t seen);
     /// Copies at most `size` bytes and returns their number; 0 at the end. Does not count lines.
     std::size_t read(char* buffer, std::size_t size);
 
@@ -99,6 +102,7 @@ struct Cell {
 
     std::string text;
     Kind kind = Kind::text;
+    std::string currency{}; ///< the sign or code with which a workbook shows the number
 };
 
 struct TextRecord {

@@ -74,6 +74,32 @@ std::string format_letters(std::string_view code) {
     return lower_ascii(letters);
 }
 
+/// The currency that a number format shows beside a positive number: [$£-809], "kr", \$ or €. Else empty.
+std::string format_currency(std::string_view code) {
+    std::string literal;
+    for (std::size_t i = 0; i < code.size() && code[i] != ';'; ++i) {
+        const char c = code[i];
+        if (c == '"' || c == '[') {
+            const std::size_t end = std::min(code.find(c == '[' ? ']' : '"', i + 1), code.size());
+            const std::string_view inside = code.substr(i + 1, end - i - 1);
+            if (c == '"') literal += inside;
+            if (c == '[' && inside.starts_with('$')) literal += inside.substr(0, inside.find('-')).substr(1);
+            i = end;
+        } else if (c == '_' || c == '*') { // the next character only gives a width, or fills the cell
+            ++i;
+            while (i + 1 < code.size() && (code[i + 1] & 0xc0) == 0x80)
+                ++i;
+        } else if (c == '\\') {
+            literal += code.substr(++i, 1);
+        } else if (c == '$' || (c & 0x80) != 0) {
+            literal += c;
+        }
+    }
+    for (const std::string_view filler : {" ", "\u00a0", ",-", ".-", "-"})
+        literal = replaced(literal, filler, "");
+    return is_currency_mark(literal) ? literal : "";
+}
+
 } // namespace
 
 Workbook::Workbook(const ByteSource& source) : archive_(nullptr, zip_discard) {
@@ -167,9 +193,10 @@ void Workbook::read_texts(const std::string& name) {
 
 /// A date is a number with the format of a date.
 void Workbook::read_styles(const std::string& name) {
-    std::map<int, Style> formats{{17, Style::month}};
+    std::map<int, Format> formats;
+    formats[17].style = Style::month;
     for (const int built_in : {14, 15, 16, 22, 27, 28, 29, 30, 31, 36, 50, 51, 54, 57, 58})
-        formats.emplace(built_in, Style::day);
+        formats[built_in].style = Style::day;
     const auto id_of = [](const XmlElement& element) {
         return stored_number<int>(element.attribute("numFmtId")).value_or(0);
     };
@@ -178,14 +205,16 @@ void Workbook::read_styles(const std::string& name) {
         for (const XmlElement* format : styles->all("numFmt")) {
             const std::string letters = format_letters(format->attribute("formatCode"));
             const auto has = [&](const char* any) { return letters.find_first_of(any) != std::string::npos; };
-            formats[id_of(*format)] = has("#0")   ? Style::number
-                                      : has("d")  ? Style::day
-                                      : has("ym") ? Style::month
-                                                  : Style::number;
+            Format& known = formats[id_of(*format)];
+            known.currency = format_currency(format->attribute("formatCode"));
+            known.style = has("#0")   ? Style::number
+                          : has("d")  ? Style::day
+                          : has("ym") ? Style::month
+                                      : Style::number;
         }
         if (styles->name != "cellXfs") continue;
         for (const XmlElement* style : styles->all("xf"))
-            styles_.push_back(formats.contains(id_of(*style)) ? formats[id_of(*style)] : Style::number);
+            styles_.push_back(formats.contains(id_of(*style)) ? formats[id_of(*style)] : Format());
         return;
     }
 }
@@ -232,7 +261,10 @@ Cell Workbook::cell_of(const XmlElement& cell) {
     if (type == "d") return {std::string(value.substr(0, 10)), Cell::Kind::date};
     if (type != "s") {
         const std::size_t style = stored_number<std::size_t>(cell.attribute("s")).value_or(0);
-        return number_of(value, style < styles_.size() ? styles_[style] : Style::number);
+        if (style >= styles_.size()) return number_of(value, Style::number);
+        Cell result = number_of(value, styles_[style].style);
+        result.currency = styles_[style].currency;
+        return result;
     }
     const std::size_t index = stored_number<std::size_t>(value).value_or(text_ends_.size());
     if (index >= text_ends_.size())

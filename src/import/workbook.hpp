@@ -38,6 +38,10 @@ public:
 
 private:
     enum class Style : char { number, month, day };
+    struct Format {
+        Style style = Style::number;
+        std::string currency{};
+    };
 
     void open_archive(const ByteSource& source);
     ByteSource part(const std::string& name);
@@ -54,7 +58,7 @@ private:
     std::vector<std::string> names_, parts_;
     std::string texts_;
     std::vector<std::uint32_t> text_ends_;
-    std::vector<Style> styles_;
+    std::vector<Format> styles_;
     bool from_1904_ = false;
     std::optional<XmlReader> rows_; ///< refers to archive_
     std::uint64_t row_ = 0;

@@ -76,8 +76,8 @@ class Import(unittest.TestCase):
         monday = b'title,topic,price,stock\nEmma,austen,8,4\nPersuasion,austen,9,2\n'
         tuesday = monday.replace(b'\nEmma', b'\nSanditon,austen,7,1\nEmma') + b'Sanditon,austen,7,1\n'
         self.ctl('import', '-', input=monday)
-        self.assertIn('1 book could be added, 2 are there already, 1 row repeats', self.ctl('import', '-', '--dry-run', input=tuesday))
-        self.assertIn('1 book added, 3 were there already', self.ctl('import', '-', input=tuesday))
+        self.assertIn('1 book could be added, 2 are there already', self.ctl('import', '-', '--dry-run', input=tuesday, status=1))
+        self.assertIn('1 book added, 2 were there already, 1 row refused', self.ctl('import', '-', input=tuesday, status=1))
         self.assertEqual([('Emma', 4), ('Persuasion', 2), ('Sanditon', 1)],
                          [(b['title'], b['stock']) for b in json.loads(self.ctl('--output=json', 'search', 'austen'))['books']])
 
@@ -127,7 +127,16 @@ class Import(unittest.TestCase):
             self.ctl('import', '-', input=exported['csv'].encode())
             self.assertEqual(exported['jsonl'], self.ctl('export', 'books', '--format=jsonl'))
 
+    def test_onix_gives_the_price_of_today(self):
+        prices = ''.join(f'<price><j151>{amount}</j151>{period}</price>' for amount, period in (
+            (5, '<j162>20010101</j162>'), (7, '<j161>29990101</j161>'), (6, '<j162>29981231</j162>')))
+        message = ('<ONIXmessage><header><m182>20000101</m182></header>'
+                   f'<product><b028>Kim</b028><supplydetail>{prices}</supplydetail></product></ONIXmessage>')
+        said = self.ctl('--output=json', 'import', '-', '--dry-run', '--defaults=topic=t', input=message.encode())
+        self.assertEqual(600, json.loads(said)['first_books'][0]['cost'])
+
     def test_input_that_is_no_file_of_books(self):
+        self.assertIn('does not end within 16 MiB', self.ctl('import', '/dev/zero', status=1))
         self.assertIn('is a folder', self.ctl('import', self.folder, status=1))
         self.assertIn('Input/output error', self.ctl('import', '/proc/self/mem', status=1))
         self.assertIn('no book in it', self.ctl('import', '-', input=b'', status=1))

@@ -54,6 +54,11 @@ struct CatalogFileOptions {
     std::string currency;
     /// The file is a list of changes: a row only needs an id, an ISBN or a title.
     bool partial = false;
+    /// The file is a delivery or a count. "Delivered" and "Counted" then also name the stock, and a file with
+    /// two columns of quantities is refused unless `columns` chooses one.
+    bool lists_quantities = false;
+    /// YYYY-MM-DD. It selects among the prices of ONIX. Empty: the day on which the message was sent.
+    std::string today;
 };
 
 struct RowProblem {

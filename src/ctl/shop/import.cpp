@@ -53,6 +53,7 @@ public:
         report_.answered = std::min(skip_, total);
         while (auto row = rows.next()) {
             const std::uint64_t number = row->number;
+            if (number <= skip_ && row->problems.empty()) repeated_.is_repeated(*row); // remembers it
             if (number > skip_) co_await take(std::move(*row));
             if (number % std::min<std::uint64_t>(rows_between_signals, batch_books_) != 0) continue;
             progress.show(context_.scheduler.now(), "rows", number, total);
@@ -81,10 +82,10 @@ private:
         if (++report_.valid <= ImportReport::books_max) report_.first_valid.push_back(row.book);
         // The first row about a book counts. With --update, a later one would overwrite it.
         if (repeated_.is_repeated(row)) {
-            constexpr std::uint64_t named_max = 20;
-            if (++report_.repeated <= named_max)
-                context_.warn("line " + std::to_string(row.line) +
-                              " repeats the book of an earlier row, and is left out");
+            ++report_.repeated;
+            refuse(row, "",
+                   std::string("repeats the book of an earlier row; if it is another book, give it ") +
+                       (row.book.isbn.empty() ? "an id, an ISBN, authors or a variant" : "a variant"));
             co_return;
         }
         std::string json = record::to_json(shop::to_patch(row));
@@ -252,6 +253,7 @@ awaitable<int> import_file(Context& context) {
     Importer importer(context, report);
     shop::CatalogFileOptions wanted = file_options(options);
     wanted.partial = takes_values(options);
+    wanted.today = base::to_iso8601(context.scheduler.wall_now()).substr(0, 10);
     const std::string no_shop = co_await find_currency(context, wanted);
     report.decimals = wanted.decimals;
     if (dry)

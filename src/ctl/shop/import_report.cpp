@@ -76,8 +76,6 @@ std::string show_counts(const ImportReport& report) {
     if (report.updated.count > 0) text += ", " + std::to_string(report.updated.count) + " updated";
     if (const std::uint64_t present = report.same + report.kept.count; present > 0)
         text += ", " + quantity_of(present, dry ? "is" : "was", dry ? "are" : "were") + " there already";
-    if (report.repeated > 0)
-        text += ", " + quantity_of(report.repeated, "row repeats", "rows repeat") + " an earlier one";
     if (dry) text += report.kind == Kind::check ? "; nothing was sent" : "; nothing was changed";
     if (report.refused > 0) text += ", " + quantity_of(report.refused, "row", "rows") + " refused";
     return text;
@@ -156,6 +154,7 @@ boost::json::object ImportReport::json() const {
                             {"there_already", same + kept.count},
                             {"differing", kept.count},
                             {"refused", refused},
+                            {"repeated", repeated},
                             {"problems", std::move(listed_problems)},
                             {"first_differences", std::move(listed_differences)},
                             {"ignored_columns", value_from(ignored_columns)},
@@ -167,7 +166,6 @@ boost::json::object ImportReport::json() const {
     for (const Book& book : first_valid)
         books.push_back(new_book_json(book));
     out["books"] = valid;
-    out["repeated"] = repeated;
     out["compared"] = kind == Kind::preview;
     out["decimals"] = decimals;
     out["first_books"] = std::move(books);

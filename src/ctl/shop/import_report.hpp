@@ -47,7 +47,7 @@ struct ImportReport {
 
     std::uint64_t valid = 0; ///< rows in which the reader has found no problem
     std::uint64_t added = 0, same = 0, refused = 0;
-    std::uint64_t repeated = 0; ///< rows about the book of an earlier row
+    std::uint64_t repeated = 0; ///< refused rows about the book of an earlier row
     ChangedBooks updated, kept;
     std::uint64_t answered = 0; ///< all rows up to this one have an outcome
     std::uint64_t first_refused = std::numeric_limits<std::uint64_t>::max();

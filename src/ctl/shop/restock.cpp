@@ -123,7 +123,7 @@ private:
 
 awaitable<std::vector<StockChange>> read_stock_file(Context& context, std::string name, StockMember member) {
     shop::CatalogFileOptions wanted = file_options(context.options);
-    wanted.partial = true;
+    wanted.partial = wanted.lists_quantities = true;
     StockFile file;
     if (wanted.defaults.contains("stock")) file.use_default_quantity();
     try {
@@ -134,6 +134,9 @@ awaitable<std::vector<StockChange>> read_stock_file(Context& context, std::strin
         }
         for (const std::string& note : rows.notes())
             context.err << printable(note) << "\n";
+        if (!rows.ignored_columns().empty())
+            context.err << "ignored columns: " << printable(boost::join(rows.ignored_columns(), ", "))
+                        << "\n";
         const std::vector<Book> books = co_await find_by_isbn(context.shop, file.isbns());
         co_await check_interruption(context);
         co_return file.changes(books, member);

@@ -180,6 +180,7 @@ void BookFileHandler::answer(http::Request& request, http::Responder responder) 
     });
     upload.file = std::move(request.body);
     upload.options = std::get<shop::CatalogFileOptions>(std::move(options));
+    upload.options.today = base::to_iso8601(scheduler_.wall_now()).substr(0, 10);
     const auto read = [this, &upload] {
         upload.response = read_book_file(upload.file, upload.options, limits_, upload.cancelled);
     };

@@ -122,6 +122,25 @@ TEST_CASE("the rows of a delivery or a count add up for each book", "[ctl][catal
           R"({"reason":"count","changes":[{"item":3,"counted":7},{"item":5,"counted":1}]})");
 }
 
+TEST_CASE("of two columns of quantities, the user chooses one", "[ctl][catalogue]") {
+    const std::string name = GENERATE(as<std::string>{}, "Quantity", "Counted", "Delivered", "Received",
+                                      "Gez\u00e4hlt", "Liefermenge");
+    const FakeShop shop(three_editions);
+    const TempFile both("id,Stock," + name + "\n3,3,20\n"), alone("id," + name + "\n3,20\n");
+    const TempFile object(R"({"id":3,"Stock":3,")" + name + R"(":20})");
+    for (const auto& [command, path] :
+         {std::pair{"restock", both.path()}, {"count", both.path()}, {"count", object.path()}}) {
+        const Ran ran = at(shop.address(), {command, "--file=" + path});
+        CHECK(ran.status == 1);
+        CHECK_THAT(ran.err, Contains("'Stock' and '" + name + "'") && Contains("--columns=stock=NAME"));
+    }
+    CHECK(changes_at(shop).empty());
+    const Ran chosen = at(shop.address(), {"restock", "--file=" + both.path(), "--columns=stock=" + name});
+    CHECK_THAT(chosen.out, Contains("20 copies"));
+    CHECK_THAT(chosen.err, Contains("ignored columns: Stock\n"));
+    CHECK_THAT(at(shop.address(), {"count", "--file=" + alone.path()}).out, Contains("20 copies"));
+}
+
 TEST_CASE("one bad row stops a delivery, and all bad rows are named", "[ctl][catalogue]") {
     const FakeShop shop(three_editions);
     const TempFile file("id,isbn,quantity\n3,,1\n,9780141439518,1\n," + dracula_isbn + ",1\n9," + emma_isbn +

@@ -116,7 +116,7 @@ TEST_CASE("a file that is imported again names the values that differ", "[ctl][i
     CHECK(rest.as_object().erase("notes") == 1);
     CHECK(rest ==
           boost::json::parse(R"({"added":1,"updated":0,"there_already":1,"differing":1,"done":3,"refused":0,)"
-                             R"("problems":[],"ignored_columns":[],"first_differences":[)"
+                             R"("repeated":0,"problems":[],"ignored_columns":[],"first_differences":[)"
                              R"({"line":2,"item":2,"taken":false,"shop":{"cost":200},"file":{"cost":1}}]})"));
 }
 
@@ -180,19 +180,18 @@ TEST_CASE("a shop that is not upgraded gets no import, and a dry run only checks
     CHECK_THAT(dry.err, Contains("no preview"));
 }
 
-TEST_CASE("a dry run shows old and new values, and counts a repeated row once", "[ctl][import]") {
+TEST_CASE("a dry run shows old and new values, and refuses a repeated row", "[ctl][import]") {
     ctl::FakeShop shop(
         results_by_title({{"b", R"({"result":"updated","item":2,"changed":["cost","authors"]})"}}));
     const ctl::TempFile file(".csv", "title,authors,topic,price\na,,t,1\nb,Homer,t,2.50\na,,t,1\n");
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--dry-run", "--update"});
-    CHECK_THAT(
-        ran.out,
-        EndsWith(" ID  TITLE  TOPIC  PRICE  STOCK\n"
-                 "new  a      t       1.00      0\n"
-                 "line 3, item 2 \"RPCs for Dummies\": price 2.00 -> 2.50; authors none -> \"Homer\"\n"
-                 "would update 1 book (authors: 1, price: 1)\n"
-                 "1 book could be added, 1 updated, 1 row repeats an earlier one; nothing was changed\n"));
-    CHECK(ran.status == 0);
+    CHECK_THAT(ran.out,
+               EndsWith(" ID  TITLE  TOPIC  PRICE  STOCK\n"
+                        "new  a      t       1.00      0\n"
+                        "line 3, item 2 \"RPCs for Dummies\": price 2.00 -> 2.50; authors none -> \"Homer\"\n"
+                        "would update 1 book (authors: 1, price: 1)\n"
+                        "1 book could be added, 1 updated; nothing was changed, 1 row refused\n"));
+    CHECK(ran.status == 1);
     CHECK(shop.requests().at(0).parameter("dry_run") == "true");
 }
 
@@ -288,12 +287,26 @@ TEST_CASE("a file without a book is no success", "[ctl][import]") {
     CHECK(ctl::at(ctl::nowhere, {"import", "/dev/null", "--encoding=klingon"}).status == 2);
 }
 
-TEST_CASE("a row that repeats an ISBN is named and left out", "[ctl][import]") {
+TEST_CASE("a row that repeats an ISBN is refused", "[ctl][import]") {
     ctl::FakeShop shop(results_by_title({}));
     const ctl::TempFile file(".csv", "isbn,title,topic,price\n0141439580,a,t,1\n9780141439587,b,t,2\n");
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--update"});
-    CHECK_THAT(ran.out, EndsWith("1 book added, 1 row repeats an earlier one\n"));
-    CHECK_THAT(ran.err, Contains("line 3 repeats the book of an earlier row"));
+    CHECK_THAT(ran.out, Contains("line 3: repeats the book of an earlier row") &&
+                            EndsWith("1 book added, 1 row refused\n"));
+    CHECK(ran.status == 1);
+    const auto rest =
+        ctl::at(shop.address(), {"--output=json", "import", file.path(), "--update", "--skip=1"});
+    CHECK(boost::json::parse(rest.out).at("repeated") == 1);
+    CHECK(shop.requests().size() == 1);
+}
+
+TEST_CASE("the refusal of an equal title says what tells two books apart", "[ctl][import]") {
+    ctl::FakeShop shop(results_by_title());
+    const ctl::TempFile file(".csv", "title,topic,price,stock\nPoems,english,5,1\nPoems,french,9,4\n");
+    const auto ran = ctl::at(shop.address(), {"import", file.path(), "--first-id=100"});
+    CHECK_THAT(ran.out,
+               Contains("line 3: repeats") && Contains("give it an id, an ISBN, authors or a variant"));
+    CHECK(ran.status == 1);
 }
 
 } // namespace

@@ -252,6 +252,29 @@ TEST_CASE("records have a maximum size", "[shop][catalog_file]") {
     CHECK(open.books.empty());
 }
 
+TEST_CASE("a row without an end refuses the file", "[shop][catalog_file]") {
+    const std::string beginning = GENERATE(as<std::string>{}, "", "{", "{\"a\n", R"({"books":[])");
+    CHECK_THROWS_WITH(contents(beginning + std::string(17u << 20, 'x')),
+                      Contains("does not end within 16 MiB"));
+}
+
+TEST_CASE("a change with an id is refused for a destroyed ISBN", "[shop][catalog_file]") {
+    const std::string file = "id,isbn,title,price\n7,9.78014E+12,Emma,5\n";
+    CatalogFileOptions options = shop_in("USD");
+    CHECK(contents(file, options).books.size() == 1);
+    options.partial = true;
+    CHECK_THAT(contents(file, options).problems.at(0), Contains("destroyed"));
+}
+
+TEST_CASE("a count in Square's export does not take the old quantity", "[shop][catalog_file]") {
+    const std::string file = "Token,Item Name,Current Quantity Pier,New Quantity Pier\nT1,Emma,3,20\n";
+    CatalogFileOptions options;
+    options.partial = options.lists_quantities = true;
+    CHECK_THROWS_WITH(contents(file, options), Contains("--columns=stock=NAME"));
+    options.columns = {{"stock", "New Quantity Pier"}};
+    CHECK(contents(file, options).books.at(0).stock == 20);
+}
+
 TEST_CASE("books without an id are numbered, also in rows with problems", "[shop][catalog_file]") {
     const Contents read =
         contents("id,title,topic,cost,stock\n,a,t,1,1\n10,b,t,1,1\n,,t,1,1\n,d,t,1,1\n", counting(5));

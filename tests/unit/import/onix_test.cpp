@@ -124,6 +124,27 @@ TEST_CASE("the price of ONIX is the consumer's in the shop's currency", "[import
                Contains("prices are in 'EUR' and 'GBP', and the shop's currency is USD"));
 }
 
+TEST_CASE("a price of ONIX counts from its first day to its last", "[import][onix]") {
+    const auto dated = [](const char* role, const char* date) {
+        return tag("pricedate", tag("x476", role) + tag("b306", date));
+    };
+    const auto [june, later] = GENERATE_COPY(table<std::string, std::string>(
+        {{tag("j161", "20300601") + tag("j162", "20300630"), tag("j161", "20300701")},
+         {dated("14", "20300601") + dated("15", "203006"), dated("14", "20300701T0000+0100")},
+         {dated("24", "2030060120300630"), dated("14", "20300701")}}));
+    std::string file = onix_titled(
+        "Emma", "", onix_price("02", "9.00", "GBP", later) + onix_price("02", "8.00", "GBP", june));
+    file.insert(file.find("<product>"), tag("header", tag(GENERATE("m182", "x307"), "203006151200")));
+    CatalogFileOptions options = shop_in("GBP");
+    for (const auto& [today, cost] :
+         {std::pair{"", 800}, {"2030-06-01", 800}, {"2030-06-30", 800}, {"2030-07-01", 900}}) {
+        options.today = today;
+        CHECK(contents(file, options).books.at(0).cost == cost);
+    }
+    options.today = "2030-05-31";
+    CHECK_THAT(error_of(file, options).what(), Contains("not yet begun on 2030-05-31"));
+}
+
 TEST_CASE("withdrawn records of ONIX change nothing, and updates only their blocks", "[import][onix]") {
     const Contents withdrawn = contents(onix_titled("Emma", tag("a002", "05")), shop_in("GBP"));
     CHECK(withdrawn.books.empty());

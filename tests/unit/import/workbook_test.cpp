@@ -106,6 +106,41 @@ TEST_CASE("cells that a spreadsheet has converted or not computed refuse their r
     CHECK_THAT(read.problems.at(0), Contains(problem));
 }
 
+TEST_CASE("a workbook's Cost is not taken as cents unless it is named", "[import][xlsx]") {
+    Parts parts = workbook_parts("<row>" + text_cell("Kim") + "<c><v>12</v></c></row>");
+    std::string& sheet = parts["xl/3.xml"];
+    sheet.replace(sheet.find("Price"), 5, "Cost");
+    const std::string file = zipped(parts);
+    CatalogFileOptions options = shop_in("USD");
+    CHECK_THROWS_WITH(contents(file, options), Contains("'Cost'") && Contains("--columns=price=NAME"));
+    CHECK(contents(file, shop_in("JPY", 0)).books.at(0).cost == 12);
+    options.columns = {{"price", "Cost"}};
+    CHECK(contents(file, options).books.at(0).cost == 1'200);
+    options.columns = {{"cost", "Cost"}};
+    CHECK(contents(file, options).books.at(0).cost == 12);
+    options.columns.clear();
+    options.partial = options.lists_quantities = true; // a delivery does not use it
+    CHECK(contents(file, options).books.size() == 1);
+}
+
+TEST_CASE("a price that is formatted in another currency is refused", "[import][xlsx]") {
+    const auto [code, currency] = GENERATE(
+        table<std::string, std::string>({{"[$\u00a3-809]#,##0.00", "GBP"},
+                                         {"#,##0.00\\ \"\u20ac\";[Red]\\-#,##0.00\\ \"\u20ac\"", "EUR"},
+                                         {"_-[$CHF]\\ * #,##0.00_-", "CHF"},
+                                         {"\u00a30.00", "GBP"},
+                                         {"[$$-409]0.00", "USD"},
+                                         {"[$-407]0.00\\ _\u20ac", "USD"}}));
+    Parts parts = workbook_parts(emma_row);
+    std::string& styles = parts["xl/styles.xml"];
+    const std::string amount = "[Red]0.00 \"dollars\"";
+    styles.replace(styles.find(amount), amount.size(), code);
+    CHECK(contents(zipped(parts), shop_in(currency)).books.at(0).cost == 1'299);
+    if (currency != "USD")
+        CHECK_THAT(contents(zipped(parts), shop_in("USD")).problems.at(0),
+                   Contains("the shop's currency is USD"));
+}
+
 TEST_CASE("damaged workbooks and other archives are refused", "[import][xlsx]") {
     const std::string good = zipped(workbook_parts(emma_row));
     CHECK_THROWS_WITH(contents(good.substr(0, good.size() / 2)), Contains("damaged or incomplete"));
