@@ -76,14 +76,15 @@ class SnapshotFile {
 public:
     /// `tables` outlive the file.
     SnapshotFile(const std::filesystem::path& path, std::span<const base::Table> tables)
-        : tables_(tables), database_(path.string()) {
+        : database_(path.string()) {
         database_.execute("create", storage::state_page_size_sql);
         database_.execute("create", "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF"); // it is temporary
         storage::prepare_schema(database_, tables);
         database_.execute("write", "BEGIN");
         for (const base::Table& table : tables) {
             if (table.since > 0) break; // these come last, and a new file does not have them
-            puts_.emplace_back(database_, "write", storage::put_sql(table));
+            puts_.emplace_back(database_, "write",
+                               storage::put_sql(tables_.emplace_back(storage::as_stored(database_, table))));
         }
     }
 
@@ -117,7 +118,7 @@ public:
     }
 
 private:
-    std::span<const base::Table> tables_;
+    std::vector<base::Table> tables_; ///< with the columns of a new file
     storage::sqlite::Database database_;
     std::deque<storage::sqlite::Statement> puts_; ///< by table
     std::uint64_t rows_ = 0;
