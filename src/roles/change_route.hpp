@@ -76,11 +76,9 @@ http::Route change_route(http::Verb verb, std::string pattern, const ChangePath&
             return std::move(responder).send(std::move(*refusal));
         propose(request, std::move(responder));
     };
-    return {.verb = verb,
-            .pattern = std::move(pattern),
-            .handler = handler,
-            .access = http::Access::administrator,
-            .body_bytes_max = body_bytes_max};
+    http::Route route{verb, std::move(pattern), handler, http::Access::administrator};
+    route.body_bytes_max = body_bytes_max;
+    return route;
 }
 
 } // namespace bookstore::roles

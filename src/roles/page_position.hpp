@@ -2,7 +2,6 @@
 /// \file
 /// A place in a sorted list of books, and its text in `next` and `after`. The text holds the values that the
 /// list is sorted by, so it stays valid when its book changes.
-#include <charconv>
 #include <compare>
 #include <cstdint>
 #include <iterator>
@@ -12,6 +11,7 @@
 
 #include <boost/algorithm/hex.hpp>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/roles/protocol.hpp>
 
 namespace bookstore::roles {
@@ -41,7 +41,8 @@ struct PagePosition {
         for (std::uint64_t* field : {&written_sort, &position.number, &position.id}) {
             const std::size_t end = rest.find('-');
             if (end == std::string_view::npos) return std::nullopt;
-            std::from_chars(rest.data(), rest.data() + end, *field); // the comparison below finds errors
+            *field =
+                base::parse_unsigned(rest.substr(0, end)).value_or(0); // the comparison below finds errors
             rest.remove_prefix(end + 1);
         }
         if (rest.size() % 2 != 0 || rest.size() > 2 * title_bytes_max ||
