@@ -57,7 +57,8 @@ class CatalogFile(unittest.TestCase):
         with Shop(catalogs=2, orders=1, frontends=1, books=[book]) as shop:
             for p in shop.processes.values():
                 p.start(*(['--consensus.feature-level-max=6'] if p is shop.frontend() else []))
-            wait_until(lambda: any(says(p, 'need feature level 7') for p in shop.of('catalog')), what='the reason in /readyz')
+            wait_until(lambda: any(says(p, 'need feature level 7') for p in shop.of('catalog')),
+                       what='the reason in /readyz')
             shop.frontend().stop()
             shop.restart('frontend', 0)
             wait_until(lambda: shop.get('/v1/books/1').status == 200, what='the book')
