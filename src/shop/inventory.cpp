@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <stdexcept>
 #include <unordered_set>
 #include <utility>
 
@@ -43,8 +44,10 @@ Inventory::Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* o
     : shop_(shop),
       observer_(observer),
       books_(tables, {books_table, "books"},
-             [this](const StoredBook& book) {
-                 index(book, book.book());
+             [this](const StoredBook& stored) {
+                 const Book book = stored.book();
+                 if (const auto problem = record::check(book)) throw std::runtime_error(*problem);
+                 index(stored, book);
                  shop_.changes = std::max(shop_.changes, book.change_number);
              }),
       descriptions_(tables, {descriptions_table, "descriptions", details_level}, &shop.descriptions_digest) {}
