@@ -3,13 +3,16 @@
 find_package(Boost 1.81 REQUIRED CONFIG COMPONENTS json program_options url)
 find_package(OpenSSL 3 REQUIRED)
 find_package(SQLite3 3.40 REQUIRED)
-find_package(ICU 72 REQUIRED COMPONENTS uc)
+find_package(ICU 72 REQUIRED COMPONENTS uc i18n)
+find_package(EXPAT 2.5 REQUIRED)
 find_package(Threads REQUIRED)
+find_package(absl REQUIRED CONFIG)
 find_package(spdlog REQUIRED)
 find_package(prometheus-cpp REQUIRED CONFIG)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
+pkg_check_modules(zip REQUIRED IMPORTED_TARGET libzip)
 
 # Asio and Beast are compiled once, in src/net/asio_impl.cpp, not into every file that includes them.
 add_library(asio_settings INTERFACE)

@@ -1,6 +1,8 @@
 #include <bookstore/base/text.hpp>
 
 #include <algorithm>
+#include <charconv>
+#include <cstdio>
 #include <stdexcept>
 
 #include <unicode/bytestream.h>
@@ -200,14 +202,14 @@ std::string plain_words(std::string_view text, Umlauts umlauts) {
     return out;
 }
 
+} // namespace
+
 std::string lower_ascii(std::string_view text) {
     std::string out(text);
     for (char& c : out)
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
     return out;
 }
-
-} // namespace
 
 // ICU's macro converts integers implicitly.
 #pragma GCC diagnostic push
@@ -264,6 +266,19 @@ std::string escape_markup(std::string_view text) {
             escaped += static_cast<unsigned char>(c) < ' ' ? '?' : c;
     }
     return escaped;
+}
+
+std::string hex(std::uint64_t number) {
+    char text[17];
+    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
+    return text;
+}
+
+std::optional<std::uint64_t> parse_unsigned(std::string_view digits, int radix) {
+    std::uint64_t number = 0;
+    const auto [end, failure] = std::from_chars(digits.data(), digits.data() + digits.size(), number, radix);
+    if (failure != std::errc{} || end != digits.data() + digits.size()) return std::nullopt;
+    return number;
 }
 
 } // namespace bookstore::base

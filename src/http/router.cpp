@@ -8,6 +8,7 @@
 #include <openssl/crypto.h>
 
 #include "http/parser.hpp"
+#include "http/token_guard.hpp"
 #include "http/wire.hpp"
 #include <bookstore/base/log.hpp>
 #include <bookstore/http/problem.hpp>
@@ -228,12 +229,16 @@ std::optional<Response> refuse_parameters(const std::vector<std::string>& allowe
 
 } // namespace
 
-std::vector<Route> public_routes(std::vector<Route> routes) {
-    std::erase_if(routes, [](const Route& route) { return route.access != Access::open; });
+std::vector<Route> public_routes(std::vector<Route> routes, bool with_staff) {
+    std::erase_if(routes, [&](const Route& route) {
+        return route.access != Access::open && !(with_staff && route.access == Access::administrator);
+    });
     for (Route& route : routes) {
-        route.handler = [serve = std::move(route.handler)](Request& request, Responder responder) {
-            std::erase_if(request.headers,
-                          [](const auto& header) { return iequals(header.first, "Authorization"); });
+        route.handler = [serve = std::move(route.handler), with_staff](Request& request,
+                                                                       Responder responder) {
+            if (!with_staff)
+                std::erase_if(request.headers,
+                              [](const auto& header) { return iequals(header.first, "Authorization"); });
             request.is_public = true;
             serve(request, std::move(responder));
         };
@@ -252,6 +257,10 @@ Router::Router(std::vector<Route> routes, Credentials credentials) : credentials
     };
     const auto first = std::stable_partition(routes_.begin(), routes_.end(), is_exact);
     exact_count_ = static_cast<std::size_t>(first - routes_.begin());
+}
+
+void Router::limit_wrong_tokens(base::Scheduler& scheduler) {
+    guard_ = std::make_shared<TokenGuard>(scheduler);
 }
 
 const Router::Entry* Router::find(Request& request) const {
@@ -329,7 +338,28 @@ std::optional<Response> Router::refuse(const Entry& entry, const Request& reques
     return std::nullopt;
 }
 
+Router::BodyAllowance Router::allow_body(Request& head) const {
+    const Entry* found = find(head);
+    if (found == nullptr || found->route.body_bytes_max == 0) return {};
+    if (auto refusal = guard_ ? guard_->check(credentials_, head) : std::nullopt)
+        return {0, std::move(refusal)};
+    if (!admits(found->route, head))
+        return {0, bearer(head.headers) ? credential_wrong() : credential_missing()};
+    return {found->route.body_bytes_max};
+}
+
 void Router::handle(Request& request, Responder responder) const {
+    // Before any route: open ones accept tokens, too, and their answers tell whether a token is right.
+    if (guard_) {
+        if (auto refusal = guard_->check(credentials_, request))
+            return std::move(responder).send(std::move(*refusal));
+        if (auto cookie = guard_->new_cookie(credentials_, request)) {
+            responder = std::move(responder).edited_by([cookie = std::move(*cookie)](Response& response) {
+                const bool may_be_cached = response.header("Cache-Control").has_value();
+                if (!may_be_cached) response.with("Set-Cookie", cookie);
+            });
+        }
+    }
     const Entry* found = find(request);
     if (found == nullptr) return std::move(responder).send(not_served(request));
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <bookstore/record/json.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles {
@@ -19,6 +20,13 @@ void append_text(std::string& key, char name, const std::optional<std::string>& 
 
 } // namespace
 
+std::uint64_t Query::feature_level() const {
+    if (shape != Shape::page && shape != Shape::books) return shape == Shape::topics ? 2 : 1;
+    record::Encoder encoder;
+    encoder.value(*this);
+    return encoder.feature_level();
+}
+
 std::string Query::cache_key() const {
     switch (shape) {
     case Shape::lookup:
@@ -29,12 +37,19 @@ std::string Query::cache_key() const {
         return "search/" + topic.value_or("");
     case Shape::topics:
         return "topics/" + std::to_string(limit) + "/" + topic.value_or("");
+    case Shape::books:
+        return "books/" + record::to_json(ids) + record::to_json(isbns);
     case Shape::page:
         break;
     }
     std::string key = "page/" + std::to_string(after) + "/" + std::to_string(limit);
     append_text(key, 't', topic);
     append_text(key, 'q', words);
+    if (sort != Sort::id) append_text(key, 's', std::to_string(static_cast<int>(sort)) + '/' + cursor);
+    // Such pages are not cached, but equal requests share a fetch by their key.
+    if (stock_max) append_text(key, 'm', std::to_string(*stock_max));
+    if (in_stock) key += "/in_stock";
+    if (unlisted) key += "/unlisted";
     return key;
 }
 
@@ -47,12 +62,14 @@ std::vector<Tag> Query::tags() const {
         return {item_tag(shop::ItemId{item}), new_books_tag()};
     case Shape::search:
         return {topic_tag(topic.value_or(""))};
-    case Shape::topics: // a book that changes its topic counts as new
+    case Shape::topics:
+    case Shape::books:
         return {new_books_tag()};
     case Shape::page:
         break;
     }
-    return {topic ? topic_tag(*topic) : new_books_tag()};
+    // Ranks and corrections depend on the books of other topics, too.
+    return {topic && sort == Sort::id && is_cacheable() ? topic_tag(*topic) : new_books_tag()};
 }
 
 base::result<PurchaseAnswer> answer_repeated(const Purchase& purchase, const PurchaseAnswer& repeated,

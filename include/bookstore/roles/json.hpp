@@ -6,26 +6,44 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::roles::json {
 
-using record::append_string;
+using base::hex;
 using record::field;
 using record::list;
 
 /// /search and /lookup.
 struct Books {
-    std::vector<const shop::Book*> books;
+    std::vector<shop::OriginalBook> books;
     static constexpr auto fields() { return list(field("books", &Books::books)); }
 };
 
+/// /v1/books?ids= and ?isbn=.
+struct FoundBooks {
+    std::vector<shop::Book> books;
+    static constexpr auto fields() { return list(field("books", &FoundBooks::books)); }
+};
+
 struct BookPage {
-    std::vector<const shop::Book*> books;
+    std::vector<shop::Book> books;
     std::optional<std::uint64_t> next;
     static constexpr auto fields() {
         return list(field("books", &BookPage::books), field("next", &BookPage::next));
+    }
+};
+
+/// A page that is not sorted by id.
+struct SortedPage {
+    std::vector<shop::Book> books;
+    std::optional<std::string> next;
+    std::string corrected = {}; ///< the words that were searched instead of the given ones
+    static constexpr auto fields() {
+        return list(field("books", &SortedPage::books), field("next", &SortedPage::next),
+                    field("corrected", &SortedPage::corrected, {.optional = true}));
     }
 };
 
@@ -50,9 +68,11 @@ struct Shop {
     std::string name, currency;
     std::int64_t decimals = 0;
     std::string locale;
+    std::vector<std::string> cover_origins = {};
     static constexpr auto fields() {
         return list(field("name", &Shop::name), field("currency", &Shop::currency),
-                    field("decimals", &Shop::decimals), field("locale", &Shop::locale));
+                    field("decimals", &Shop::decimals), field("locale", &Shop::locale),
+                    field("cover_origins", &Shop::cover_origins, {.optional = true}));
     }
 };
 
@@ -70,9 +90,6 @@ struct NewMember {
     std::int64_t slot = 0;
     static constexpr auto fields() { return list(field("slot", &NewMember::slot)); }
 };
-
-/// 16 hexadecimal digits, not quoted. Many readers lose precision in JSON numbers of 64 bits.
-std::string hex(std::uint64_t value);
 
 /// A topic in a query, normalised as a book's topic is. Nothing when it is blank, too long or not UTF-8.
 std::optional<std::string> parse_topic(std::string_view text);

@@ -20,9 +20,13 @@ namespace bookstore::shop {
 class InventoryObserver {
 public:
     virtual ~InventoryObserver() = default;
-    /// A command or load() added `book`. A book whose title or topic changes is removed, and added again.
-    virtual void book_added(const Book& book) = 0;
-    virtual void book_removed(const Book& book) = 0;
+    /// A command or load() added `book`. A book whose title, topic, ISBN, details or listing changes is
+    /// removed, and added again. Its address stays the same until inventory_cleared().
+    virtual void book_added(const StoredBook& book) = 0;
+    /// `book` is as it was added, but for its numbers.
+    virtual void book_removed(const StoredBook& book) = 0;
+    /// The cost has changed, and the book was not removed for it.
+    virtual void cost_changed(const StoredBook& /*book*/, std::int64_t /*former*/) {}
     /// All books were removed. Returns the observer's old data, like StateMachine::clear().
     virtual std::shared_ptr<void> inventory_cleared() = 0;
 };
@@ -38,6 +42,7 @@ enum CatalogTable : std::uint8_t {
     waiting_entries_table,
     confirmed_entries_table,
     former_books_table,
+    descriptions_table,
 };
 
 struct Catalog;
@@ -46,8 +51,12 @@ struct Catalog;
 /// O(log n) time for each line, key and book in it.
 ///
 /// Tables, which operators read with sqlite3:
-///   books(id, title, topic, cost, stock, sold, received, version)
-///       received = stock + sold, counted separately as a check
+///   books(id, title, topic, cost, stock, sold, received, version, isbn, details, description_hash,
+///         description_key, unlisted)
+///       received = stock + sold, counted separately as a check. `details` is JSON. The columns after
+///       `version` appear with the first book that needs them.
+///   descriptions(key, description)
+///       on disk only. The key is the version at which a book got the text. Replaced texts stay.
 ///   sales(number, key, at, total, lines)
 ///       sales before the journal whose order is perhaps not recorded yet, by its number. `lines` has a line
 ///       of text per item, e.g. "3 x 2 @ 300 Xen and the Art of Surviving Graduate School" (item x quantity @
@@ -77,12 +86,13 @@ struct Catalog;
 ///       forgotten the last entry that has left the disk
 ///       restored  the last shop.restored
 ///       opening, opening_change   books from this id on with at most this version lack their stock.opened
+///       descriptions_digest   the part of the digest that the table `descriptions` has
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
 ///       the others of the retention time, in encoded pages. For an order group that has lost them.
-///   former_books(version, book)
-///       the last books that had another title or topic, for the outcomes of repeated changes
+///   former_books(version, book, description_hash)
+///       the last books before a correction, for the outcomes of repeated changes
 class CatalogState final : public record::Machine {
 public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
@@ -102,14 +112,23 @@ public:
     bool open() const;               ///< the first catalogue is complete
     std::uint64_t next_part() const; ///< the LoadCatalog::part expected next
     std::size_t size() const;        ///< number of books
-    const Book* find(ItemId item) const;
+    const StoredBook* find(ItemId item) const;
+    /// The books with this ISBN of 13 digits, listed or not, by id.
+    std::vector<const StoredBook*> with_isbn(std::string_view isbn) const;
+    /// Selects the row with the description of `book`, which has one. The text is the row's last value.
+    static base::Selection select_description(const StoredBook& book);
     std::uint64_t last_change() const;    ///< last change number used
     std::int64_t sold(ItemId item) const; ///< copies sold ever; 0 for an unknown item
+    /// The outcome of `import` if each book were its only one.
+    CatalogOutcome preview(const ImportBooks& import) const;
 
-    /// At most `limit` books with ids above `after`, by id; of all topics or of one.
-    std::vector<const Book*> page(std::optional<std::string_view> topic, ItemId after,
-                                  std::size_t limit) const;
-    /// At most `limit` topics of books that sort after `after`, in the order of their bytes.
+    /// At most `limit` listed books with ids above `after`, by id; of all topics or of one.
+    std::vector<const StoredBook*> page(std::optional<std::string_view> topic, ItemId after,
+                                        std::size_t limit) const;
+    std::vector<const StoredBook*> unlisted(ItemId after, std::size_t limit) const;
+    /// Listed or not.
+    std::vector<const StoredBook*> all(ItemId after, std::size_t limit) const;
+    /// At most `limit` topics of listed books that sort after `after`, in the order of their bytes.
     std::vector<std::string_view> topics(std::string_view after, std::size_t limit) const;
 
     /// At most `limit` sales with numbers up to `until` whose orders are perhaps not recorded yet, by number.

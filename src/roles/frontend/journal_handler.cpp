@@ -73,6 +73,34 @@ http::Response journal_response(const ReadJournal& wanted, const base::result<Re
 
 } // namespace
 
+bool JournalWindow::append(const ShownEntry& entry) {
+    if (entry.kept && *entry.kept != last()) return false;
+    entries_.push_back(entry);
+    bytes_ += entry.json.size();
+    while (entries_.size() > entries_max || bytes_ > bytes_max) {
+        after_ = entries_.front().number;
+        bytes_ -= entries_.front().json.size();
+        entries_.pop_front();
+    }
+    return true;
+}
+
+ReadJournalAnswer JournalWindow::read(const ReadJournal& wanted) const {
+    ReadJournalAnswer answer;
+    answer.next = answer.last = last();
+    std::size_t bytes = 0;
+    for (auto entry = std::ranges::upper_bound(entries_, wanted.after, {}, &ShownEntry::number);
+         entry != entries_.end(); ++entry) {
+        if (!wanted.selects(*entry)) continue;
+        answer.entries.push_back(*entry);
+        bytes += entry->json.size();
+        if (answer.entries.size() < wanted.limit && bytes < shop::JournalPage::bytes_max) continue;
+        answer.next = entry->number;
+        break;
+    }
+    return answer;
+}
+
 JournalHandler::JournalHandler(const NodeContext& context, ReplicaSelector& selector)
     : context_(context),
       selector_(selector),
@@ -109,7 +137,7 @@ void JournalHandler::stop() {
         end_wait(id);
 }
 
-// The way of one reader
+// The steps of one reader
 
 void JournalHandler::advance(Reader& reader) {
     if (advance_without_read(reader)) return;
@@ -181,7 +209,11 @@ void JournalHandler::start_reads() {
 }
 
 awaitable<void> JournalHandler::read(Reader& reader) {
-    if (co_await lacks_feature_level(reader.read_deadline))
+    const std::function<bool()> has_level = [this] {
+        return selector_.shop_feature_level() >= shop::journal_level;
+    };
+    const bool reached = co_await selector_.wait_for_level(has_level, reader.read_deadline);
+    if (!reached && selector_.shop_feature_level() != 0) // 0: unknown
         co_return finish(reader, feature_level_response(shop::journal_level));
     const shop::EntryNumber seen = window_ ? window_->last() : shop::EntryNumber{};
     const auto page = co_await ask(reader.wanted, reader.read_deadline);
@@ -197,19 +229,6 @@ awaitable<void> JournalHandler::read(Reader& reader) {
         wait_or_finish(reader);
     else
         advance(reader);
-}
-
-/// A new shop raises its level at once, but only the next heartbeat tells of it. False when the level is not
-/// known.
-awaitable<bool> JournalHandler::lacks_feature_level(base::TimePoint deadline) {
-    base::Scheduler& scheduler = context_.scheduler;
-    const auto until =
-        scheduler.now() + std::min(2 * context_.config.health.interval, (deadline - scheduler.now()) / 2);
-    while (selector_.shop_feature_level() < shop::journal_level) {
-        if (scheduler.now() >= until) co_return selector_.shop_feature_level() != 0;
-        co_await net::sleep_until(scheduler, scheduler.now() + journal_pause);
-    }
-    co_return false;
 }
 
 awaitable<base::result<ReadJournalAnswer>> JournalHandler::ask(ReadJournal wanted, base::TimePoint deadline) {

@@ -27,7 +27,7 @@ private:
     // These return false when something failed or nothing is left to do. The follower pauses then.
     boost::asio::awaitable<bool> step();
     boost::asio::awaitable<bool> reconcile_when_due();
-    /// Copies the page, confirms what the group has, and lets the catalog open more books.
+    /// Copies the page, confirms the stored entries, and lets the catalog open more books.
     boost::asio::awaitable<bool> keep_up(FetchJournalAnswer catalog);
     boost::asio::awaitable<bool> start_journal(FetchJournalAnswer catalog);
     boost::asio::awaitable<bool> close_gap(FetchJournalAnswer catalog);
@@ -40,13 +40,12 @@ private:
     boost::asio::awaitable<base::result<void>> hand_over(shop::Cursor after);
     /// Returns the number of the entry shop.restored; 0: failed.
     boost::asio::awaitable<shop::EntryNumber> resume(FetchJournalAnswer catalog);
-    boost::asio::awaitable<base::result<FetchJournalAnswer>> fetch(shop::Cursor after);
 
     /// Logs a failure that may last, and makes the next pause longer.
     void report(const std::string& reason);
     /// This replica leads in the term in which the step began.
     bool active() const;
-    base::TimePoint deadline() const;
+    base::TimePoint deadline() const { return reconciler_.deadline(); }
 
     NodeContext context_;
     OrderReplica& replica_;

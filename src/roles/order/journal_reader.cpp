@@ -11,8 +11,19 @@ using base::Errc;
 using boost::asio::awaitable;
 using shop::OrderState;
 
+awaitable<base::result<FetchJournalAnswer>>
+fetch_journal(cluster::LeaderClient& catalog, std::optional<shop::Cursor> after, base::TimePoint deadline) {
+    const std::string request = encode(FetchJournal{after});
+    co_return decode_answer<FetchJournalAnswer>(
+        co_await catalog.call(method::fetch_journal, request, deadline, cluster::Repeat::always));
+}
+
 bool lacks_journal(const base::result<FetchJournalAnswer>& answer) {
     return answer ? answer->level < shop::journal_level : answer.error() == Errc::protocol_error;
+}
+
+bool is_next(const shop::Entry& entry, shop::EntryNumber before) {
+    return entry.kept ? *entry.kept == before : number(entry.number) == number(before) + 1;
 }
 
 awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::Selection selection,
@@ -20,7 +31,7 @@ awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::
     // Entries are added in order. A reader at the end of the journal need not wait for the disk.
     std::vector<base::Row> rows = replica.state().not_stored(selection);
     if (rows.empty() || rows.front().front() != base::Value(selection.after + 1)) {
-        auto all = co_await read_archive(replica, replica.state(), selection, deadline);
+        auto all = co_await add_stored(replica, std::move(rows), selection, deadline);
         if (!all) co_return all.error();
         rows = std::move(*all);
     }
@@ -45,11 +56,10 @@ awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint d
     }
     shop::EntryNumber head{};
     if (replica_.feature_level() >= shop::journal_level && !MUTANT("reads-without-waiting")) {
-        const std::string request = encode(FetchJournal{});
-        const auto catalog = decode_answer<FetchJournalAnswer>(
-            co_await catalog_.call(method::fetch_journal, request, deadline, cluster::Repeat::always));
+        const auto catalog = co_await fetch_journal(catalog_, std::nullopt, deadline);
         if (!lacks_journal(catalog) && !catalog) co_return catalog.error();
         if (catalog) head = catalog->journal.head.number;
+        if (catalog && catalog->journal.started && !catalog->journal.opening) opened_ = true;
         const bool may_be_behind = !catalog || !catalog->journal.started || catalog->waiting;
         if (may_be_behind && (has_journal() || head != shop::EntryNumber{})) co_return Errc::not_ready;
     }
@@ -81,7 +91,8 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::read(ReadJournal reque
         reached = co_await wait_for(next, now + std::min(wait, (deadline - now) / 2));
     }
     if (!reached) reached = co_await catch_up(deadline);
-    if (reached) reached = co_await wait_for(shop::EntryNumber{1}, deadline); // the journal is about to start
+    // The journal is about to start. That of a shop without books stays empty.
+    if (reached && !opened_) reached = co_await wait_for(shop::EntryNumber{1}, deadline);
     if (!reached) co_return reached.error();
     co_return co_await select(request, deadline);
 }
@@ -110,8 +121,8 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::select(ReadJournal req
     if (unfiltered && found->entries.empty()) co_return Errc::storage_failed;
     for (const auto& [entry, hash] : found->entries) {
         if (entry.number > answer.last) co_return answer; // applied during this read
-        if (unfiltered && !entry.kept && number(entry.number) != number(before) + 1)
-            co_return Errc::storage_failed;
+        // `after` may be any of the numbers that a shop.restored skips.
+        if (unfiltered && !entry.kept && !is_next(entry, before)) co_return Errc::storage_failed;
         before = entry.number;
         ShownEntry shown{entry.number, entry.order, entry.items(), entry.kept, record::to_json(entry)};
         if (request.selects(shown)) answer.entries.push_back(std::move(shown));
