@@ -1,4 +1,4 @@
-// How the catalog makes a change and enters it into the journal, and the commands that concern the journal.
+// Makes a change and enters it into the journal. Also has the commands that concern the journal.
 
 #include <algorithm>
 

@@ -51,7 +51,7 @@ object patch_schema() {
     return schema;
 }
 
-/// What record::parse_json() accepts in a request, or what record::append_json() writes.
+/// The schema of a request for record::parse_json(), or of the output of record::append_json().
 template <typename T>
 object schema_of(Source source, const Rules& rules = {}) {
     if constexpr (record::is_patch<T>) {

@@ -9,7 +9,7 @@
 
 namespace bookstore::shop {
 
-/// How the API reports an outcome that changed nothing: see http::problem().
+/// The API's problem document for an outcome that changed nothing: see http::problem().
 struct Refusal {
     int status = 0;
     std::string_view type;

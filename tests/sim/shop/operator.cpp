@@ -1,4 +1,4 @@
-// What an operator does during a simulation: upgrade the hosts, and recover a group from one replica.
+// The operator of a simulation, who upgrades the hosts and recovers a group from one replica.
 
 #include <algorithm>
 
