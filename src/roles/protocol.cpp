@@ -46,7 +46,7 @@ std::string Query::cache_key() const {
     append_text(key, 't', topic);
     append_text(key, 'q', words);
     if (sort != Sort::id) append_text(key, 's', std::to_string(static_cast<int>(sort)) + '/' + cursor);
-    // Such pages are not cached, but equal requests share a fetch by their key.
+    // Pages with these filters are not cached, but equal requests share a fetch by their key.
     if (stock_max) append_text(key, 'm', std::to_string(*stock_max));
     if (in_stock) key += "/in_stock";
     if (unlisted) key += "/unlisted";

@@ -1,6 +1,7 @@
 #include "roles/catalog/query_service.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/mutant.hpp>
@@ -23,13 +24,24 @@ constexpr base::Duration catch_up_time = base::milliseconds(100);
 constexpr std::size_t body_bytes_max = limits::frame_bytes_max / 2;
 static_assert(page_bytes_max + 100'000 < body_bytes_max, "a page has room for its cursor and correction");
 
-template <typename Shown>
-std::vector<Shown> shown(const Books& books) {
-    std::vector<Shown> all;
+std::vector<shop::Book> shown(const Books& books) {
+    std::vector<shop::Book> all;
     all.reserve(books.size());
     for (const shop::StoredBook* book : books)
-        all.push_back(Shown{book->book()});
+        all.push_back(book->book());
     return all;
+}
+
+/// Does not parse the details, which the original routes leave out.
+shop::OriginalBook original(const shop::StoredBook* book) {
+    return {{book->id, book->title, book->topic, book->cost, book->stock, book->change_number}};
+}
+
+std::string original_json(const Books& books) {
+    json::Books list;
+    list.books.reserve(books.size());
+    std::ranges::transform(books, std::back_inserter(list.books), original);
+    return record::to_json(list);
 }
 
 /// In the order of the query, each once.
@@ -56,7 +68,7 @@ bool is_valid(const Query& query) {
 }
 
 std::string page_json(const FoundPage& page, Query::Sort sort) {
-    auto books = shown<shop::Book>(page.books);
+    auto books = shown(page.books);
     if (sort == Query::Sort::id)
         return record::to_json(
             json::BookPage{std::move(books), page.next ? std::optional(page.next->id) : std::nullopt});
@@ -86,7 +98,7 @@ void answer_one(const Query& query, const shop::CatalogState& state, std::string
         answer.body = record::to_json(whole);
         answer.change_number = book->change_number;
     } else {
-        answer.body = record::to_json(json::Books{shown<shop::OriginalBook>({book})});
+        answer.body = original_json({book});
     }
     answer.tags = {item_tag(book->id)};
 }
@@ -103,7 +115,7 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
     if (query.shape == Query::Shape::search) {
         constexpr std::size_t book_bytes_min = 50;
         const Books books = state.page(*query.topic, shop::ItemId{0}, body_bytes_max / book_bytes_min);
-        answer.body = record::to_json(json::Books{shown<shop::OriginalBook>(books)});
+        answer.body = original_json(books);
         answer.tags = query.tags();
         add_tags(answer, books);
     } else if (query.shape == Query::Shape::page) {
@@ -116,7 +128,7 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
         add_tags(answer, page.books);
     } else if (query.shape == Query::Shape::books) {
         const Books books = looked_up(query, state);
-        answer.body = record::to_json(json::FoundBooks{shown<shop::Book>(books)});
+        answer.body = record::to_json(json::FoundBooks{shown(books)});
         answer.tags = query.tags();
         add_tags(answer, books);
     } else if (query.shape == Query::Shape::topics) {
@@ -204,7 +216,7 @@ http::Response resync_response(const http::Request& request, const shop::Catalog
     std::string body = "[";
     for (std::size_t i = 0; i < std::min(limit, books.size()); ++i) {
         if (i > 0) body += ',';
-        record::append_json(body, shop::OriginalBook{books[i]->book()});
+        record::append_json(body, original(books[i]));
         body.pop_back(); // "sold" becomes the book's last member
         body += R"(,"sold":)" + std::to_string(state.sold(books[i]->id)) + "}";
     }
