@@ -42,14 +42,14 @@ function(bookstore_tests name)
 endfunction()
 
 add_custom_target(unit_tests) # what scripts/test -L unit builds
-foreach(layer base record shop import verify consensus storage net http rpc cluster replication offline roles server ctl)
+foreach(layer base record shop import verify consensus storage net http rpc cluster replication offline outside roles server ctl)
   file(GLOB_RECURSE found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${layer}/*_test.cpp)
   if(found)
     bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${layer} LABEL unit)
     add_dependencies(unit_tests unit_${layer})
     if(layer STREQUAL "net") # the layers' precompiled header may have another optimisation level
       target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/asio_pch.hpp)
-    elseif(layer MATCHES "^(http|rpc|cluster|replication|roles|ctl)$") # their headers include Asio
+    elseif(layer MATCHES "^(http|rpc|cluster|replication|outside|roles|ctl)$") # their headers include Asio
       target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
     endif()
   endif()
