@@ -58,14 +58,17 @@ struct CustomerChange {
     std::uint64_t id = 0;
     std::uint64_t row_hash = 0;               ///< of the row as the proposer has read it, for the digest
     std::optional<Customer> replacement = {}; ///< nothing: erases it
+    std::uint64_t row = 0;                    ///< the key of that row; rises within a command
+    base::WallTime stored_at{};               ///< of that row
     static constexpr auto fields() {
         using C = CustomerChange;
-        return list(&C::id, field(&C::row_hash, {.fixed = true}), field("customer", &C::replacement));
+        return list(&C::id, field(&C::row_hash, {.fixed = true}), field("customer", &C::replacement), &C::row,
+                    &C::stored_at);
     }
     bool operator==(const CustomerChange&) const = default;
 };
 
-/// Corrects or erases rows that are on disk only. Outdated unless `seen` is OrderState::customer_changes().
+/// Corrects or erases rows that are on disk only. Outdated unless `seen` is Customers::changes().
 struct ChangeCustomers {
     static constexpr std::uint64_t feature_level = checkout_level;
 

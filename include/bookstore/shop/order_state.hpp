@@ -14,6 +14,8 @@
 
 namespace bookstore::shop {
 
+class Customers;
+
 /// Orders and entries are in the store, not in memory: this knows which orders are recorded, the cursor and
 /// the stock of each book, and holds the rows that are not stored yet.
 ///
@@ -39,6 +41,8 @@ namespace bookstore::shop {
 ///       the entry that made each payment an order or a stray one, and a hash of its id
 ///   followers(id, name, entry)
 ///       the last entry that each follower has handled
+///   customers, customer_orders, customer_keys, customer_counters
+///       see customers.hpp
 class OrderState final : public record::Machine {
 public:
     /// Indexes into tables().
@@ -52,6 +56,10 @@ public:
         open_orders_table,
         payments_table,
         followers_table,
+        customers_table,
+        customer_orders_table,
+        customer_keys_table,
+        customer_counters_table,
     };
 
     OrderState();
@@ -75,6 +83,10 @@ public:
     EntryNumber first_checkout() const;
     /// Nothing until the first AdvanceFollower with this name.
     std::optional<EntryNumber> follower(std::string_view name) const;
+    /// Valid until clear().
+    const Customers& customers() const;
+    /// The customers of the open orders, sorted.
+    std::vector<std::uint64_t> open_customers() const;
 
     /// Fills an empty state with the rows of a backup, each table by key, without what follows the catalog's
     /// `last_order` and `last_entry`. Throws std::runtime_error when a row is invalid.
