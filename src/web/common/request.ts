@@ -31,7 +31,7 @@ export interface Options {
     timeout_ms?: number;
 }
 
-/** The JSON of a successful answer. Throws Refusal, or another error when no answer came from the server itself. */
+/** The JSON of a successful answer, if it has a body. Throws Refusal, or another error when no answer came from the server itself. */
 export async function request<T>(path: string, {method = 'GET', headers = {}, body, signal, timeout_ms = 8000}: Options = {}): Promise<T> {
     const ended = new AbortController();
     const end = () => ended.abort();
@@ -45,6 +45,7 @@ export async function request<T>(path: string, {method = 'GET', headers = {}, bo
             body: body === undefined || is_file ? body : JSON.stringify(body),
             signal: ended.signal,
         });
+        if (response.status === 204 && method === 'DELETE') return undefined as T;
         if (response.ok) return await response.json() as T;
         const problem = await problem_in(response);
         throw problem ? new Refusal(problem) : new Error(`A proxy answered with status ${response.status}.`);
