@@ -14,6 +14,7 @@
 #include <boost/asio/signal_set.hpp>
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <sys/resource.h>
 
 #include <prometheus/gauge.h>
@@ -51,6 +52,16 @@ void raise_descriptor_limit() {
     limit.rlim_cur = limit.rlim_max;
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
         base::log::warning("cannot raise the limit of open files; fewer connections may be served");
+}
+
+/// Makes large buffers, such as the rows of a transaction, go back to the kernel when they are freed. By
+/// default glibc moves buffers of up to 32 MiB to the heap, where they leave resident holes between books.
+void return_large_buffers() {
+#ifdef __GLIBC__
+    constexpr int mapped_bytes_min = 1 << 20;
+    mallopt(M_MMAP_THRESHOLD, mapped_bytes_min);
+    mallopt(M_TRIM_THRESHOLD, 2 * mapped_bytes_min); // the default would shrink the heap too often
+#endif
 }
 
 bool has_public_listener(const cluster::Config& config) {
@@ -482,6 +493,7 @@ int run(const cluster::Config& config, Reread reread) {
     base::log::start(config.name(), config.log_level);
     std::signal(SIGPIPE, SIG_IGN);
     raise_descriptor_limit();
+    return_large_buffers();
     for (const std::string_view key : config.unsafe.broken())
         base::log::warning("UNSAFE: guarantees are switched off, for measurements only", {{"unsafe", key}});
     Certificates certificates(config);

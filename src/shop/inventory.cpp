@@ -55,7 +55,7 @@ Inventory::Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* o
 Inventory::Books Inventory::books_after(const ById& books, ItemId after, std::size_t limit) {
     Books page;
     for (auto it = books.upper_bound(after); it != books.end() && page.size() < limit; ++it)
-        page.push_back(it->second);
+        page.push_back(*it);
     return page;
 }
 
@@ -122,7 +122,7 @@ std::vector<std::string_view> Inventory::topics(std::string_view after, std::siz
 std::optional<ItemId> Inventory::next_free() const {
     std::uint64_t highest = 0;
     for (const ById* books : {&listed_, &unlisted_})
-        if (!books->empty()) highest = std::max(highest, number(books->rbegin()->first));
+        if (!books->empty()) highest = std::max(highest, number((*books->rbegin())->id));
     if (highest == item_number_max) return std::nullopt;
     return ItemId{highest + 1};
 }
@@ -176,8 +176,9 @@ void Inventory::renumber_changes(std::uint64_t last_known, std::uint64_t next) {
 }
 
 void Inventory::index(const StoredBook& stored, const Book& book) {
-    (book.listed ? listed_ : unlisted_).emplace(book.id, &stored);
-    if (book.listed) topics_[book.topic].emplace(book.id, &stored);
+    const auto add_to = [&](ById& books) { books.insert(books.end(), &stored); }; // ids usually rise
+    add_to(book.listed ? listed_ : unlisted_);
+    if (book.listed) add_to(topics_[book.topic]);
     if (!book.isbn.empty()) by_isbn_.emplace(isbn_key(book.isbn, book.variant), book.id);
     by_name_.emplace(name_key(book, !book.isbn.empty()), book.id);
     if (observer_ != nullptr) observer_->book_added(stored);
@@ -201,8 +202,8 @@ void Inventory::check_invariants() const {
     for (const auto& [topic, books] : topics_) {
         INVARIANT(!books.empty());
         in_topics += books.size();
-        for (const auto& [item, book] : books)
-            INVARIANT(book == find(item) && book->topic == topic && !book->unlisted);
+        for (const StoredBook* book : books)
+            INVARIANT(book == find(book->id) && book->topic == topic && !book->unlisted);
     }
     INVARIANT(in_topics == listed_.size());
     INVARIANT(listed_.size() + unlisted_.size() == size() && by_name_.size() == size());
@@ -212,7 +213,8 @@ void Inventory::check_invariants() const {
         const Book book = stored.book();
         INVARIANT(!record::check(stored) && !record::check(book) && book.change_number <= shop_.changes);
         INVARIANT(change_numbers.insert(book.change_number).second);
-        INVARIANT((book.listed ? listed_ : unlisted_).at(book.id) == &stored);
+        const ById& by_id = book.listed ? listed_ : unlisted_;
+        INVARIANT(by_id.contains(book.id) && *by_id.find(book.id) == &stored);
         INVARIANT(by_name_.contains(std::pair(name_key(book, !book.isbn.empty()), book.id)));
         if (book.isbn.empty()) continue;
         INVARIANT(by_isbn_.contains(std::pair(isbn_key(book.isbn, book.variant), book.id)));

@@ -9,7 +9,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
 
 #include <bookstore/shop/catalog_state.hpp>
@@ -23,6 +22,19 @@ struct DescriptionRow {
     std::string_view description;
     static constexpr auto fields() {
         return list(field("key", &DescriptionRow::key), field("description", &DescriptionRow::description));
+    }
+};
+
+/// A hash map for record::Table that grows early, in one step. Rehashing 700,000 books would block the loop
+/// for more than 100 ms on all replicas at once, which can cause an election.
+template <typename... Types>
+struct EarlyGrowingMap : std::unordered_map<Types...> {
+    static constexpr std::size_t small_rows_max = 80'000;
+    static constexpr std::size_t reserved_rows = 1'400'000; ///< 8 bytes each
+
+    auto try_emplace(auto /*hint*/, const auto& key) {
+        if (this->size() == small_rows_max) this->reserve(reserved_rows);
+        return std::unordered_map<Types...>::try_emplace(key).first;
     }
 };
 
@@ -68,7 +80,14 @@ public:
     void check_invariants() const;
 
 private:
-    using ById = absl::btree_map<ItemId, const StoredBook*>;
+    struct IdOrder {
+        using is_transparent = void;
+        static ItemId id(ItemId item) { return item; }
+        static ItemId id(const StoredBook* book) { return book->id; }
+        bool operator()(const auto& a, const auto& b) const { return id(a) < id(b); }
+    };
+    /// Takes half the memory of a map from ids.
+    using ById = absl::btree_set<const StoredBook*, IdOrder>;
     /// Keys contain hashes, so the books that they find have to be compared.
     using ByKey = absl::btree_set<std::pair<std::uint64_t, ItemId>>;
 
@@ -80,7 +99,7 @@ private:
 
     ShopRow& shop_;
     InventoryObserver* observer_;
-    record::Table<StoredBook, std::unordered_map> books_;
+    record::Table<StoredBook, EarlyGrowingMap> books_;
     record::Archive<DescriptionRow> descriptions_;
     ById listed_, unlisted_;
     std::map<std::string, ById, std::less<>> topics_; ///< listed books
