@@ -23,6 +23,7 @@
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/base/random.hpp>
 #include <bookstore/http/client.hpp>
+#include <bookstore/http/client_address.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/http/server.hpp>
@@ -241,6 +242,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       reload_socket_(loop_, *scheduler_, [this] { return reload(); }),
       systemd_(*scheduler_) {
     set_limits();
+    http::trust_client_header(config_.client_header);
     if (config_.public_office) public_router_.limit_wrong_tokens(*scheduler_);
     metrics_.gauge("process_start_time_seconds", "When this process was started.")
         .Set(base::unix_seconds(scheduler_->wall_now()));
