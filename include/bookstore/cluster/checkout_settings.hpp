@@ -44,9 +44,9 @@ struct CheckoutSettings {
 
     // Limits for strangers; 0: none.
     std::int64_t copies_max = 100; ///< in one checkout
-    std::int64_t open_per_client_max = 5, open_max = 10'000;
-    std::int64_t unpaid_per_client_max = 5, unpaid_max = 1'000;
-    std::int64_t mails_per_address_max = 10; ///< checkouts with one e-mail address in a day
+    std::int64_t open_per_client_max = 20, open_max = 10'000;
+    std::int64_t unpaid_per_client_max = 20, unpaid_max = 1'000;
+    std::int64_t mails_per_address_max = 20; ///< checkouts with one e-mail address in a day
 
     bool enabled() const { return !payments.empty(); }
 };

@@ -80,9 +80,12 @@ struct ReadOrderAnswer {
 /// An order as the API shows it.
 struct ShownOrder : shop::OrderView {
     std::optional<shop::Customer> person = {};
+    /// For a receipt with several rates: the part of the total for each element of `tax`.
+    std::vector<std::int64_t> gross_by_rate = {};
     static constexpr auto fields() {
         return std::tuple_cat(OrderView::fields(),
-                              list(field("customer", &ShownOrder::person, {.optional = true})));
+                              list(field("customer", &ShownOrder::person, {.optional = true}),
+                                   field("gross_by_rate", &ShownOrder::gross_by_rate, {.optional = true})));
     }
 };
 

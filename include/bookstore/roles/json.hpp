@@ -80,16 +80,17 @@ struct CheckoutChoices {
     std::int64_t copies_max = 0;
     bool test_mode = false; ///< payments with Stripe move no money
     std::vector<std::string> seller = {}, bank_details = {}, pickup = {};
-    std::string tax_number = {}, terms_url = {}, privacy_url = {};
+    std::string tax_number = {}, terms_url = {}, privacy_url = {}, url = {};
     static constexpr auto fields() {
         using C = CheckoutChoices;
         constexpr record::Rules optional{.optional = true};
-        return list(
-            field("payments", &C::payments), field("deliveries", &C::deliveries),
-            field("copies_max", &C::copies_max, optional), field("test_mode", &C::test_mode, optional),
-            field("seller", &C::seller, optional), field("bank_details", &C::bank_details, optional),
-            field("pickup", &C::pickup, optional), field("tax_number", &C::tax_number, optional),
-            field("terms_url", &C::terms_url, optional), field("privacy_url", &C::privacy_url, optional));
+        return list(field("payments", &C::payments), field("deliveries", &C::deliveries),
+                    field("copies_max", &C::copies_max, optional),
+                    field("test_mode", &C::test_mode, optional), field("seller", &C::seller, optional),
+                    field("bank_details", &C::bank_details, optional), field("pickup", &C::pickup, optional),
+                    field("tax_number", &C::tax_number, optional),
+                    field("terms_url", &C::terms_url, optional),
+                    field("privacy_url", &C::privacy_url, optional), field("url", &C::url, optional));
     }
 };
 

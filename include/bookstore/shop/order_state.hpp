@@ -35,10 +35,12 @@ class Customers;
 ///   cursor(name, value)
 ///       number, hash   of the last entry
 ///       digest         the sum of the hashes of the rows in `journal` and `movements`
-///       first_checkout the first entry of a checkout or a stray payment
+///       first_checkout the first entry of a checkout, a stray payment or a change to an order
 ///   open_orders(number, customer)
 ///   payments(entry, hash)
 ///       the entry that made each payment an order or a stray one, and a hash of its id
+///   order_changes(entry, order_number)
+///       the entries that have changed an order; a reader notices when `journal` has lost one
 ///   followers(id, name, entry)
 ///       the last entry that each follower has handled
 ///   customers, customer_orders, customer_keys, customer_counters
@@ -56,6 +58,7 @@ public:
         open_orders_table,
         payments_table,
         followers_table,
+        order_changes_table,
         customers_table,
         customer_orders_table,
         customer_keys_table,
@@ -79,7 +82,7 @@ public:
     /// At most `limit` open orders: above `after` in rising order, or below it in falling order.
     std::vector<OrderNumber> open_orders(OrderNumber after, std::size_t limit, bool falling = false) const;
     bool is_open(OrderNumber number) const;
-    /// No earlier entry needs a mail or a refund. 0: none does.
+    /// No earlier entry needs a mail or a refund, or gives an order a state. 0: none does.
     EntryNumber first_checkout() const;
     /// Nothing until the first AdvanceFollower with this name.
     std::optional<EntryNumber> follower(std::string_view name) const;
@@ -96,6 +99,8 @@ public:
     static base::Selection select_entries(EntryNumber after, std::size_t limit, OrderNumber order = {});
     /// Rows of `movements`.
     static base::Selection select_movements(EntryNumber after, std::size_t limit, ItemId item);
+    /// Rows of `order_changes`, whose keys are entries.
+    static base::Selection select_changes(EntryNumber after, std::size_t limit, OrderNumber order);
     /// Rows of `payments`, whose keys are entries. The caller compares the payment_id of those.
     static base::Selection select_payment(std::string_view payment_id);
 

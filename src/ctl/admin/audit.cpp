@@ -114,13 +114,17 @@ private:
             const http::Response answer =
                 co_await get_page(replica, into, "/v1/orders?after=" + decimal(*after));
             const auto page = parse<roles::json::OrderPage>(answer);
-            for (const Order& order : page.orders) {
+            for (const shop::OrderView& order : page.orders) {
                 contents.add_order(number(order.number), record::to_json(order));
                 for (const shop::SoldLine& line : order.lines)
                     contents.copies[number(line.item)] += line.quantity;
                 while (journal.wants_entries(order.number) && more_entries)
                     more_entries = co_await read_entries(replica, into, journal);
-                journal.add_order(order);
+                journal.add_order({order.number,
+                                   order.key,
+                                   order.at,
+                                   {order.lines.begin(), order.lines.end()},
+                                   order.total});
             }
             after = page.next;
         }

@@ -190,7 +190,7 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
         co_await get(servers[order_server_++ % servers.size()], "/v1/orders?after=" + std::to_string(after));
     if (!response || response->status != 200) co_return;
     const auto page = parse<roles::json::OrderPage>(*response);
-    for (const Order& order : page.orders) {
+    for (const shop::OrderView& order : page.orders) {
         const auto ours = orders_.find(number(order.number));
         if (ours != orders_.end() && order.key != ours->second) lost_orders_.insert(ours->first);
         if (are_new) after = number(order.number);

@@ -16,6 +16,7 @@
 #include "roles/member_routes.hpp"
 #include "roles/order/follower.hpp"
 #include "roles/order/order_service.hpp"
+#include "roles/order/services.hpp"
 
 namespace bookstore::roles {
 namespace {
@@ -59,6 +60,10 @@ private:
     cluster::LeaderClient catalog_;
     order::Follower follower_;
     std::unique_ptr<Serving> serving_;
+    cluster::LeaderClient own_group_;
+    order::JournalReader journal_{context_, replica_, catalog_};
+    ShopLink link_;
+    std::vector<std::unique_ptr<order::Service>> services_;
 };
 
 OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
@@ -69,7 +74,14 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
                environment_of(context, disk_), state_),
       catalog_(context.transport, context.scheduler,
                cluster::group_of(context.config, cluster::Role::catalog)),
-      follower_(context, replica_, catalog_) {
+      follower_(context, replica_, catalog_),
+      own_group_(context.transport, context.scheduler, membership_.group),
+      link_(context, catalog_, [this](rpc::Method method, std::string request, base::TimePoint deadline) {
+          return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
+      }) {
+    for (const auto make : {&order::make_order_queries, &order::make_customer_service, &order::make_notifier,
+                            &order::make_payment_service})
+        services_.push_back(make({context_, replica_, journal_, link_}));
     if (!membership_.tie_breaker) serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
 }
 
@@ -86,12 +98,16 @@ void OrderNode::start() {
     }
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     replica_.start();
+    for (const auto& service : services_)
+        service->start();
     if (MUTANT("never-reconciles")) return;
     follower_.start(); // the tie-breaker's too: while it leads, no other member can follow the catalog
 }
 
 awaitable<void> OrderNode::stop(base::TimePoint deadline) {
     follower_.stop();
+    for (const auto& service : services_)
+        service->stop();
     if (serving_) {
         // Pending purchases get their answers. Without a journal they also need this replica for their
         // orders.
@@ -123,7 +139,10 @@ std::vector<http::Route> OrderNode::routes() {
         {get, "/v1/journal?after&limit", [this](Request r) { return list_entries(std::move(r)); }, access},
         {get, "/heartbeat",
          [this](Request) {
-             return heartbeat_response(context_.config, replica_.status(), readiness().ready);
+             std::vector<std::string> stuck;
+             for (const auto& service : services_)
+                 std::ranges::move(service->stuck(), std::back_inserter(stuck));
+             return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck);
          },
          access, true, true},
     };
@@ -167,7 +186,8 @@ awaitable<http::Response> OrderNode::list_orders(http::Request request) {
     if (!replica_.status().contents_whole) co_return http::problem_from(base::Errc::not_ready);
     auto orders = co_await serving_->orders.list(shop::OrderNumber{page.after}, limit + 1, request.deadline);
     if (!orders) co_return http::problem_from(orders.error());
-    json::OrderPage found{std::move(*orders)};
+    json::OrderPage found;
+    std::ranges::transform(*orders, std::back_inserter(found.orders), &shop::OrderView::of);
     if (found.orders.size() > limit) {
         found.orders.pop_back();
         found.next = found.orders.back().number;
