@@ -9,14 +9,12 @@ import {act, forget_result, useAction} from './actions';
 import {count_text} from './numbers';
 import {FormProps, forms} from './order_forms';
 import {Bill, OrderProblem, Pills, PostalAddress, Trouble, useFresh} from './order_parts';
-import {Order, OrderAction, TaggedOrder, allows, awaits_payment, dispute_state, is_collected, is_open, is_plain, owed, sum} from './order_state';
+import {Order, OrderAction, TaggedOrder, allows, awaits_payment, dispute_state, is_collected, is_open, is_plain, owed, read_history, sum, with_owed} from './order_state';
 import {Paper, paper_kinds} from './papers';
 import {Card, PageHead} from './parts';
 import {staff_request} from './session';
 import {Shop, date_text, time_text} from './shop';
 import {t} from './texts';
-
-const page_entries = 1000;
 
 /** A proxy that compresses may change the entity tag "3" to W/"3" or "3-gzip". */
 async function with_version(response: Response): Promise<TaggedOrder> {
@@ -24,8 +22,8 @@ async function with_version(response: Response): Promise<TaggedOrder> {
     return {...await response.json() as Order, version: version === undefined ? undefined : Number(version)};
 }
 
-async function read_history(number: number, options: Options) {
-    return (await staff_request<{entries: JournalEntry[]}>(`v1/journal?order=${number}&limit=${page_entries}`, options)).entries;
+async function read_order(number: number, options: Options) {
+    return with_owed(await staff_request<TaggedOrder>(`v1/orders/${number}`, {...options, read: with_version}), options);
 }
 
 function entry_text(entry: JournalEntry, collected: boolean) {
@@ -220,7 +218,7 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
 }
 
 export function OrderPage({number, print, shop}: {number: number; print: string | null; shop: Shop}) {
-    const {value: order, current, refused, trouble} = useFresh('order', options => staff_request<TaggedOrder>(`v1/orders/${number}`, {...options, read: with_version}));
+    const {value: order, current, refused, trouble} = useFresh('order', options => read_order(number, options));
     if (refused?.status === 404 || refused?.status === 400) return <PageHead title={t.orders.no_such_order} />;
     const kind = paper_kinds.find(name => name === print);
     return (

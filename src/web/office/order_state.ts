@@ -1,4 +1,7 @@
-/** Orders as the shop shows them, and the actions that their state allows. */
+/** Orders as the shop shows them, their history, and the actions that their state allows. */
+import type {JournalEntry} from '../common/api';
+import {Options} from '../common/request';
+import {staff_request} from './session';
 import type {Shop} from './shop';
 
 export interface Address { line1: string; line2?: string; city: string; postal_code?: string; state?: string; country: string }
@@ -24,12 +27,15 @@ export interface Order {
     tracking?: string;
     dispute?: string;
     customer?: Customer;
+    owed?: number; ///< from with_owed()
 }
 
 /** `version` is the entity tag, for If-Match. */
 export type TaggedOrder = Order & {version?: number};
 
 export type OrderAction = 'pay' | 'ship' | 'cancel' | 'take_back' | 'refund' | 'correct' | 'erase';
+
+const entries_max = 1000;
 
 export const sum = (numbers: number[]) => numbers.reduce((total, number) => total + number, 0);
 
@@ -51,9 +57,19 @@ export function is_collected(order: Order, shop: Shop) {
 /** A customer who collects may pay at the counter, so those books are packed before the payment. */
 export const is_to_pack = (order: Order, shop: Shop) => is_open(order) && (!is_unpaid(order) || is_collected(order, shop));
 
-/** The money of failed refunds that later refunds have not made up for. */
-export function owed(order: Order) {
-    return (order.refunds ?? []).reduce((open, {amount, failed}) => failed ? open + amount : Math.max(open - amount, 0), 0);
+export async function read_history(number: number, options: Options) {
+    return (await staff_request<{entries: JournalEntry[]}>(`v1/journal?order=${number}&limit=${entries_max}`, options)).entries;
+}
+
+/** The money of failed refunds that the customer still waits for. */
+export const owed = (order: Order) => order.owed ?? 0;
+
+/** Only a refund that was decided after a failure makes up for it, and only the journal has that sequence. */
+export async function with_owed<T extends Order>(order: T, options: Options): Promise<T> {
+    if (!order.refunds?.some(refund => refund.failed)) return order;
+    const entries = await read_history(order.order, options);
+    const open = entries.reduce((before, {type, refund = 0}) => type === 'refund.failed' ? before + refund : Math.max(before - refund, 0), 0);
+    return {...order, owed: Math.min(open, refundable(order))};
 }
 
 /** Stripe's many states of a dispute, as a bookseller needs them. */

@@ -5,7 +5,7 @@ import {Options, Refusal} from '../common/request';
 import {go, link} from '../common/route';
 import {price} from '../common/settings';
 import {Pills, Trouble, useFresh} from './order_parts';
-import {Order, awaits_payment, is_collected, is_plain, is_to_pack, needs_attention} from './order_state';
+import {Order, awaits_payment, is_collected, is_plain, is_to_pack, needs_attention, with_owed} from './order_state';
 import {More, PageHead} from './parts';
 import {useStrayPayments} from './payments';
 import {staff_request} from './session';
@@ -13,6 +13,8 @@ import {Shop, time_text} from './shop';
 import {t} from './texts';
 
 const page_orders = 50;
+/** For some filters the shop examines 2,000 orders with each request. */
+const step_requests_max = 10;
 const refresh_ms = 30_000;
 
 /** The shop selects by `query`, and the page by `keep`. */
@@ -20,7 +22,7 @@ interface Filter { query: Record<string, string>; keep?: (order: Order, shop: Sh
 
 const tabs = {
     new: {query: {status: 'open', sort: 'newest'}},
-    unpaid: {query: {payment: 'unpaid', sort: 'number'}, keep: awaits_payment},
+    unpaid: {query: {payment: 'unpaid', sort: 'newest'}, keep: awaits_payment},
     pack: {query: {status: 'open', sort: 'number'}, keep: is_to_pack},
     all: {query: {sort: 'newest'}},
 } satisfies Record<string, Filter>;
@@ -31,23 +33,24 @@ const flagged: Filter = {query: {flagged: 'true', sort: 'newest'}, keep: needs_a
 
 interface Found { orders: Order[]; has_more: boolean }
 
-/** A page of the shop may be short, or even empty, although more follow. */
-async function read_orders({query, keep}: Filter, wanted: number, shop: Shop, options: Options): Promise<Found> {
+/** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
+async function read_orders({query, keep}: Filter, steps: number, shop: Shop, options: Options): Promise<Found> {
     const orders: Order[] = [];
     const parameters = new URLSearchParams({...query, limit: String(page_orders)});
-    for (;;) {
+    for (let requests = 1; ; ++requests) {
         const page = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${parameters}`, options);
-        orders.push(...page.orders.filter(order => keep?.(order, shop) ?? true));
-        if (page.next === null || orders.length >= wanted) return {orders, has_more: page.next !== null};
+        const read = await Promise.all(page.orders.map(order => with_owed(order, options)));
+        orders.push(...read.filter(order => keep?.(order, shop) ?? true));
+        if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, has_more: page.next !== null};
         parameters.set('after', String(page.next));
     }
 }
 
-async function search(words: string, wanted: number, shop: Shop, options: Options): Promise<Found> {
-    if (words.includes('@')) return read_orders({query: {email: words, sort: 'newest'}}, wanted, shop, options);
+async function search(words: string, steps: number, shop: Shop, options: Options): Promise<Found> {
+    if (words.includes('@')) return read_orders({query: {email: words, sort: 'newest'}}, steps, shop, options);
     const number = Number(/^#?(\d{1,15})$/.exec(words)?.[1]);
     try {
-        return {orders: number ? [await staff_request<Order>(`v1/orders/${number}`, options)] : [], has_more: false};
+        return {orders: number ? [await with_owed(await staff_request<Order>(`v1/orders/${number}`, options), options)] : [], has_more: false};
     } catch (failure) {
         if (failure instanceof Refusal && failure.status === 404) return {orders: [], has_more: false};
         throw failure;
@@ -84,15 +87,15 @@ const Rows = ({orders, shop}: {orders: Order[]; shop: Shop}) =>
     <ul class="orders">{orders.map(order => <Row key={order.order} order={order} shop={shop} />)}</ul>;
 
 function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
-    const [wanted, setWanted] = useState(page_orders);
-    const answer = useFresh(`${wanted} ${useTicks()}`, options => words ? search(words, wanted, shop, options) : read_orders(tabs[tab], wanted, shop, options));
+    const [steps, setSteps] = useState(1);
+    const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, shop, options) : read_orders(tabs[tab], steps, shop, options));
     const found = answer.value;
     return (
         <>
             <Trouble {...answer} />
             {found?.orders.length === 0 && <div class="empty"><p>{words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
             {found && <Rows orders={found.orders} shop={shop} />}
-            <More shown={found?.has_more} more={() => setWanted((found?.orders.length ?? 0) + page_orders)} />
+            <More shown={found?.has_more} more={() => setSteps(steps + 1)} />
         </>
     );
 }
@@ -100,7 +103,7 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
 /** Trouble with card payments. It concerns old orders too, which no tab would show near its top. */
 function Attention({shop}: {shop: Shop}) {
     const ticks = useTicks();
-    const orders = useFresh(`flagged ${ticks}`, options => read_orders(flagged, page_orders, shop, options)).value?.orders ?? [];
+    const orders = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, shop, options)).value?.orders ?? [];
     const unmatched = useStrayPayments(ticks).value?.filter(payment => payment.status === 'unmatched').length ?? 0;
     return (
         <>

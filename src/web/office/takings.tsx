@@ -20,6 +20,8 @@ interface Period { from: string; to: string }
 
 const days_max = 366;
 const day_ms = 86_400_000;
+/** A little more than the shop allows itself. */
+const report_ms = 65_000;
 const step = 10;
 const no_rate = 'none';
 const texts = t.takings;
@@ -45,7 +47,7 @@ function usual_periods(): Record<keyof typeof texts.periods, Period> {
 const report_path = (period: Period, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
 
 async function read_reports(period: Period, options: Options) {
-    const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: 30_000});
+    const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
     const [days, books, rates] = await Promise.all([read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax')]);
     return {period, days, books, rates};
 }
@@ -76,7 +78,7 @@ function PeriodChoice({period}: {period: Period}) {
 
 /** A link cannot carry the token, so the page fetches the file and hands it to the browser. */
 async function download(period: Period) {
-    const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: 30_000, read: response => response.blob()});
+    const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: report_ms, read: response => response.blob()});
     if (!file.type.startsWith('text/csv')) throw new Error('This answer is not from the shop.');
     const anchor = Object.assign(document.createElement('a'), {href: URL.createObjectURL(file), download: `${texts.file}-${period.from}-${period.to}.csv`});
     anchor.click();

@@ -9,7 +9,7 @@ export const english_sales = {
         nothing_found: 'No order was found. Type the order’s number, or the customer’s whole e-mail address.',
         tabs: {
             new: {label: 'New', hint: 'Orders that are still open, the latest first.', empty: 'There are no new orders.'},
-            unpaid: {label: 'Waiting for payment', hint: 'Mark an order as paid when its money has arrived. The oldest is first.', empty: 'No order is waiting for payment.'},
+            unpaid: {label: 'Waiting for payment', hint: 'Mark an order as paid when its money has arrived.', empty: 'No order is waiting for payment.'},
             pack: {label: 'To pack', hint: 'Orders that are paid, or that the customer will collect. The oldest is first.', empty: 'There is nothing to pack.'},
             all: {label: 'All', hint: 'All orders, the latest first.', empty: 'There are no orders yet.'},
         },
@@ -129,6 +129,8 @@ export const english_sales = {
             'order-state': 'The order no longer allows this, so nothing was done. Look at its history.',
             'too-many-copies': 'The customer does not have that many copies of this order. Nothing was done.',
             'too-much-money': 'This is more than is left of the payment. Nothing was done.',
+            'too-many-refunds': 'This order has as many refunds as the shop can record. Nothing was done.',
+            'report-too-large': 'This period has too many orders for one report. Choose a shorter one.',
             'key-reused': 'An earlier attempt was saved after all. Look at the history before you try again.',
             forgotten: 'The shop did not answer for a long time, and this may have been saved. Look at the history before you try again.',
         } as Record<string, string>,

@@ -10,7 +10,7 @@ export const french_sales: typeof english_sales = {
         nothing_found: 'Aucune commande trouvée. Saisissez le numéro de la commande, ou l’adresse e-mail complète du client.',
         tabs: {
             new: {label: 'Nouvelles', hint: 'Les commandes en cours, la plus récente en premier.', empty: 'Il n’y a pas de nouvelle commande.'},
-            unpaid: {label: 'Paiement attendu', hint: 'Marquez une commande comme payée quand l’argent est arrivé. La plus ancienne est en premier.', empty: 'Aucune commande n’attend de paiement.'},
+            unpaid: {label: 'Paiement attendu', hint: 'Marquez une commande comme payée quand l’argent est arrivé.', empty: 'Aucune commande n’attend de paiement.'},
             pack: {label: 'À préparer', hint: 'Les commandes payées, ou que le client viendra retirer. La plus ancienne est en premier.', empty: 'Il n’y a rien à préparer.'},
             all: {label: 'Toutes', hint: 'Toutes les commandes, la plus récente en premier.', empty: 'Il n’y a pas encore de commandes.'},
         },
@@ -129,6 +129,8 @@ export const french_sales: typeof english_sales = {
             'order-state': 'La commande ne le permet plus, donc rien n’a été fait. Consultez son historique.',
             'too-many-copies': 'Le client n’a pas autant d’exemplaires de cette commande. Rien n’a été fait.',
             'too-much-money': 'C’est plus que ce qui reste du paiement. Rien n’a été fait.',
+            'too-many-refunds': 'Cette commande a déjà autant de remboursements que la boutique peut en noter. Rien n’a été fait.',
+            'report-too-large': 'Cette période a trop de commandes pour un seul rapport. Choisissez-en une plus courte.',
             'key-reused': 'Un essai précédent a bien été enregistré. Consultez l’historique avant de réessayer.',
             forgotten: 'La boutique n’a pas répondu pendant longtemps, et ceci a peut-être été enregistré. Consultez l’historique avant de réessayer.',
         },

@@ -10,7 +10,7 @@ export const german_sales: typeof english_sales = {
         nothing_found: 'Keine Bestellung gefunden. Geben Sie die Bestellnummer oder die ganze E-Mail-Adresse des Kunden ein.',
         tabs: {
             new: {label: 'Neu', hint: 'Bestellungen, die noch offen sind, die neueste zuerst.', empty: 'Es gibt keine neuen Bestellungen.'},
-            unpaid: {label: 'Zahlung offen', hint: 'Markieren Sie eine Bestellung als bezahlt, wenn ihr Geld da ist. Die älteste steht oben.', empty: 'Keine Bestellung wartet auf eine Zahlung.'},
+            unpaid: {label: 'Zahlung offen', hint: 'Markieren Sie eine Bestellung als bezahlt, wenn ihr Geld da ist.', empty: 'Keine Bestellung wartet auf eine Zahlung.'},
             pack: {label: 'Zu packen', hint: 'Bestellungen, die bezahlt sind oder abgeholt werden. Die älteste steht oben.', empty: 'Es gibt nichts zu packen.'},
             all: {label: 'Alle', hint: 'Alle Bestellungen, die neueste zuerst.', empty: 'Es gibt noch keine Bestellungen.'},
         },
@@ -129,6 +129,8 @@ export const german_sales: typeof english_sales = {
             'order-state': 'Die Bestellung lässt das nicht mehr zu, darum wurde nichts gebucht. Sehen Sie sich den Verlauf an.',
             'too-many-copies': 'So viele Exemplare hat der Kunde aus dieser Bestellung nicht. Es wurde nichts gebucht.',
             'too-much-money': 'So viel ist von der Zahlung nicht übrig. Es wurde nichts gebucht.',
+            'too-many-refunds': 'Diese Bestellung hat schon so viele Erstattungen, wie der Shop buchen kann. Es wurde nichts gebucht.',
+            'report-too-large': 'Dieser Zeitraum hat zu viele Bestellungen für einen Bericht. Wählen Sie einen kürzeren.',
             'key-reused': 'Ein früherer Versuch wurde doch gespeichert. Sehen Sie sich den Verlauf an, bevor Sie es noch einmal versuchen.',
             forgotten: 'Der Shop hat lange nicht geantwortet. Vielleicht wurde dies gespeichert. Sehen Sie sich den Verlauf an, bevor Sie es noch einmal versuchen.',
         },
