@@ -212,7 +212,7 @@ class Orders(unittest.TestCase):
             office.find('main', name)
             office.find('main', '<b>Bold</b>')
             self.assertEqual([], self.texts('main :is(img, script, b)'))
-        self.assertTrue(office.value('link').endswith(f'/#/order/{number}/{self.order(number)["key"]}'))
+        self.assertEqual(f'https://books.example/#/order/{number}/{self.order(number)["key"]}', office.value('link'))
         office.click('button', 'Copy')
         office.find('[role=status]', 'The link is copied.')
 
@@ -252,9 +252,9 @@ class Orders(unittest.TestCase):
             self.assertIn(part, slip)
         self.assertNotIn('€', slip)
         for part in ('Tax number: DE000000000', 'Walden 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',
+                     '7% tax included in €27.64 €1.81', '19% tax included in €13.16 €2.10',
                      'Total without tax €36.89', 'Not paid yet.', 'IBAN DE00 0000'):
             self.assertIn(part, receipt)
-        self.assertRegex(receipt, r'7% tax.* €1\.81 .*19% tax.* €2\.10')
 
     def test_takings_and_the_file_for_the_accountant(self):
         office = self.office

@@ -2,14 +2,14 @@
 import {ComponentChildren} from 'preact';
 import {useEffect, useRef} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
-import type {Problem} from '../common/api';
+import type {Address, Problem} from '../common/api';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
 import {price} from '../common/settings';
 import {ended} from './actions';
 import {count_text} from './numbers';
-import {Address, Order, awaits_payment, dispute_state, is_collected, is_open, is_plain, owed, sum} from './order_state';
+import {Order, awaits_payment, dispute_state, is_collected, is_open, is_plain, owed, sum} from './order_state';
 import {Explained} from './parts';
 import {Shop, country_name, rate_text} from './shop';
 import {t} from './texts';
@@ -59,7 +59,7 @@ export function PostalAddress({name, address}: {name: string; address?: Address}
 
 /** The lines of an order and its money. On paper, titles are no links. */
 export function Bill({order, on_paper = false}: {order: Order; on_paper?: boolean}) {
-    const {bill} = t.orders, {tax = [], refunded = 0} = order;
+    const {bill} = t.orders, {tax = [], gross_by_rate, refunded = 0} = order;
     const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
     return (
         <div class="bill">
@@ -82,7 +82,7 @@ export function Bill({order, on_paper = false}: {order: Order; on_paper?: boolea
             <dl>
                 {order.shipping ? row(bill.shipping, order.shipping) : null}
                 {row(bill.total, order.total, 'total')}
-                {tax.map(({rate, amount, gross}) => row(gross && tax.length > 1 ? bill.tax_in(rate_text(rate), price(gross)) : bill.tax(rate_text(rate)), amount, 'soft'))}
+                {tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
                 {on_paper && tax.length > 0 && row(bill.net, order.total - sum(tax.map(part => part.amount)), 'soft')}
                 {refunded > 0 && row(bill.refunded, -refunded)}
             </dl>

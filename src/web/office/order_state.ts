@@ -1,34 +1,12 @@
 /** Orders as the shop shows them, their history, and the actions that their state allows. */
-import type {JournalEntry} from '../common/api';
+import type {JournalEntry, Order as ShownOrder} from '../common/api';
 import {Options} from '../common/request';
 import {staff_request} from './session';
 import type {Shop} from './shop';
 
-export interface Address { line1: string; line2?: string; city: string; postal_code?: string; state?: string; country: string }
-export interface Customer { name: string; email: string; address?: Address }
-export interface Line { item: number; title: string; quantity: number; cost: number; returned?: number }
-
-export interface Order {
-    order: number;
-    key: string;
-    at: string;
-    lines: Line[];
-    total: number;
-    status: string;
-    payment?: string;
-    payment_method?: string;
-    delivery?: string;
-    shipping?: number;
-    tax?: {rate: string; amount: number; gross?: number}[];
-    pay_by?: string;
-    payment_id?: string;
-    refunded?: number;
-    refunds?: {id: string; amount: number; failed?: boolean}[];
-    tracking?: string;
-    dispute?: string;
-    customer?: Customer;
-    owed?: number; ///< from with_owed()
-}
+/** with_owed() adds `owed`. */
+export type Order = ShownOrder & {owed?: number};
+export type Line = Order['lines'][number];
 
 /** `version` is the entity tag, for If-Match. */
 export type TaggedOrder = Order & {version?: number};

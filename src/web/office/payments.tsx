@@ -1,18 +1,15 @@
 /** Card payments that have no order: those that came in all the same, and those that customers are about to make. */
 import {useEffect, useState} from 'preact/hooks';
+import type {Checkout, StrayPayment} from '../common/api';
 import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
 import {locale, price} from '../common/settings';
 import {act, ended, forget_result, useAction} from './actions';
 import {Confirm, OrderProblem, Trouble, useFresh} from './order_parts';
-import {Line} from './order_state';
 import {More, PageHead} from './parts';
 import {staff_request} from './session';
 import {time_text} from './shop';
 import {t} from './texts';
-
-interface StrayPayment { id: number; at: string; payment_id: string; amount: number; currency: string; status: string; reason: string }
-interface Checkout { checkout: number; expires_at?: string; lines: Line[]; total: number }
 
 /** The shop answers with at most so many payments at a time. */
 const page_payments = 1000;

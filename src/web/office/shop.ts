@@ -1,21 +1,12 @@
 /** The shop's settings for orders: its checkout, and the time zone of its days. */
 import {useEffect} from 'preact/hooks';
+import type {CheckoutChoices} from '../common/api';
 import {request} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
 import {persist} from './session';
 
-export interface Shop {
-    time_zone?: string;
-    checkout?: {
-        payments: string[];
-        deliveries: {name: string; countries: string[]}[];
-        url?: string;
-        seller?: string[];
-        bank_details?: string[];
-        tax_number?: string;
-    };
-}
+export interface Shop { time_zone?: string; checkout?: CheckoutChoices }
 
 const shop = signal<Shop | undefined>(undefined);
 let is_asked = false;

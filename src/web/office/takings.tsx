@@ -1,6 +1,7 @@
 /** The takings of a period: by day, by book and by tax rate, and as a file for the accountant. */
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
+import type {SalesFigures} from '../common/api';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {go, link} from '../common/route';
@@ -13,8 +14,7 @@ import {staff_request} from './session';
 import {rate_text, today} from './shop';
 import {t} from './texts';
 
-interface Sums { copies: number; takings: number; refunds: number; tax: number }
-interface Report<Row> { rows: (Row & Sums)[]; total: Sums }
+interface Report<Row> { rows: (Row & SalesFigures)[]; total: SalesFigures }
 /** Both days belong to it. They are written as 2026-12-31. */
 interface Period { from: string; to: string }
 
