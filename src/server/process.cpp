@@ -29,6 +29,7 @@
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/tls.hpp>
+#include <bookstore/outside/network.hpp>
 #include <bookstore/roles/heartbeat.hpp>
 #include <bookstore/roles/http_api.hpp>
 #include <bookstore/roles/node.hpp>
@@ -205,6 +206,7 @@ private:
     net::ConnectOptions connect_;
     rpc::TcpTransport transport_;
     http::Client client_;
+    std::unique_ptr<outside::Network> outside_;
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last is the role's own
     http::Router router_, public_router_;
     http::Server server_, public_server_;
@@ -232,6 +234,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       transport_(loop_, *scheduler_, metrics_, config_.credentials.cluster, {}, config_fingerprint(config_),
                  connect_),
       client_(loop_, *scheduler_, {}, connect_),
+      outside_(outside::make_curl_network(*scheduler_)),
       nodes_(roles::make_nodes(context(), roles::open_files_in(directory, *scheduler_),
                                roles::http_probe(client_, config_.credentials.cluster))),
       router_(routes(), config_.credentials),
@@ -293,7 +296,8 @@ roles::NodeContext Process::context() {
             random_,
             metrics_,
             transport_,
-            [this](const std::string& reason) { fatal(reason); }};
+            [this](const std::string& reason) { fatal(reason); },
+            outside_.get()};
 }
 
 std::vector<http::Route> Process::routes() {

@@ -30,8 +30,10 @@ struct Mail {
 struct Reply {
     /// Of HTTP or SMTP. 0: there was no answer, and the server may have acted all the same.
     int status = 0;
-    std::string body = {};    ///< of HTTP
-    std::string problem = {}; ///< for the log, when there was no answer or a mail was refused
+    /// Of HTTP, or the line with which a mail server has refused the recipient. Not for the log.
+    std::string body = {};
+    std::string problem = {};        ///< for the log, when there was no answer or a mail was refused
+    base::Duration retry_after = {}; ///< of HTTP
 };
 
 /// Thread: the loop. Calls end by their deadline. Redirects are not followed.
@@ -46,7 +48,13 @@ public:
                                                base::TimePoint deadline) = 0;
 };
 
-/// Works on a thread of its own, which starts with the first call. `scheduler` outlives it.
+/// Whether mail must be encrypted: always, except on loopback without a `ca_file`.
+bool requires_tls(const cluster::MailSettings& settings);
+
+/// Further calls of make_curl_network() fail at once. HTTP and mail are counted apart.
+inline constexpr std::size_t calls_max = 256;
+
+/// Works on one thread for HTTP and one for mail; each starts with its first call. `scheduler` outlives it.
 std::unique_ptr<Network> make_curl_network(base::Scheduler& scheduler);
 
 } // namespace bookstore::outside
