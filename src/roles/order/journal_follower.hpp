@@ -8,6 +8,9 @@
 
 namespace bookstore::roles::order {
 
+/// bookstored_stuck_seconds: for how long `work` has been failing, or 0.
+prometheus::Gauge& stuck_gauge(base::Metrics& metrics, const std::string& work);
+
 /// Thread: the loop. A follower that is stuck delays no other.
 class JournalFollower final : public Service {
 public:
@@ -21,7 +24,15 @@ public:
         std::function<boost::asio::awaitable<std::optional<std::string>>(shop::Entry entry,
                                                                          base::TimePoint deadline)>
             handle;
+        /// When it has no cursor, it also leaves out the entries from before this time.
+        base::WallTime since = {};
     };
+
+    static constexpr base::Duration handle_time = base::seconds(30); ///< for one attempt
+    static constexpr base::Duration pause_min = base::seconds(1), pause_max = base::seconds(60);
+    static constexpr unsigned stuck_failures = 3; ///< in a row
+    /// The cursor is stored after each handled entry, and otherwise after this many.
+    static constexpr std::uint64_t passed_entries_max = 10'000;
 
     JournalFollower(const ServiceContext& context, Options options);
     ~JournalFollower() override;
