@@ -17,6 +17,8 @@
 
 namespace bookstore::ctl {
 
+extern const Command stripe_stand_in_command;
+
 std::span<const CommandGroup> command_groups() {
     static const std::array groups{
         CommandGroup{"to find and buy books",
@@ -29,9 +31,9 @@ std::span<const CommandGroup> command_groups() {
         CommandGroup{
             "to protect its data",
             {&backup_command, &verify_command, &restore_command, &recover_command, &upgrade_command}},
-        CommandGroup{
-            "to try and test it",
-            {&demo_command, &simulate_command, &bench_command, &torture_command, &check_history_command}},
+        CommandGroup{"to try and test it",
+                     {&demo_command, &simulate_command, &bench_command, &torture_command,
+                      &check_history_command, &stripe_stand_in_command}},
     };
     return groups;
 }

@@ -11,16 +11,22 @@ namespace bookstore::outside {
 class StripeStandIn {
 public:
     struct Options {
-        std::string secret_key = "sk_test_stand_in", webhook_secret = "whsec_stand_in";
+        std::string secret_key = "sk_test_stand_in", webhook_secret = "whsec_test_stand_in";
         std::string url = {};                             ///< its own, for the addresses of payment pages
         std::int64_t requests_per_second = 25;            ///< for each endpoint; then 429. 0: no limit
         base::Duration key_time = std::chrono::hours(24); ///< of idempotency keys
+        std::string id_prefix = {}; ///< keeps its ids apart from those of another stand-in
     };
     struct Refund {
         std::string id, ours; ///< `ours`: metadata[refund]; empty when it was made in the dashboard
         std::int64_t amount = 0;
         std::string status; ///< pending, succeeded or failed
     };
+    struct Line {
+        std::string name;
+        std::int64_t quantity = 0, unit_amount = 0;
+    };
+    /// Amounts are Stripe's, and the currency is in lower case.
     struct Session {
         std::string id, url, checkout; ///< `checkout`: metadata[checkout]
         std::string status;            ///< open, complete or expired
@@ -28,6 +34,10 @@ public:
         std::string payment_id, currency;
         std::int64_t amount = 0;
         std::vector<Refund> refunds;
+        bool failed = false; ///< its delayed payment
+        std::string dispute; ///< the status, if there is one
+        std::vector<Line> lines;
+        std::string success_url, cancel_url;
     };
 
     explicit StripeStandIn(Options options);
@@ -52,6 +62,7 @@ public:
 
     /// In the order of their creation.
     std::vector<Session> sessions() const;
+    std::optional<Session> find(const std::string& session) const;
 
 private:
     struct Impl;
