@@ -7,6 +7,7 @@
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/record/codec.hpp>
+#include <bookstore/shop/customers.hpp>
 
 #include "shop/rows.hpp"
 
@@ -234,6 +235,7 @@ struct OrderState::Impl {
         cursor.number = entry.number;
         cursor.hash = stored.hash;
         note_checkout(entry);
+        customers.follow(entry);
     }
 
     void note_checkout(const Entry& entry) {
@@ -261,10 +263,9 @@ struct OrderState::Impl {
         return Done{};
     }
 
-    // PLACEHOLDER
-    OrderOutcome apply(const StoreCustomer&) { return InvalidCommand{}; }
-    OrderOutcome apply(const ChangeCustomers&) { return InvalidCommand{}; }
-    OrderOutcome apply(const ForgetCustomers&) { return InvalidCommand{}; }
+    OrderOutcome apply(const StoreCustomer& command) { return customers.apply(command); }
+    OrderOutcome apply(const ChangeCustomers& command) { return customers.apply(command); }
+    OrderOutcome apply(const ForgetCustomers& command) { return customers.apply(command); }
 
     OrderOutcome apply(const RecordOrder& command) {
         if (record::check(command.order)) return InvalidCommand{};
@@ -294,6 +295,7 @@ struct OrderState::Impl {
     record::Archive<OrderChangeRow> order_changes{
         tables, {order_changes_table, "order_changes", checkout_level}, &cursor.changes_digest};
     record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
+    Customers customers{tables};
 };
 
 OrderState::OrderState() : impl_(std::make_unique<Impl>()) {}
@@ -384,6 +386,18 @@ base::Selection OrderState::select_changes(EntryNumber after, std::size_t limit,
             static_cast<std::int64_t>(order)};
 }
 
+const Customers& OrderState::customers() const {
+    return impl_->customers;
+}
+
+std::vector<std::uint64_t> OrderState::open_customers() const {
+    std::vector<std::uint64_t> ids;
+    for (const OpenOrder& row : impl_->open_orders.rows())
+        ids.push_back(row.customer);
+    std::ranges::sort(ids);
+    return ids;
+}
+
 base::Selection OrderState::select_payment(std::string_view payment_id) {
     constexpr std::size_t entries_max = 100; // one is enough; hashes hardly ever collide
     return {payments_table, 0, entries_max, PaymentRow::hash_column, positive_hash(payment_id)};
@@ -398,7 +412,10 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
             impl_->apply(RecordOrder{std::move(order)});
         return;
     case journal_table:
-        if (const StoredEntry stored = entry_of(row); stored.entry.number <= last_entry) impl_->store(stored);
+        if (const StoredEntry stored = entry_of(row); stored.entry.number <= last_entry) {
+            impl_->store(stored);
+            impl_->customers.restore(stored.entry);
+        }
         return;
     case followers_table: {
         const auto follower = record::RowReader(tables()[table], row).record<FollowerRow>();
@@ -406,8 +423,10 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
         return;
     }
     case customers_table:
-    case customer_orders_table:
     case customer_keys_table:
+        impl_->customers.restore(table, row);
+        return;
+    case customer_orders_table:
     case customer_counters_table:
     case order_changes_table:
     case open_orders_table:
