@@ -15,6 +15,7 @@
 #include "roles/group_member.hpp"
 #include "roles/member_routes.hpp"
 #include "roles/order/follower.hpp"
+#include "roles/order/order_reader.hpp"
 #include "roles/order/order_service.hpp"
 #include "roles/order/services.hpp"
 
@@ -62,6 +63,7 @@ private:
     std::unique_ptr<Serving> serving_;
     cluster::LeaderClient own_group_;
     order::JournalReader journal_{context_, replica_, catalog_};
+    order::OrderReader reader_{replica_, journal_};
     ShopLink link_;
     std::vector<std::unique_ptr<order::Service>> services_;
 };
@@ -168,9 +170,11 @@ OrderNode::purchase(PurchaseRequest parsed, http::Request request,
 awaitable<http::Response> OrderNode::find_order(http::Request request) {
     auto parsed = parse_find_order(request);
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const auto answer =
-        co_await serving_->orders.find_order(std::get<FindOrderRequest>(parsed), request.deadline);
-    co_return find_order_response(answer);
+    const ReadOrder wanted{shop::OrderNumber{std::get<FindOrderRequest>(parsed).number}};
+    const auto answer = co_await reader_.read(wanted, request.deadline);
+    if (!answer) co_return http::problem_from(answer.error());
+    if (!answer->order) co_return http::problem(404, "There is no order with this number.", "unknown-order");
+    co_return http::json_response(record::to_json(*answer->order));
 }
 
 /// Read at this replica, so that replicas can be compared.
@@ -187,10 +191,15 @@ awaitable<http::Response> OrderNode::list_orders(http::Request request) {
     auto orders = co_await serving_->orders.list(shop::OrderNumber{page.after}, limit + 1, request.deadline);
     if (!orders) co_return http::problem_from(orders.error());
     json::OrderPage found;
-    std::ranges::transform(*orders, std::back_inserter(found.orders), &shop::OrderView::of);
-    if (found.orders.size() > limit) {
-        found.orders.pop_back();
-        found.next = found.orders.back().number;
+    const base::TimePoint stop = request.deadline - (request.deadline - context_.scheduler.now()) / 2;
+    for (shop::Order& row : *orders) {
+        if (found.orders.size() == limit || (!found.orders.empty() && context_.scheduler.now() >= stop)) {
+            found.next = found.orders.back().number;
+            break;
+        }
+        auto state = co_await reader_.state(std::move(row), request.deadline);
+        if (!state) co_return http::problem_from(state.error());
+        found.orders.push_back(std::move(*state));
     }
     co_return http::json_response(record::to_json(found))
         .with("Bookstore-Version", std::to_string(version))
