@@ -21,6 +21,23 @@ namespace json = boost::json;
 /// A replica's version changed between two of its pages.
 class VersionChanged : public std::exception {};
 
+/// A replica of an earlier release shows no status.
+struct AuditedOrder : shop::OrderView {
+    static constexpr auto fields() {
+        auto all = OrderView::fields();
+        std::apply([](auto&... one) { ((one.rules.optional |= one.name == "status"), ...); }, all);
+        return all;
+    }
+};
+
+struct AuditedOrders {
+    std::vector<AuditedOrder> orders;
+    std::optional<shop::OrderNumber> next;
+    static constexpr auto fields() {
+        return list(field("orders", &AuditedOrders::orders), field("next", &AuditedOrders::next));
+    }
+};
+
 class Reader {
 public:
     Reader(Context& context, std::vector<ReplicaAddress> replicas, std::string secret)
@@ -102,6 +119,7 @@ private:
                 contents.entries.emplace(after, record::to_json(book));
                 ++contents.count;
                 contents.copies[after] = book.sold;
+                if (book.reserved != 0) contents.reserved[after] = book.reserved;
             }
         }
     }
@@ -113,23 +131,22 @@ private:
         for (std::optional after = shop::OrderNumber{}; after;) {
             const http::Response answer =
                 co_await get_page(replica, into, "/v1/orders?after=" + decimal(*after));
-            const auto page = parse<roles::json::OrderPage>(answer);
-            for (const shop::OrderView& order : page.orders) {
+            auto page = parse<AuditedOrders>(answer);
+            for (shop::OrderView& order : page.orders) {
+                if (order.status.empty()) order.status = shop::order_status::completed;
                 contents.add_order(number(order.number), record::to_json(order));
                 for (const shop::SoldLine& line : order.lines)
                     contents.copies[number(line.item)] += line.quantity;
                 while (journal.wants_entries(order.number) && more_entries)
                     more_entries = co_await read_entries(replica, into, journal);
-                journal.add_order({order.number,
-                                   order.key,
-                                   order.at,
-                                   {order.lines.begin(), order.lines.end()},
-                                   order.total});
+                journal.add_order(order);
             }
             after = page.next;
         }
         while (journal.wants_entries(std::nullopt) && more_entries)
             more_entries = co_await read_entries(replica, into, journal);
+        for (const auto& [item, copies] : journal.states().put_back())
+            contents.copies[item] -= copies;
         if (with_journal) contents.journal = std::move(journal);
     }
 
@@ -307,12 +324,13 @@ const Command audit_command{
     .synopsis = "[--wait=SECONDS]",
     .summary = "Checks that books, orders and journal agree.",
     .details =
-        "Reads all data of every catalog and order replica, and checks that: copies gone from stock are\n"
-        "copies on order, for every item; no order number is missing; no sale waits to be confirmed;\n"
-        "replicas at the same version have the same digest, which is that of their data. In the journal,\n"
-        "numbers rise by one except at shop.restored, the deltas of each item add up to its stock, and the\n"
-        "order.placed entries agree with the orders. Disagreements are listed by replica, item, order and\n"
-        "entry. On a busy shop it waits for a moment in which nothing changes.\n"
+        "Reads all data of every catalog and order replica, and checks that: copies sold are copies on\n"
+        "order, less those put back, for every item; no order number is missing; no sale waits to be\n"
+        "confirmed; replicas at the same version have the same digest, which is that of their data. In the\n"
+        "journal, numbers rise by one except at shop.restored, the deltas of each item add up to its stock\n"
+        "and its open reservations to its reserved copies, and the entries of each order follow the rules\n"
+        "and give its state. Disagreements are listed by replica, item, order and entry. On a busy shop it\n"
+        "waits for a moment in which nothing changes.\n"
         "\nExit status: 0 all agrees, 1 something disagrees, 3 not conclusive: the shop was too busy, or a\n"
         "replica could not be read.\n",
     .options = audit_options,

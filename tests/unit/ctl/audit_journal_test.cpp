@@ -50,7 +50,7 @@ struct Walk {
         };
         for (const shop::Order& order : orders) {
             read_for(order.number);
-            audit.add_order(order);
+            audit.add_order(shop::OrderView::of(order));
         }
         read_for(std::nullopt);
     }
