@@ -126,7 +126,7 @@ class Orders(unittest.TestCase):
         proxy.shops['/books/'] = self.shop.frontend(1).address
         proxy.faults['POST'].append(lambda forward: lost(lambda: dies(forward)))
         self.begin('Mark as paid')
-        office.find('.action h3', 'Have you received €37.89?')
+        office.find('.action h2', 'Have you received €37.89?')
         office.double_click(CONFIRM, 'Yes')
         office.find('.notice', 'The payment is recorded.')
         self.assertEqual([proxy.keys[0]] * 2, proxy.keys)
@@ -346,7 +346,7 @@ class Orders(unittest.TestCase):
             office.click('.notice a', 'Decide what happens')
             office.find('.strays li', 'The refund failed, so the customer has not received the money.')
             office.click('.strays button', label)
-            office.find('.action h3', '€16.40')
+            office.find('.action h2', '€16.40')
             office.click(CONFIRM)
             office.find('.strays .pill', state)
         self.assertEqual(2, len(self.stripe.session(checkout['payment_url'])['refunds']))

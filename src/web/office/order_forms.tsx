@@ -148,7 +148,7 @@ function part_problem(part: Part, text: string) {
 }
 
 function Correct({order, send, ...rest}: FormProps) {
-    const {name, email, address} = order.customer!;
+    const [{name, email, address}] = useState(order.customer!); // a colleague may erase it meanwhile
     const [typed, setTyped] = useState<Partial<Record<Part, string>>>({name, email, ...address});
     const parts: Part[] = ['name', 'email', ...address ? address_parts : []];
     const value = (part: Part) => part === 'country' ? tidy(typed[part] ?? '').toUpperCase() : tidy(typed[part] ?? '');

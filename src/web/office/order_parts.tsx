@@ -111,7 +111,7 @@ export function Confirm({title, button, submit, close, locked, dangerous, childr
     }, []);
     return (
         <form ref={form} class="stack action" tabIndex={-1} aria-label={title} onSubmit={event => { event.preventDefault(); if (!locked) submit(); }}>
-            <h3>{title}</h3>
+            <h2>{title}</h2>
             {children}
             <div class="buttons">
                 <button class={dangerous ? 'button main danger' : 'button main'} aria-disabled={locked}>{locked ? t.saving : button}</button>

@@ -27,7 +27,7 @@ export const english_sales = {
             open: 'The customer has asked their bank for the money back. Answer in Stripe’s dashboard before its deadline, and refund nothing meanwhile.',
             lost: 'The bank has given the money back to the customer. Do not refund it again.',
         },
-        refund_failed_advice: 'The customer has not received this money. Look up the reason in Stripe’s dashboard. Then refund it again, or agree on another way with the customer.',
+        refund_failed_advice: 'The customer has not received this money. Look up the reason in Stripe’s dashboard. Then refund it again.',
         bill: {
             quantity: 'Copies',
             amount: 'Amount',

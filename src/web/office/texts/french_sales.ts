@@ -28,7 +28,7 @@ export const french_sales: typeof english_sales = {
             open: 'Le client réclame l’argent à sa banque. Répondez dans le tableau de bord de Stripe avant la date limite, et ne remboursez rien d’ici là.',
             lost: 'La banque a rendu l’argent au client. Ne le remboursez pas une seconde fois.',
         },
-        refund_failed_advice: 'Le client n’a pas reçu cet argent. Cherchez la raison dans le tableau de bord de Stripe. Puis remboursez de nouveau, ou convenez d’un autre moyen avec le client.',
+        refund_failed_advice: 'Le client n’a pas reçu cet argent. Cherchez la raison dans le tableau de bord de Stripe. Puis remboursez de nouveau.',
         bill: {
             quantity: 'Qté',
             amount: 'Montant',

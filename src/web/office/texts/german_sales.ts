@@ -28,7 +28,7 @@ export const german_sales: typeof english_sales = {
             open: 'Der Kunde verlangt das Geld über seine Bank zurück. Antworten Sie fristgerecht im Dashboard von Stripe, und erstatten Sie bis dahin nichts.',
             lost: 'Die Bank hat dem Kunden das Geld zurückgegeben. Erstatten Sie es nicht noch einmal.',
         },
-        refund_failed_advice: 'Der Kunde hat dieses Geld nicht bekommen. Den Grund finden Sie im Dashboard von Stripe. Erstatten Sie es dann noch einmal, oder vereinbaren Sie mit dem Kunden einen anderen Weg.',
+        refund_failed_advice: 'Der Kunde hat dieses Geld nicht bekommen. Den Grund finden Sie im Dashboard von Stripe. Erstatten Sie es dann noch einmal.',
         bill: {
             quantity: 'Menge',
             amount: 'Betrag',
