@@ -170,7 +170,11 @@ Customers::Use Customers::use_after(const Entry& entry, Use before) {
 void Customers::follow(const Entry& entry) {
     if (!entry.checkout || entry.checkout->customer == 0) return;
     const std::uint64_t id = entry.checkout->customer;
-    if (entry.type == entry_type::order_placed) orders_.put({entry.order, id});
+    // Numbers rise. A second row with one key would spoil the digest at every replica.
+    if (entry.type == entry_type::order_placed && entry.order > counters_.last_order) {
+        orders_.put({entry.order, id});
+        counters_.last_order = entry.order;
+    }
     if (const Key* key = keys_.find(id)) set_use(*key, use_after(entry, key->use), entry.at);
 }
 

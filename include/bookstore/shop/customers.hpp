@@ -66,11 +66,12 @@ struct CustomerOrder {
 
 struct CustomerCounters {
     std::uint64_t last_row = 0, changes = 0;
+    OrderNumber last_order{};
     std::uint64_t customers_digest = 0, orders_digest = 0; ///< the sums of the archived rows' hashes
     static constexpr auto fields() {
         using C = CustomerCounters;
         return list(field("last_row", &C::last_row), field("changes", &C::changes),
-                    field("customers_digest", &C::customers_digest),
+                    field("last_order", &C::last_order), field("customers_digest", &C::customers_digest),
                     field("orders_digest", &C::orders_digest));
     }
 };

@@ -2,7 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "support/memory_state.hpp"
+#include <bookstore/record/codec.hpp>
+
 #include "unit/shop/fixtures.hpp"
 
 namespace bookstore::shop {
@@ -21,8 +22,6 @@ base::WallTime hours_later(std::int64_t hours) {
 /// An order group's state with its store.
 class StoredCustomers {
 public:
-    StoredCustomers() { store_.load(state); }
-
     std::uint64_t add(std::uint64_t key, const Customer& customer, base::WallTime at = noon) {
         return std::get<CustomerStored>(state.apply(StoreCustomer{key, customer, at})).id;
     }
@@ -35,7 +34,7 @@ public:
         entry.checkout = CheckoutTerms{.method = "stripe", .delivery = "pickup", .customer = customer};
         if (type == entry_type::order_placed) {
             entry.order = OrderNumber{number(state.last_number()) + 1};
-            entry.key = "key " + std::to_string(number(entry.order));
+            entry.key = "key-" + std::to_string(number(entry.order));
             entry.lines = {{ItemId{1}, "Title", 1, 500}};
             entry.total = 500;
         }
@@ -59,25 +58,38 @@ public:
 
     /// Stores the changes, verifies the digest, and starts again from the store.
     std::vector<base::Row> rows(const base::Selection& selection) {
-        base::RowChanges changes = state.take_changes();
-        changes.sort();
-        store_.apply(changes, {}, state.digest());
-        store_.scrub(0);
-        store_.load(state);
-        return store_.read(selection);
+        const base::RowChanges changes = state.take_changes();
+        for (std::size_t at = 0; at < changes.size(); ++at) {
+            const std::pair key{changes[at].table(), changes[at].key()};
+            if (changes[at].kind() == base::RowChanges::Kind::put)
+                stored_[key] = changes[at].row();
+            else
+                stored_.erase(key);
+        }
+        const std::uint64_t digest = state.digest();
+        state.clear();
+        std::uint64_t sum = 0;
+        std::vector<base::Row> found;
+        for (const auto& [key, row] : stored_) {
+            sum += base::row_hash(key.first, row);
+            if (!state.tables()[key.first].archived) state.load(key.first, row);
+            if (key.first == selection.table && selection.matches(row)) found.push_back(row);
+        }
+        REQUIRE(sum == digest);
+        REQUIRE(state.digest() == digest);
+        return found;
     }
 
     void restore_from(StoredCustomers& backup, EntryNumber last_entry, OrderNumber last_order) {
         backup.data(1);
-        for (const auto& [key, row] : backup.disk_.written.rows)
+        for (const auto& [key, row] : backup.stored_)
             state.restore(key.first, row, last_order, last_entry);
     }
 
     OrderState state;
 
 private:
-    bookstore::test::StateDisk disk_;
-    bookstore::test::MemoryState store_{disk_};
+    std::map<std::pair<std::uint8_t, base::Value>, base::Row> stored_; ///< by table and key
 };
 
 TEST_CASE("an e-mail address is one plain mailbox", "[shop][customers]") {
@@ -200,12 +212,11 @@ TEST_CASE("one e-mail address has a limited number of checkouts in a day", "[sho
 
 TEST_CASE("the number of keys has a limit, and they are forgotten in steps", "[shop][customers]") {
     OrderState state;
-    for (std::uint64_t key = 1; key <= Customers::keys_max; ++key)
-        state.load(OrderState::customer_keys_table, [&] {
-            base::Row row(record::field_count<CustomerKey>, std::int64_t{0});
-            row[0] = row[1] = static_cast<std::int64_t>(key);
-            return row;
-        }());
+    base::Row row(record::field_count<CustomerKey>, std::int64_t{0});
+    for (std::size_t key = 1; key <= Customers::keys_max; ++key) {
+        row[0] = row[1] = static_cast<std::int64_t>(key);
+        state.load(OrderState::customer_keys_table, row);
+    }
     CHECK(state.apply(StoreCustomer{0, reader, noon}) == OrderOutcome{MemoryFull{}});
     state.apply(ForgetCustomers{noon, noon});
     CHECK(state.changed_rows() == Customers::forgotten_at_once_max);
