@@ -13,6 +13,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <bookstore/shop/checkout.hpp>
+
 #include "ctl/command.hpp"
 
 namespace bookstore::ctl::demo {
