@@ -9,8 +9,8 @@
 namespace bookstore::shop {
 namespace {
 
-static_assert(std::variant_size_v<CatalogCommand> == 21 && std::variant_size_v<CatalogOutcome> == 19 &&
-                  std::variant_size_v<OrderCommand> == 2 && std::variant_size_v<OrderOutcome> == 2,
+static_assert(std::variant_size_v<CatalogCommand> == 26 && std::variant_size_v<CatalogOutcome> == 25 &&
+                  std::variant_size_v<OrderCommand> == 6 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
 constexpr base::WallTime pinned_time{1'800'000'000'123};
@@ -82,21 +82,11 @@ TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogCommand& command, std::string_view hex) {
         test::check_pinned(command, decode_catalog_command, hex);
     };
-    const Entry entry{{2500,
-                       "alice",
-                       {{ItemId{300}, -2}},
-                       pinned_book(),
-                       {"cost"},
-                       EntryNumber{9},
-                       "key",
-                       77,
-                       pinned_lines(),
-                       "",
-                       false},
-                      EntryNumber{12},
-                      pinned_time,
-                      "type",
-                      OrderNumber{200}};
+    Entry entry{EntryDetails(), EntryNumber{12}, pinned_time, "type", OrderNumber{200}};
+    std::tie(entry.total, entry.by, entry.book, entry.kept) = std::tuple(2500, "alice", pinned_book(), EntryNumber{9});
+    std::tie(entry.key, entry.request, entry.lines) = std::tuple("key", 77u, pinned_lines());
+    entry.stock = {{ItemId{300}, -2}};
+    entry.changed = {"cost"};
     const Cursor cursor{EntryNumber{11}, 0x0102030405060708};
     pin(StartJournal{pinned_time}, "0ef6c1e285e368");
     pin(OpenStock{pinned_time}, "0ff6c1e285e368");
@@ -151,6 +141,94 @@ TEST_CASE("the details of books keep their bytes", "[shop][pinned]") {
     CHECK(
         StoredBook::of(stored).details ==
         R"({"authors":["a","b"],"variant":"v","publisher":"p","published":"y","cover":"c","tax_class":"x"})");
+}
+
+TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
+    const auto pin = [](const CatalogCommand& command, std::string_view hex) {
+        test::check_pinned(command, decode_catalog_command, hex);
+    };
+    const auto pin_outcome = [](const CatalogOutcome& outcome, std::string_view hex) {
+        test::check_pinned(outcome, decode_catalog_outcome, hex);
+    };
+    const auto pin_order = [](const OrderCommand& command, std::string_view hex) {
+        test::check_pinned(command, decode_order_command, hex);
+    };
+    const Author author{"a", base::WallTime{1}};
+    const std::vector<SoldLine> lines{{ItemId{2}, "T", 3, 4}};
+    const CheckoutTerms terms{"m", "d", 5, {{"7", 6, 8}}, "c", "u", 9};
+    const OrderView order{OrderNumber{2},
+                          "k",
+                          base::WallTime{3},
+                          {{lines[0], 1}},
+                          4,
+                          "s",
+                          "p",
+                          "m",
+                          "d",
+                          5,
+                          terms.tax,
+                          base::WallTime{6},
+                          "i",
+                          7,
+                          {{"r", 8, true}},
+                          "t",
+                          "x",
+                          9,
+                          10};
+    pin(Reserve{"k",
+                {{ItemId{2}, 3}},
+                4,
+                5,
+                NewCheckout{"m", "d", {6, {{"t", 7}}}, "c", "u", 8, 9, {10, 11, 12}},
+                author},
+        "@1");
+    pin(
+        ChangeReservation{
+            ChangeReservation::Action::force_release, EntryNumber{2}, {ItemId{3}}, "s", "u", author},
+        "@2");
+    pin(
+        ConfirmPayment{
+            EntryNumber{2}, {ItemId{3}}, "s", "p", 4, "c", EntryNumber{5}, true, base::WallTime{6}},
+        "@3");
+    pin(ChangeStrayPayment{ChangeStrayPayment::Action::refund_failed, "p", EntryNumber{3}, author}, "@4");
+    pin(ChangeOrder{ChangeOrder::Action::note_dispute,
+                    OrderNumber{2},
+                    "t",
+                    {std::vector<Line>{{ItemId{3}, 4}}, false, 5},
+                    Refund{"r", 6},
+                    order,
+                    EntryNumber{7},
+                    {"k", pinned_time, std::vector<std::uint64_t>{8}, author}},
+        "@5");
+    pin_outcome(Quoted{{lines, 5, terms.tax, 9}}, "@6");
+    pin_outcome(Reserved{{EntryNumber{1}, "k", base::WallTime{2}, base::WallTime{3}, lines, 4, terms, "o",
+                          "s", "u", OrderNumber{5}, EntryNumber{6}, base::WallTime{7}, 8, 9}},
+                "@7");
+    pin_outcome(PaymentNoted{{EntryNumber{1}, base::WallTime{2}, "p", 3, "c", "s", "r", EntryNumber{4},
+                              EntryNumber{5}}},
+                "@8");
+    pin_outcome(OrderChanged{EntryNumber{3}}, "@9");
+    pin_outcome(Outdated{}, "@10");
+    pin_outcome(Refused{Refused::Reason::address_limit}, "@11");
+    const Customer customer{"n", "e", Address{"1", "2", "c", "p", "s", "DE"}};
+    pin_order(AdvanceFollower{"f", EntryNumber{2}}, "@12");
+    pin_order(StoreCustomer{2, customer, base::WallTime{3}, 4, true}, "@13");
+    pin_order(ChangeCustomers{2, {{3, 4, customer}}, base::WallTime{5}}, "@14");
+    pin_order(ForgetCustomers{base::WallTime{2}, base::WallTime{3}}, "@15");
+    test::check_pinned(OrderOutcome{CustomerStored{2}}, decode_order_outcome, "0302");
+
+    Entry entry;
+    entry.reservation = EntryNumber{1};
+    entry.checkout = terms;
+    entry.expires_at = base::WallTime{2};
+    std::tie(entry.session, entry.payment_url, entry.payment_id, entry.currency) =
+        std::tuple("s", "u", "p", "c");
+    std::tie(entry.refund, entry.refund_id, entry.tracking, entry.dispute) = std::tuple(3, "r", "t", "d");
+    entry.returned = {{ItemId{4}, 5}};
+    CHECK(test::hex_of(record::encode(entry)) == "@16");
+    // Replicas of different releases store and hash these texts.
+    CHECK(record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written) == R"(@17)");
+    CHECK(record::to_json(order, record::Hidden::written) == R"(@18)");
 }
 
 } // namespace
