@@ -74,6 +74,8 @@ void undo_reservation(Catalog& catalog, const Entry& entry) {
         before.status = reservation_status::expired;
     } else {
         before.status = reservation_status::open;
+        before.closed = {};
+        before.closed_at = {};
         hold_copies(catalog, before.lines, 1);
     }
     catalog.holdings.put(std::move(before));
