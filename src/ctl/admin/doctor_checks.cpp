@@ -497,8 +497,8 @@ std::vector<Check> examine(const Facts& facts) {
         {"certificates", check_certificates},
         {"votes", check_votes},
         {"backup", check_backup},
-        {"stuck work", check_stuck_work},
-        {"proxies", check_proxies}};
+        {"proxies", check_proxies},
+        {"stuck work", check_stuck_work}};
     const bool any_answers = std::ranges::any_of(facts.processes, &std::string::empty, &Process::failure);
     std::vector<Check> checks;
     for (const auto& [name, run] : all) {
