@@ -164,9 +164,13 @@ void set_checkout_time(Config& config, std::uint64_t value) {
 
 /// The secret key travels with each request.
 void set_api_url(Config& config, const std::string& text) {
-    const std::string host = server_url(text, "http").host_address();
-    if (text.starts_with("http://") && !net::is_loopback({host, 0})) throw std::invalid_argument(text);
+    constexpr std::string_view plain = "http://";
     config.stripe.api_url = base_url(text);
+    if (!text.starts_with(plain)) return;
+    // Boost.URL 1.81 takes the host 127.0.0.1.example for the address 127.0.0.1.
+    const std::string_view rest = std::string_view(text).substr(plain.size());
+    const auto server = net::parse_endpoint(rest.substr(0, rest.find('/')), 80);
+    if (!server || !net::is_loopback(*server)) throw std::invalid_argument(text);
 }
 
 void set_mail_server(Config& config, const std::string& text) {
