@@ -14,6 +14,7 @@
 
 #include "ctl/command.hpp"
 #include "ctl/shop/books.hpp"
+#include "ctl/shop/orders.hpp"
 
 namespace bookstore::ctl {
 
@@ -23,6 +24,10 @@ std::span<const CommandGroup> command_groups() {
     static const std::array groups{
         CommandGroup{"to find and buy books",
                      {&search_command, &lookup_command, &buy_command, &order_command}},
+        CommandGroup{"to work on orders",
+                     {&orders_command, &paid_command, &ship_command, &cancel_command, &return_command,
+                      &slip_command, &receipt_command, &customer_command, &erase_command, &sales_command,
+                      &payments_command}},
         CommandGroup{"to keep the catalogue",
                      {&import_command, &export_command, &set_command, &price_command, &unlist_command,
                       &restock_command, &count_command, &journal_command}},
