@@ -19,9 +19,11 @@ awaitable<http::Response> edit_customer_of_order(const RouteContext& context, ht
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return http::problem_from(found.error());
     if (!found->order) co_return http::problem(404, "There is no order with this number.", "unknown-order");
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
     if (fails_if_match(request, entity_tag(found->order->version)))
         co_return http::problem(412, "The order has changed; read it again.");
 
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
     const EditCustomer edit{found->order->customer, std::move(patch)};
     auto answer = decode_answer<EditCustomerAnswer>(
         co_await context.link.ask_orders(method::edit_customer, encode(edit), request.deadline));

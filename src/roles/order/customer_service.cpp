@@ -165,6 +165,7 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
         if (!current) co_return current.error();
         EditCustomerAnswer answer;
         if (current->data && request.patch) {
+            // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
             auto patched = patched_customer(*current->data, *request.patch);
             answer = {std::move(patched.value), std::move(patched.problem)};
         }
