@@ -126,6 +126,8 @@ OrderQueries::Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrd
         person = std::move(*customer);
     }
     shown = ShownOrder{std::move(*order), std::move(person)};
+    if (shown->tax && shown->tax->size() > 1)
+        std::ranges::transform(*shown->tax, std::back_inserter(shown->gross_by_rate), &shop::TaxPart::gross);
     co_return shown;
 }
 
