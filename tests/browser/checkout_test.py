@@ -251,7 +251,7 @@ class Checkout(unittest.TestCase):
         self.to_button('later')
         self.proxy.faults['POST'].extend([lost, problem(429, 'urn:bookstored:too-many')])
         self.browser.click(BUTTON)
-        self.browser.find('[role=alert]', 'a limit for open orders')
+        self.browser.find('[role=alert]', 'did not accept this attempt.\nThe shop has reached a limit')
         self.browser.click(BUTTON)
         self.the_order()
 

@@ -113,6 +113,7 @@ function Methods({filled, offered}: Part) {
 /** The quote's refusal. It is more recent than that of the checkout. */
 function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}) {
     const {lines} = cart.use();
+    const now = ordering.use();
     const left = (item: number) => problem.short?.find(short => short.item === item)?.stock ?? Infinity;
     const available = lines.map(line => ({...line, quantity: Math.min(line.quantity, left(line.item))}));
     const take_available = () => {
@@ -121,7 +122,7 @@ function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}
     };
     return (
         <Notice kind="warn">
-            {ordering.use().state === 'refused' && <p><strong>{t.not_ordered}</strong></p>}
+            {now.state === 'refused' && now.is_certain && <p><strong>{t.not_ordered}</strong></p>}
             {problem.short
                 ? lines.filter(line => left(line.item) < line.quantity).map(({item, title}) => <p key={item}>{t.short_of(title, left(item))}</p>)
                 : <p>{problem.type === 'urn:bookstored:unknown-item' ? t.remove_unlisted : problem.detail}</p>}
@@ -146,7 +147,7 @@ function Outcome({total}: {total: number | undefined}) {
         'urn:bookstored:too-many': t.too_many,
         'urn:bookstored:payment-refused': t.payment_refused,
     };
-    return <Notice kind="warn"><p><strong>{t.not_ordered}</strong></p><p>{reasons[now.problem.type] ?? now.problem.detail}</p></Notice>;
+    return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? now.problem.detail}</p></Notice>;
 }
 
 /** Asks again whenever the cart, the delivery or the country changes, and after a refusal, which renews the cart's key. */

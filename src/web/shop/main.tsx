@@ -75,7 +75,7 @@ function CheckoutNews() {
     return (
         <>
             {now.state === 'sent' && <Notice kind="info">{now.attempts > 0 ? t.still_buying : t.ordering}</Notice>}
-            {now.state === 'refused' && <Notice kind="warn">{t.not_ordered} <a href="?checkout">{t.to_checkout}</a></Notice>}
+            {now.state === 'refused' && <Notice kind="warn">{now.is_certain ? t.not_ordered : t.not_accepted} <a href="?checkout">{t.to_checkout}</a></Notice>}
             {now.state === 'ordered' && <Notice kind="info">{t.thanks}: <a href={order_link(now.order, now.key)} onClick={seen}>{t.order(now.order)}</a></Notice>}
             {now.state !== 'given_up' && <PaymentOutcome />}
             {open.map(payment => (

@@ -13,7 +13,7 @@ export type Ordering =
     | {state: 'sent'; attempts: number}
     | {state: 'leaving'; url: string} ///< for Stripe's page
     | {state: 'ordered'; order: number; key: string}
-    | {state: 'refused'; problem: Problem; total: number} ///< `total`: the one that the customer accepted
+    | {state: 'refused'; problem: Problem; total: number; is_certain: boolean} ///< `total` was accepted; `is_certain`: there is no order
     | {state: 'expired' | 'given_up' | 'forgotten'};
 
 export const ordering = signal<Ordering>({state: 'idle'});
@@ -89,7 +89,7 @@ function refuse({key, form: filled, quote}: Attempt, {problem, decided}: Refusal
         attempt.value = null;
     }
     form.value = filled;
-    ordering.value = {state: 'refused', problem, total: quote.total};
+    ordering.value = {state: 'refused', problem, total: quote.total, is_certain: decided && problem.type !== 'urn:bookstored:key-reused'};
     void load_choices();
 }
 
