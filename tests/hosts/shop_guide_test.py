@@ -26,7 +26,7 @@ def commands_by_heading():
     sections = re.split(r'(?m)^#+ (.*)\n', (TOP / 'docs' / 'open-a-shop.md').read_text())[1:]
     scripts = {}
     for heading, text in zip(sections[::2], sections[1::2]):
-        if blocks := re.findall(r'(?m)(?<=\n)^    .*\n(?:\n*    .*\n)*', re.sub(r'(?m)^\d\. .*\n(?:   .*\n)*', '', text)):
+        if blocks := re.findall(r'(?m)^    .*\n(?:\n*    .*\n)*', text):
             scripts[heading] = re.sub(r'(?m)^    ', '', ''.join(blocks))
     return scripts
 
