@@ -110,9 +110,9 @@ http::Access purchase_access(const cluster::Config& config) {
 
 std::vector<http::Route> reservation_routes(const RouteContext& context) {
     const http::Access access = purchase_access(context.link.context().config);
-    return {
-        checkout_route(context, http::Verb::post, "/v1/reservations", &create_reservation, access),
-        checkout_route(context, http::Verb::delete_, "/v1/reservations/{key}", &release_reservation, access)};
+    return {checkout_route(context, http::Verb::post, "/v1/reservations", &create_reservation, access),
+            checkout_route(context, http::Verb::delete_, "/v1/reservations/{key*}", &release_reservation,
+                           access)};
 }
 
 http::Route reserved_order_route(const RouteContext& context) {
