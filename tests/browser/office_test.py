@@ -136,7 +136,8 @@ class BackOffice(unittest.TestCase):
         numbers = [self.shop.bought((book['id'], 1))['order'] for _ in range(51)]
         office.go('Orders')
         office.find('.orders li', 'Tides')
-        self.assertEqual((50, []), (office.run('return document.querySelectorAll(".orders li").length'), office.all('.tabs')))
+        self.assertEqual(50, office.run('return document.querySelectorAll(".orders li").length'))
+        self.assertEqual([], office.all('.tabs'))
         office.click('.more button')
         office.click(f'.orders a[href="?order={numbers[0]}"]')
         office.click('.next-step button', 'Take a return')
@@ -145,7 +146,8 @@ class BackOffice(unittest.TestCase):
         office.find('.order .pill', 'Refunded')
         self.assertEqual(50, self.now(book)['stock'])
         office.go('Takings')
-        self.assertEqual(['Tides', '50'], [cell.text for cell in office.find('.best-sellers tbody tr').find_elements('css selector', 'td')][:2])
+        cells = office.find('.best-sellers tbody tr').find_elements('css selector', 'td')
+        self.assertEqual(['Tides', '50'], [cell.text for cell in cells[:2]])
 
     def test_a_tab_signs_in_once(self):
         office = self.office
