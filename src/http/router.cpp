@@ -167,11 +167,10 @@ std::string_view take_segment(std::string_view& path) {
 }
 
 /// Whether `path` matches the pattern. Appends the values of its {name}s to `captures` unless that is null.
-/// A last {name*} takes the rest of the path, for values that may have slashes.
 bool matches(std::string_view pattern, std::string_view path, std::vector<std::string>* captures) {
     while (!pattern.empty() && !path.empty()) {
         const auto wanted = take_segment(pattern);
-        const auto given = wanted.ends_with("*}") ? std::exchange(path, {}) : take_segment(path);
+        const auto given = take_segment(path);
         if (!wanted.starts_with("/{")) {
             if (wanted != given) return false;
         } else if (given.size() < 2) {

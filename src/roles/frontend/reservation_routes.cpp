@@ -1,5 +1,7 @@
 // Reservations, and the helpers of all routes in checkout_routes.hpp.
 
+#include <boost/url/pct_string_view.hpp>
+
 #include <bookstore/http/problem.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/http_api.hpp>
@@ -69,7 +71,12 @@ change_reservation(const RouteContext& context, const http::Request& request, js
 }
 
 awaitable<http::Response> release_reservation(const RouteContext& context, http::Request request) {
-    json::ReservedOrder named{request.captures.at(0)};
+    // A key may have slashes, which stay encoded in Request::captures.
+    std::string segment = request.target.substr(0, request.target.find('?'));
+    segment.erase(0, segment.rfind('/') + 1);
+    const auto encoded = boost::urls::make_pct_string_view(segment);
+    if (!encoded || segment.empty()) co_return http::problem(400, "The key must be percent-encoded.");
+    json::ReservedOrder named{encoded->decode()};
     auto changed = co_await change_reservation(context, request, std::move(named),
                                                shop::ChangeReservation::Action::release);
     if (auto* refusal = std::get_if<http::Response>(&changed)) co_return std::move(*refusal);
@@ -110,9 +117,9 @@ http::Access purchase_access(const cluster::Config& config) {
 
 std::vector<http::Route> reservation_routes(const RouteContext& context) {
     const http::Access access = purchase_access(context.link.context().config);
-    return {checkout_route(context, http::Verb::post, "/v1/reservations", &create_reservation, access),
-            checkout_route(context, http::Verb::delete_, "/v1/reservations/{key*}", &release_reservation,
-                           access)};
+    return {
+        checkout_route(context, http::Verb::post, "/v1/reservations", &create_reservation, access),
+        checkout_route(context, http::Verb::delete_, "/v1/reservations/{key}", &release_reservation, access)};
 }
 
 http::Route reserved_order_route(const RouteContext& context) {
