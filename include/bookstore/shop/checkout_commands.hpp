@@ -29,11 +29,12 @@ struct NewCheckout {
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
-        return list(field("payment", &C::method), field("delivery", &C::delivery, {.min = 1, .max = 100}),
-                    field("tariff", &C::tariff, own), field("currency", &C::currency, own),
-                    field("url", &C::url, own), field(&C::customer, own),
-                    field("seconds", &C::seconds, {.min = 1, .max = 366 * 86'400, .read_only = true}),
-                    field(&C::quota, own));
+        return list(
+            field("payment", &C::method), field("delivery", &C::delivery, {.min = 1, .max = 100}),
+            field("tariff", &C::tariff, own), field("currency", &C::currency, own),
+            field("url", &C::url, own), field(&C::customer, own),
+            field("seconds", &C::seconds, {.min = 1, .max = std::int64_t{366} * 86'400, .read_only = true}),
+            field(&C::quota, own));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -94,7 +95,7 @@ struct ChangeReservation {
 struct ConfirmPayment {
     static constexpr std::uint64_t feature_level = checkout_level;
     /// A payment takes free copies up to this long after the release. The customer's data is kept longer.
-    static constexpr std::int64_t late_seconds_max = 12 * 3'600;
+    static constexpr std::int64_t late_seconds_max = std::int64_t{12} * 3'600;
 
     EntryNumber reservation{};
     std::vector<ItemId> items = {}; ///< of its lines, if the catalog has the reservation
