@@ -26,7 +26,8 @@ struct DescriptionRow {
 };
 
 /// A hash map for record::Table that grows early, in one step. Rehashing 700,000 books would block the loop
-/// for more than 100 ms on all replicas at once, which can cause an election.
+/// for more than 100 ms on all replicas at once, which can cause an election. Beyond `reserved_rows` it grows
+/// as usual, with that risk.
 template <typename... Types>
 struct EarlyGrowingMap : std::unordered_map<Types...> {
     static constexpr std::size_t small_rows_max = 80'000;
