@@ -73,6 +73,10 @@ groups:
         for: 1m
         annotations:
           summary: "The order servers do not keep up with the catalog's journal. When its backlog is full, purchases and changes get 503. Run bookstorectl doctor, and repair the order group."
+      - alert: BookstoredWorkStuck
+        expr: max by (work) (bookstored_stuck_seconds) > 300
+        annotations:
+          summary: "The shop's work on {{ $labels.work }} has been failing for five minutes. bookstorectl doctor names the cause."
       - alert: BookstoredDataDamaged
         # Most damage is repaired between two scrapes, so the alert lasts for an hour after it was found.
         expr: >

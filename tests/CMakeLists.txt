@@ -42,14 +42,14 @@ function(bookstore_tests name)
 endfunction()
 
 add_custom_target(unit_tests) # what scripts/test -L unit builds
-foreach(layer base record shop import verify consensus storage net http rpc cluster replication offline roles server ctl)
+foreach(layer base record shop import verify consensus storage net http rpc cluster replication offline outside roles server ctl)
   file(GLOB_RECURSE found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${layer}/*_test.cpp)
   if(found)
     bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${layer} LABEL unit)
     add_dependencies(unit_tests unit_${layer})
     if(layer STREQUAL "net") # the layers' precompiled header may have another optimisation level
       target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/asio_pch.hpp)
-    elseif(layer MATCHES "^(http|rpc|cluster|replication|roles|ctl)$") # their headers include Asio
+    elseif(layer MATCHES "^(http|rpc|cluster|replication|outside|roles|ctl)$") # their headers include Asio
       target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
     endif()
   endif()
@@ -77,6 +77,7 @@ set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BI
 
 # For tests/tools/update-openapi.
 add_executable(print_schemas tools/print_schemas.cpp)
+target_include_directories(print_schemas PRIVATE ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(print_schemas PRIVATE bookstore_shop Boost::json bookstore_options)
 set_target_properties(print_schemas PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_custom_target(openapi COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/update-openapi $<TARGET_FILE:print_schemas>)

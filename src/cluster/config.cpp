@@ -12,6 +12,7 @@
 #include <bookstore/base/text.hpp>
 #include <bookstore/cluster/secret_file.hpp>
 
+#include "cluster/checkout_keys.hpp"
 #include "cluster/config_keys.hpp"
 #include "cluster/config_sources.hpp"
 #include "cluster/config_text.hpp"
@@ -32,6 +33,8 @@ void apply(const Setting& setting, Config& config) {
         store(*setting.key, setting.values, config);
     } catch (const std::invalid_argument&) {
         throw ConfigError(setting.as_written + ": allowed is " + setting.key->what_is_allowed());
+    } catch (const ConfigError& e) {
+        throw ConfigError(setting.as_written + ": " + e.what());
     }
 }
 
@@ -90,9 +93,6 @@ std::vector<std::string> warnings_about(const Config& config, const InForce& in_
 std::filesystem::path default_data_dir(const Config& config) {
     return std::filesystem::path("/var/lib/bookstored") / config.name();
 }
-
-/// How a key's value was written, e.g. "--http.idle-ms=5"; by Key::option().
-using AsWritten = std::function<std::string(std::string_view option)>;
 
 constexpr Role all_roles[] = {Role::catalog, Role::order, Role::frontend};
 
@@ -330,6 +330,7 @@ Config ConfigReader::read(int argc, const char* const* argv, const std::vector<s
     }
     load_secrets(config, written);
     check(config, written, place_given);
+    complete_checkout(config, written);
     config.warnings = warnings_about(config, in_force);
     if (!given("data-dir") && place_given) config.data_dir = default_data_dir(config);
 
@@ -358,6 +359,7 @@ Config ConfigReader::reread(const Config& running) const {
             throw ConfigError(key.option() + " = " + boost::join(now, ", ") + ": it was " +
                               boost::join(before, ", ") + " at the start; restart to change it");
     }
+    require_same_secrets(config, running);
     if (listening_addresses(config.listens_on()) != listening_addresses(running.listens_on()))
         throw ConfigError("this process would listen on " + net::to_string(config.listens_on()) +
                           " instead of " + net::to_string(running.listens_on()) + "; restart to change it");
@@ -393,7 +395,8 @@ Config read_for_client(const std::filesystem::path& file) {
     Config config;
     for (const Setting& setting : settings_of_file(file))
         if (setting.key->name == "replica" || setting.key->section == "cluster" ||
-            setting.key->section == "tls")
+            setting.key->section == "tls" || setting.key->section == "stripe" ||
+            setting.key->option() == "checkout.url")
             apply(setting, config);
     return config;
 }

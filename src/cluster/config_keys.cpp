@@ -13,6 +13,8 @@
 
 #include <bookstore/base/text.hpp>
 
+#include "cluster/checkout_keys.hpp"
+
 namespace bookstore::cluster {
 namespace {
 
@@ -234,6 +236,9 @@ const std::array keys{
     Key{"frontend", "public-office", "yes|no", "no", "", {}, "yes or no",
         "Whether the public listener also serves the back office and the staff's routes, with a limit on wrong tokens. "
         "It needs cluster.admin-secret-file.", &set_flag<&Config::public_office>},
+    Key{"frontend", "client-header", "NAME", "", "", {}, "the name of a header that ends in an IP address, e.g. X-Forwarded-For",
+        "The header in which a proxy names the client, for the limits on checkouts and wrong tokens. Without it: none is "
+        "trusted.", &set_client_header},
     Key{"frontend", "allowed-origins", "ORIGINS", "", "", {},
         "* or at most 100 origins as browsers send them, SCHEME://HOST[:PORT] without a path, e.g. https://shop.example",
         "Web pages of these origins may read and buy from their scripts (CORS); *: all web pages. Without it: none.",
@@ -372,6 +377,8 @@ const std::array keys{
         "The currency of all prices on the web page. Costs are in its smallest unit.", &set_currency},
     Key{"shop", "locale", "TAG", "en-US", "", {}, "a language tag of BCP 47, e.g. en-GB, de-DE or fr",
         "The language of the shop's web page, and how it writes prices and dates.", &set_locale},
+    Key{"shop", "time-zone", "ZONE", "UTC", "", {}, "UTC or a name of the tz database, e.g. Europe/Berlin or America/New_York",
+        "The time zone of the days in reports, and of dates in mails and receipts.", &set_time_zone},
     Key{"shop", "start-empty", "yes|no", "no", "", {}, "yes or no",
         "Whether a new shop without a catalog-file opens without books. no: with the seven books of the original.",
         &set_flag<&Config::empty_catalog>},
@@ -444,7 +451,13 @@ std::string Key::what_is_allowed() const {
 }
 
 std::span<const Key> all_keys() {
-    return keys;
+    static const std::vector<Key> all = [] {
+        std::vector<Key> joined(keys.begin(), keys.end());
+        joined.insert(std::ranges::find(joined, "unsafe", &Key::section), checkout_keys().begin(),
+                      checkout_keys().end());
+        return joined;
+    }();
+    return all;
 }
 
 std::span<const Key> retired_keys() {
@@ -506,6 +519,11 @@ std::string_view title_of(std::string_view section) {
         {"http", "Limits for clients"},
         {"storage", "Disk"},
         {"shop", "The shop"},
+        {"checkout", "The checkout"},
+        {"stripe", "Payment through Stripe"},
+        {"mail", "Mail to customers and the staff"},
+        {"webhook", "Webhooks"},
+        {"unsafe", "For measurements only"},
     };
     const auto found = titles.find(section);
     return found == titles.end() ? std::string_view{} : found->second;

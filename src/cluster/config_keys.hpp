@@ -2,6 +2,7 @@
 /// \file
 /// The table of configuration keys, and --help, which is generated from it.
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,7 +14,7 @@
 namespace bookstore::cluster {
 
 /// Store the value of a key. A setter of text or of a list throws std::invalid_argument when the
-/// value is not among those that Key::allowed describes.
+/// value is not among those that Key::allowed describes, or a ConfigError with a more exact reason.
 using SetNumber = void (*)(Config&, std::uint64_t);
 using SetText = void (*)(Config&, const std::string&);
 using SetList = void (*)(Config&, const std::vector<std::string>&);
@@ -42,10 +43,15 @@ struct Key {
     /// "a whole number from 10 to 3600000 (ms)"
     std::string what_is_allowed() const;
     bool is_list() const { return std::holds_alternative<SetList>(set); }
+    /// A list whose values may contain commas.
+    bool is_list_of_lines() const { return placeholder == "LINE"; }
     bool is_path() const { return placeholder == "FILE" || placeholder == "DIR"; }
     /// Whether SIGHUP applies a new value.
     bool is_reloadable() const;
 };
+
+/// How a key's value was written, e.g. "--http.idle-ms=5"; by Key::option().
+using AsWritten = std::function<std::string(std::string_view option)>;
 
 /// "BOOKSTORED_HTTP_IDLE_MS" for "http.idle-ms".
 std::string variable_of(const std::string& option);

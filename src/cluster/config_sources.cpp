@@ -41,21 +41,22 @@ std::string file_named(const std::string& text) {
     return plain != text && std::filesystem::exists(text, ignored) ? text : std::string(plain);
 }
 
-/// A list may be written as several settings, as one with commas, or both.
+/// A list may be written as several settings, as one with commas (lines: with line breaks), or both.
 std::vector<std::string> values_of(const Key& key, const std::string& text) {
     if (key.is_path()) return {file_named(text)};
     const std::string plain(unquoted(text));
     if (!key.is_list()) return {plain};
     std::vector<std::string> values;
-    boost::split(values, plain, boost::is_any_of(","));
+    boost::split(values, plain, boost::is_any_of(key.is_list_of_lines() ? "\n" : ","));
     for (std::string& value : values)
         value = std::string(unquoted(value));
     return values;
 }
 
-/// A value for a message. Only paths and the name of the shop may have more than ASCII.
+/// A value for a message. Only paths and texts, such as the name of the shop, may have more than ASCII.
 std::string shown(const Key& key, const std::string& value) {
-    return spelled_out(value, key.is_path() || key.name == "name" ? Spell::invisible : Spell::all_but_ascii);
+    const bool is_text = key.name == "name" || key.is_list_of_lines();
+    return spelled_out(value, key.is_path() || is_text ? Spell::invisible : Spell::all_but_ascii);
 }
 
 /// Adds to a list; anything else may be given once by each source.

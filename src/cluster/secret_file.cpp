@@ -103,6 +103,17 @@ std::vector<Administrator> read_administrators(const std::filesystem::path& file
     return entries;
 }
 
+std::string read_one_secret(const std::filesystem::path& file) {
+    const std::string content = read_private_file(file);
+    const auto lines = lines_of(trimmed(content));
+    if (lines.size() != 1) throw std::invalid_argument("allowed is one line that holds the secret");
+    const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+    if (lines.front().size() > token_bytes_max || std::ranges::any_of(lines.front(), is_control))
+        throw std::invalid_argument("allowed are " + std::to_string(token_bytes_max) +
+                                    " bytes without control characters");
+    return std::string(lines.front());
+}
+
 std::string read_secret(const std::filesystem::path& file) {
     auto entries = read_administrators(file);
     if (entries.size() > 1)

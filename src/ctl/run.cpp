@@ -14,13 +14,20 @@
 
 #include "ctl/command.hpp"
 #include "ctl/shop/books.hpp"
+#include "ctl/shop/orders.hpp"
 
 namespace bookstore::ctl {
+
+extern const Command stripe_stand_in_command;
 
 std::span<const CommandGroup> command_groups() {
     static const std::array groups{
         CommandGroup{"to find and buy books",
                      {&search_command, &lookup_command, &buy_command, &order_command}},
+        CommandGroup{"to work on orders",
+                     {&orders_command, &paid_command, &ship_command, &cancel_command, &return_command,
+                      &slip_command, &receipt_command, &customer_command, &erase_command, &sales_command,
+                      &payments_command}},
         CommandGroup{"to keep the catalogue",
                      {&import_command, &export_command, &set_command, &price_command, &unlist_command,
                       &restock_command, &count_command, &journal_command}},
@@ -29,9 +36,9 @@ std::span<const CommandGroup> command_groups() {
         CommandGroup{
             "to protect its data",
             {&backup_command, &verify_command, &restore_command, &recover_command, &upgrade_command}},
-        CommandGroup{
-            "to try and test it",
-            {&demo_command, &simulate_command, &bench_command, &torture_command, &check_history_command}},
+        CommandGroup{"to try and test it",
+                     {&demo_command, &simulate_command, &bench_command, &torture_command,
+                      &check_history_command, &stripe_stand_in_command}},
     };
     return groups;
 }

@@ -67,21 +67,6 @@ std::string show_authors(const Book& book) {
                                              : boost::join(book.authors, "; "));
 }
 
-std::string show_order(const Order& order, int decimals, const Style& style) {
-    TextTable table({{"ITEM", Align::right},
-                     {"TITLE", Align::left},
-                     {"PRICE", Align::right},
-                     {"COPIES", Align::right},
-                     {"AMOUNT", Align::right}});
-    for (const shop::SoldLine& line : order.lines)
-        table.add({decimal(line.item), printable(line.title), amount(line.cost, decimals),
-                   std::to_string(line.quantity), amount(line.cost * line.quantity, decimals)});
-    table.rule();
-    table.add({"", "total", "", "", style.bold(amount(order.total, decimals))});
-    return style.bold("Order " + decimal(order.number)) + style.dim("  " + utc_text(order.at)) + "  key " +
-           printable(order.key) + "\n" + table.text(style);
-}
-
 } // namespace
 
 void fail_shape(const std::string& problem) {
@@ -196,12 +181,6 @@ boost::asio::awaitable<http::Response> change_book(Context& context, ItemId item
         throw OutcomeUnknown(std::string(e.what()) + "; it may have been done: see `bookstorectl lookup " +
                              decimal(item) + "` before trying again");
     }
-}
-
-void print_order(Context& context, const http::Response& response, int decimals) {
-    require_success(response);
-    context.out << (context.json() ? response.body + "\n"
-                                   : show_order(parse<Order>(response), decimals, context.style));
 }
 
 std::string purchase_key(Context& context) {

@@ -4,6 +4,7 @@
 #include <boost/asio/post.hpp>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/http/client_address.hpp>
 #include <bookstore/http/problem.hpp>
 
 namespace bookstore::http {
@@ -23,6 +24,11 @@ constexpr int queueing_share = 3;
 constexpr std::size_t discarded_bytes_max = 1u << 20;
 constexpr base::Duration discarding_time = base::seconds(1);
 constexpr base::Duration discarding_time_draining = base::milliseconds(100);
+
+/// Checkouts are limited for each client.
+bool is_checkout(Verb verb, std::string_view path) {
+    return verb == Verb::post && path.starts_with("/v1/checkouts");
+}
 
 /// A browser asks whether a script of another origin may send a request (Fetch, section 3.3).
 bool is_preflight(const Request& request) {
@@ -125,7 +131,9 @@ bool Session::serve_next() {
             ++used_;
         if (used_ == filled_) return receive();
         const std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
-        if (const auto fast = parse_fast(unparsed, manager_->limits.body_bytes_max)) return serve_fast(*fast);
+        const auto fast = parse_fast(unparsed, manager_->limits.body_bytes_max);
+        // The fast parser drops the header in which a proxy names the client.
+        if (fast && !is_checkout(fast->verb, fast->target)) return serve_fast(*fast);
     }
     return parse();
 }
@@ -213,7 +221,9 @@ std::optional<std::size_t> Session::limit_body(Request& head, std::optional<std:
 }
 
 void Session::name_client(Request& request) {
-    if (!request.header("Authorization")) return;
+    if (!request.header("Authorization") && !is_checkout(request.verb, request.path)) return;
+    request.client = forwarded_client(request).value_or("");
+    if (!request.client.empty()) return;
     error_code gone;
     const auto peer = stream_.socket().remote_endpoint(gone);
     if (!gone) request.client = peer.address().to_string();

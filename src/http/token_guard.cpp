@@ -13,6 +13,7 @@
 #include <openssl/sha.h>
 
 #include "http/wire.hpp"
+#include <bookstore/http/client_network.hpp>
 #include <bookstore/http/problem.hpp>
 
 namespace bookstore::http {
@@ -33,18 +34,6 @@ std::string random_key() {
     return hex_of(bytes);
 }
 
-/// The IPv4 address, or the first half of the IPv6 address: one subscriber has all of such a network.
-std::string network_of(const std::string& client) {
-    namespace ip = boost::asio::ip;
-    boost::system::error_code not_v6;
-    const ip::address_v6 address = ip::make_address_v6(client, not_v6);
-    if (not_v6) return client;
-    if (address.is_v4_mapped()) return ip::make_address_v4(ip::v4_mapped, address).to_string();
-    auto bytes = address.to_bytes();
-    std::fill(bytes.begin() + bytes.size() / 2, bytes.end(), 0);
-    return ip::address_v6(bytes).to_string() + "/64";
-}
-
 bool has_cookie(const Request& request, std::string_view cookie) {
     for (const auto& [name, value] : request.headers) {
         if (!iequals(name, "Cookie")) continue;
@@ -58,6 +47,17 @@ bool has_cookie(const Request& request, std::string_view cookie) {
 }
 
 } // namespace
+
+std::string network_of(const std::string& client) {
+    namespace ip = boost::asio::ip;
+    boost::system::error_code not_v6;
+    const ip::address_v6 address = ip::make_address_v6(client, not_v6);
+    if (not_v6) return client;
+    if (address.is_v4_mapped()) return ip::make_address_v4(ip::v4_mapped, address).to_string();
+    auto bytes = address.to_bytes();
+    std::fill(bytes.begin() + bytes.size() / 2, bytes.end(), 0);
+    return ip::address_v6(bytes).to_string() + "/64";
+}
 
 base::Duration Allowance::wait(base::TimePoint paid_at, base::TimePoint now) const {
     return paid_at - now - (burst - 1) * interval;

@@ -1,11 +1,12 @@
 // Writes books as CSV. The reader recognises such a file by its columns: see System::own.
+#include "import/book_csv.hpp"
+
 #include <bookstore/import/catalog_file.hpp>
 
 #include "import/cells.hpp"
 #include "import/raw_book.hpp"
 
 namespace bookstore::shop {
-namespace {
 
 /// Also quotes semicolons and tabs: a spreadsheet that takes them for separators must not find a formula.
 std::string csv_text(std::string text) {
@@ -14,13 +15,15 @@ std::string csv_text(std::string text) {
     return '"' + files::replaced(text, "\"", "\"\"") + '"';
 }
 
-std::string csv_price(std::int64_t cost, int decimals) {
-    std::string digits = std::to_string(cost);
+std::string csv_price(std::int64_t amount, int decimals) {
+    std::string digits = std::to_string(amount).substr(amount < 0 ? 1 : 0);
     const auto fraction = static_cast<std::size_t>(decimals);
     if (digits.size() <= fraction) digits.insert(0, fraction + 1 - digits.size(), '0');
     if (fraction > 0) digits.insert(digits.size() - fraction, 1, '.');
-    return digits;
+    return amount < 0 ? '-' + digits : digits;
 }
+
+namespace {
 
 template <typename F>
 std::string csv_cell(const Book& book, int decimals) {
@@ -51,7 +54,7 @@ std::string ended_line(std::string cells) {
 } // namespace
 
 std::string book_csv_header() {
-    std::string line = "\xef\xbb\xbf";
+    std::string line(csv_byte_order_mark);
     files::for_each_column([&]<typename F>(F) { (line += F::name == "cost" ? "price" : F::name) += ','; });
     return ended_line(std::move(line));
 }

@@ -181,17 +181,21 @@ void Applier::store_blocked(std::string cause) {
 }
 
 void Applier::checkpoint_if_due() {
-    if (!checkpointing_ && bytes_since_checkpoint_ >= options_.checkpoint_bytes && client_.has_disk_space()) {
-        checkpointing_ = true;
-        bytes_since_checkpoint_ = 0;
-        store(); // so that the checkpoint covers what is applied
-        const auto durable = std::make_shared<std::uint64_t>(0);
-        worker_.submit([&store = store_, durable] { *durable = store.checkpoint().index; },
-                       guard_.wrap([this, durable](const std::exception_ptr& failure) {
-                           checkpoint_completed(*durable, failure);
-                       }));
-    }
+    if (!checkpointing_ && bytes_since_checkpoint_ >= options_.checkpoint_bytes && client_.has_disk_space())
+        checkpoint();
     compact();
+}
+
+void Applier::checkpoint(std::function<void()> done) {
+    checkpointing_ = true;
+    bytes_since_checkpoint_ = 0;
+    store(); // so that the checkpoint covers what is applied
+    const auto durable = std::make_shared<std::uint64_t>(0);
+    worker_.submit([&store = store_, durable] { *durable = store.checkpoint().index; },
+                   guard_.wrap([this, durable, done = std::move(done)](const std::exception_ptr& failure) {
+                       checkpoint_completed(*durable, failure);
+                       if (done && !halted_) done();
+                   }));
 }
 
 void Applier::checkpoint_completed(std::uint64_t durable, const std::exception_ptr& failure) {

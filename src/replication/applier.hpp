@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <exception>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -97,6 +98,8 @@ public:
 
     /// Writes the changes now, unless a transaction is in progress.
     void store();
+    /// Makes a checkpoint now. Calls `done`, if any, afterwards, also when it was blocked.
+    void checkpoint(std::function<void()> done = {});
     /// Nothing is left to write, for now.
     bool stored() const { return !storing_ && !may_store(); }
     /// Why the last transaction was blocked; empty: it was not.

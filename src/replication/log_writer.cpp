@@ -139,6 +139,12 @@ void LogWriter::reset(storage::LogWrite::Reset base, std::string metadata, std::
     submit(std::move(job));
 }
 
+void LogWriter::begin_segment() {
+    auto job = std::make_unique<Job>();
+    job->write.new_segment = true;
+    submit(std::move(job));
+}
+
 void LogWriter::submit(std::unique_ptr<Job> job) {
     if (halted_) return;
     queue_.push_back(std::move(job));

@@ -87,6 +87,8 @@ public:
     void write_metadata(std::string metadata, std::function<void()> done);
     /// Restarts the log behind a snapshot.
     void reset(storage::LogWrite::Reset base, std::string metadata, std::function<void()> done);
+    /// Later entries go into another segment than earlier ones.
+    void begin_segment();
     /// Nothing more is written, reported or sent.
     void halt();
 

@@ -31,6 +31,7 @@
 #include "replication/log_writer.hpp"
 #include "replication/membership.hpp"
 #include "replication/peers.hpp"
+#include "replication/purger.hpp"
 #include "replication/raft_driver.hpp"
 #include "replication/read_index.hpp"
 #include "replication/snapshot_transfer.hpp"
@@ -147,6 +148,7 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     SnapshotTransfer snapshots;
     Contents contents;
     Health health;
+    Purger purger;
 
     std::size_t stored_reads = 0;           ///< in progress, see RaftNode::read_stored()
     base::LogLimit stored_read_log_limit{}; ///< for those that fail

@@ -178,6 +178,10 @@ void RaftNode::store_applied() {
     node_->applier.store();
 }
 
+void RaftNode::purge_within(base::Duration time) {
+    node_->purger.start(time);
+}
+
 Phase RaftNode::phase() const {
     return node_->phase();
 }
@@ -242,6 +246,7 @@ Node::Node(ReplicaOptions o, const Environment& e, base::StateMachine& m, PrePro
       snapshots(*this),
       contents(*this),
       health(*this),
+      purger(*this),
       metrics_(std::make_unique<Metrics>(env.metrics, options.group)) {
     INVARIANT(options.slot < options.members.size());
 }
@@ -587,6 +592,7 @@ void Node::end(base::Errc in_flight, base::Errc refusal) {
     applier.halt();
     bootstrap.stop();
     health.halt();
+    purger.halt();
     snapshots.close();
 }
 

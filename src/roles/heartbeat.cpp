@@ -33,13 +33,14 @@ cluster::Condition condition_in(const bj::value& heartbeat) {
             .shortage = member_or_default<std::string>(heartbeat, "shortage"),
             .damage = member_or_default<std::string>(heartbeat, "damage"),
             .without_voter = member_or_default<std::vector<unsigned>>(heartbeat, "without_voter"),
-            .disk_free = find_member<std::uint64_t>(heartbeat, "disk_free")};
+            .disk_free = find_member<std::uint64_t>(heartbeat, "disk_free"),
+            .stuck = member_or_default<std::vector<std::string>>(heartbeat, "stuck")};
 }
 
 } // namespace
 
 http::Response heartbeat_response(const cluster::Config& config, const replication::Status& status,
-                                  bool ready) {
+                                  bool ready, const std::vector<std::string>& stuck) {
     bj::object body{{"status", "up"},
                     {"role", cluster::to_string(config.role)},
                     {"id", config.id},
@@ -60,6 +61,7 @@ http::Response heartbeat_response(const cluster::Config& config, const replicati
         body["disk_free"] = bj::value_from(status.disk_free);
         body["group_feature_level"] = status.feature_level;
     }
+    if (!stuck.empty()) body["stuck"] = bj::value_from(stuck);
     return http::json_response(bj::serialize(body));
 }
 

@@ -51,6 +51,13 @@ PurchaseRequest with_key(const http::Request& request, base::Random& random, Pur
     return purchase;
 }
 
+/// The JSON of shop::OrderView::of(order), without a copy of the order.
+std::string completed_order_json(const shop::Order& order) {
+    std::string json = record::to_json(order);
+    json.back() = ',';
+    return json += R"("status":"completed"})";
+}
+
 /// The answers that both surfaces have in common.
 http::Response purchase_refusal(const base::result<PurchaseAnswer>& answer) {
     if (!answer) {
@@ -97,7 +104,7 @@ http::Response buy_response(const base::result<PurchaseAnswer>& answer) {
 
 http::Response order_response(const base::result<PurchaseAnswer>& answer) {
     if (answer && answer->result == PurchaseAnswer::Result::bought)
-        return http::json_response(record::to_json(answer->order), 201)
+        return http::json_response(completed_order_json(answer->order), 201)
             .with("Location", "/v1/orders/" + std::to_string(shop::number(answer->order.number)))
             .with("Idempotency-Key", answer->order.key);
     if (answer && answer->result == PurchaseAnswer::Result::out_of_stock) {
@@ -121,7 +128,7 @@ std::variant<FindOrderRequest, http::Response> parse_find_order(const http::Requ
 http::Response find_order_response(const base::result<FindOrderAnswer>& answer) {
     if (!answer) return http::problem_from(answer.error());
     if (!answer->order) return http::problem(404, "There is no order with this number.", "unknown-order");
-    return http::json_response(record::to_json(*answer->order));
+    return http::json_response(record::to_json(shop::OrderView::of(*answer->order)));
 }
 
 namespace {

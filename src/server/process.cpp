@@ -23,11 +23,13 @@
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/base/random.hpp>
 #include <bookstore/http/client.hpp>
+#include <bookstore/http/client_address.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/tls.hpp>
+#include <bookstore/outside/network.hpp>
 #include <bookstore/roles/heartbeat.hpp>
 #include <bookstore/roles/http_api.hpp>
 #include <bookstore/roles/node.hpp>
@@ -204,6 +206,7 @@ private:
     net::ConnectOptions connect_;
     rpc::TcpTransport transport_;
     http::Client client_;
+    std::unique_ptr<outside::Network> outside_;
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last is the role's own
     http::Router router_, public_router_;
     http::Server server_, public_server_;
@@ -231,6 +234,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       transport_(loop_, *scheduler_, metrics_, config_.credentials.cluster, {}, config_fingerprint(config_),
                  connect_),
       client_(loop_, *scheduler_, {}, connect_),
+      outside_(outside::make_curl_network(*scheduler_)),
       nodes_(roles::make_nodes(context(), roles::open_files_in(directory, *scheduler_),
                                roles::http_probe(client_, config_.credentials.cluster))),
       router_(routes(), config_.credentials),
@@ -241,6 +245,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       reload_socket_(loop_, *scheduler_, [this] { return reload(); }),
       systemd_(*scheduler_) {
     set_limits();
+    http::trust_client_header(config_.client_header);
     if (config_.public_office) public_router_.limit_wrong_tokens(*scheduler_);
     metrics_.gauge("process_start_time_seconds", "When this process was started.")
         .Set(base::unix_seconds(scheduler_->wall_now()));
@@ -291,7 +296,8 @@ roles::NodeContext Process::context() {
             random_,
             metrics_,
             transport_,
-            [this](const std::string& reason) { fatal(reason); }};
+            [this](const std::string& reason) { fatal(reason); },
+            outside_.get()};
 }
 
 std::vector<http::Route> Process::routes() {

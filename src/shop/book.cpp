@@ -16,7 +16,8 @@ constexpr record::Rules author_rules{.min = 1, .max = 200};
 struct BookDetails : Book {
     static constexpr auto fields() {
         static_assert(record::FieldOf<Book, 8>::name == "isbn");
-        return record::slice<9>(Book::fields());
+        static_assert(record::FieldOf<Book, record::field_count<Book> - 1>::name == "reserved");
+        return record::slice<9, record::field_count<Book> - 10>(Book::fields());
     }
 };
 
@@ -96,7 +97,9 @@ record::Problem Book::problem() const {
 }
 
 record::Problem StoredBook::problem() const {
-    return received == stock + sold ? record::Problem() : "received is not stock + sold";
+    return received >= reserved && received - reserved == stock + sold
+               ? record::Problem()
+               : "received is not stock + sold + reserved";
 }
 
 StoredBook StoredBook::of(const Book& book) {
@@ -123,6 +126,7 @@ Book StoredBook::book() const {
     book.stock = stock;
     book.change_number = change_number;
     book.listed = !unlisted;
+    book.reserved = reserved;
     if (isbn != 0) book.isbn = std::to_string(isbn);
     return book;
 }

@@ -223,7 +223,10 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
         const StoredBook* book = std::get<const StoredBook*>(found);
         const auto [stock, is_first] = stocks.try_emplace(book->id, book->stock);
         if (is_first) books.push_back(book);
-        stock->second = one.counted.value_or(stock->second + one.delta.value_or(0));
+        // Reserved copies and those of open orders stand on the shelf, too.
+        stock->second = one.counted
+                            ? *one.counted - book->reserved - catalog.holdings.ordered_copies(book->id)
+                            : stock->second + one.delta.value_or(0);
     }
     StockShort shortages;
     for (const StoredBook* book : books) {

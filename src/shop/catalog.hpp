@@ -3,6 +3,9 @@
 /// \file
 /// The contents of a CatalogState, for the rules that change them.
 
+#include <boost/mp11/algorithm.hpp>
+
+#include "shop/holdings.hpp"
 #include "shop/inventory.hpp"
 #include "shop/journal.hpp"
 #include "shop/remembered_outcomes.hpp"
@@ -24,14 +27,6 @@ struct FormerBook {
     }
 };
 
-/// `book` with the stock, cost and version of `numbers`.
-inline Book with_numbers_of(Book book, const Book& numbers) {
-    book.stock = numbers.stock;
-    book.cost = numbers.cost;
-    book.change_number = numbers.change_number;
-    return book;
-}
-
 struct Catalog {
     explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
 
@@ -52,6 +47,7 @@ struct Catalog {
     RememberedOutcomes outcomes{tables, shop};
     Journal journal{tables, shop};
     record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
+    Holdings holdings{tables, shop};
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
@@ -59,6 +55,41 @@ CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
 inline Updated updated(const StoredBook& book) {
     return {book.book(), book.description_hash};
 }
+
+/// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.
+template <typename Command>
+std::uint64_t request_hash(const Command& command) {
+    base::Row values;
+    record::flatten<ChangeTerms>(command, values);
+    constexpr bool has_kind = !std::is_same_v<Command, Update> && !std::is_same_v<Command, AddBook>;
+    return base::row_hash(has_kind ? boost::mp11::mp_find<CatalogCommand, Command>::value : 0, values);
+}
+
+// ---- catalog_rules.cpp ----
+
+/// The lines with their titles and prices, or the refusal.
+using PricedLines = std::variant<std::vector<SoldLine>, CatalogOutcome>;
+PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines);
+/// The same for a key that is no reservation's. Refusals are remembered, and repeated, as those of purchases.
+PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<std::int64_t> total);
+
+// ---- checkout_rules.cpp ----
+
+/// The books of `lines` exist.
+Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff);
+CatalogOutcome decide(Catalog& catalog, const Reserve& command);
+CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command);
+CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment);
+CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
+CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry);
+
+// ---- checkout_entries.cpp ----
+
+/// The entry is about a reservation, a payment, or a change to an order.
+bool concerns_holdings(const Entry& entry);
+/// For such an entry, which has its number: moves its copies and changes its rows.
+void enact_holdings(Catalog& catalog, const Entry& entry);
+void undo_holdings(Catalog& catalog, const Entry& entry);
 
 // ---- book_rules.cpp ----
 
@@ -76,6 +107,9 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import);
 CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry);
 
 // ---- journal_rules.cpp ----
+
+/// A decision fits the stock. An entry from another history may not, and is then applied as far as it does.
+void move_stock(Catalog& catalog, ItemId item, std::int64_t delta, bool sale);
 
 /// An entry of the type order.placed, without deltas.
 Entry entry_of(Order order);

@@ -1,12 +1,10 @@
 // The effects of the catalog commands: a function decide() for each. Those that concern the journal are in
-// journal_rules.cpp, and changes to books in book_rules.cpp.
+// journal_rules.cpp, changes to books in book_rules.cpp, and reservations and orders in checkout_rules.cpp.
 
 #include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
-
-#include <boost/mp11/algorithm.hpp>
 
 #include <bookstore/shop/quoted_key.hpp>
 
@@ -76,6 +74,7 @@ CatalogOutcome decide(Catalog& catalog, const ForgetKeys& forget) {
     catalog.outcomes.forget(Kind::refusal, forget.refusals);
     catalog.outcomes.forget(Kind::change, forget.changes);
     catalog.journal.forget(forget.entries);
+    catalog.holdings.forget(catalog.shop.forgotten);
     while (catalog.outcomes.bytes(Kind::change) == 0 && !catalog.former_books.empty())
         catalog.former_books.erase(catalog.former_books.front().version);
     return Done{};
@@ -145,19 +144,37 @@ CatalogOutcome refuse(Catalog& catalog, const Sell& sell, const auto& refusal) {
     return refusal;
 }
 
-CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
-    OutOfStock refusal;
-    Order sale{OrderNumber{number(catalog.shop.orders) + 1}, sell.key, sell.at, {}, 0};
-    sale.lines.reserve(sell.lines.size());
-    for (const Line& line : sell.lines) {
-        const StoredBook* book = catalog.inventory.find(line.item);
-        if (book == nullptr || book->unlisted) return refuse(catalog, sell, UnknownItem{line.item});
-        if (book->stock < line.quantity) refusal.items.push_back({line.item, book->stock});
-        sale.lines.push_back({line.item, book->title, line.quantity, book->cost});
+/// For a key that is not remembered. Remembers a refusal.
+PricedLines price_or_refuse(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
+    PricedLines priced = price_lines(catalog, sell.lines);
+    if (auto* lines = std::get_if<std::vector<SoldLine>>(&priced)) {
+        if (total && total != total_of(*lines)) return refuse(catalog, sell, TotalChanged{std::move(*lines)});
+        return priced;
     }
-    if (!refusal.items.empty()) return refuse(catalog, sell, refusal);
+    const auto& refusal = std::get<CatalogOutcome>(priced);
+    if (const auto* unknown = std::get_if<UnknownItem>(&refusal)) return refuse(catalog, sell, *unknown);
+    return refuse(catalog, sell, std::get<OutOfStock>(refusal));
+}
+
+/// The answer to a request whose `key` has a remembered outcome.
+std::optional<CatalogOutcome> refuse_again(Catalog& catalog, const std::string& key, const Sell& sell,
+                                           ExpectedTotal total) {
+    auto remembered = catalog.outcomes.find(key);
+    if (!remembered) return std::nullopt;
+    if (!same_lines(remembered->lines, sell.lines)) return KeyReused{};
+    const auto* changed = std::get_if<TotalChanged>(&remembered->outcome);
+    if (changed != nullptr && (!total || total == total_of(changed->lines))) return KeyReused{};
+    // Another attempt may be as recent as this one, so keep the refusal as long as a new one.
+    catalog.outcomes.renew_refusal(key);
+    return with_books(catalog, std::move(remembered->outcome));
+}
+
+CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
+    PricedLines priced = price_or_refuse(catalog, sell, total);
+    if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
+    Order sale{OrderNumber{number(catalog.shop.orders) + 1}, sell.key, sell.at,
+               std::get<std::vector<SoldLine>>(std::move(priced)), 0};
     sale.total = total_of(sale.lines);
-    if (total && total != sale.total) return refuse(catalog, sell, TotalChanged{std::move(sale.lines)});
     if (catalog.sales.bytes() >= catalog.memory_max() || catalog.journal.is_full()) return MemoryFull{};
 
     if (!catalog.shop.journal) catalog.sales.keep_unconfirmed(sale);
@@ -187,19 +204,14 @@ CatalogOutcome sell_again(Catalog& catalog, const Sell& sell, ExpectedTotal tota
 CatalogOutcome decide(Catalog& catalog, const Sell& sell, ExpectedTotal total = {}) {
     if (!catalog.is_open() || catalog.is_waiting()) return NotReady{};
     if (!is_idempotency_key(sell.key) || problem_with(sell.lines)) return InvalidCommand{};
+    if (catalog.holdings.reservation(sell.key) != nullptr) return KeyReused{};
     const auto other = remembered_form(catalog, sell.key);
     const std::string& key = other ? *other : sell.key;
     // Sold would let the caller record the order under its own form of the key.
     if (const auto number = catalog.sales.find(key))
         return other ? AlreadySold{*number} : sell_again(catalog, sell, total, *number);
-    auto remembered = catalog.outcomes.find(key);
-    if (!remembered) return sell_new(catalog, sell, total);
-    if (!same_lines(remembered->lines, sell.lines)) return KeyReused{};
-    const auto* changed = std::get_if<TotalChanged>(&remembered->outcome);
-    if (changed != nullptr && (!total || total == total_of(changed->lines))) return KeyReused{};
-    // Another attempt may be as recent as this one, so keep the refusal as long as a new one.
-    catalog.outcomes.renew_refusal(key);
-    return with_books(catalog, std::move(remembered->outcome));
+    if (auto refusal = refuse_again(catalog, key, sell, total)) return std::move(*refusal);
+    return sell_new(catalog, sell, total);
 }
 
 CatalogOutcome decide(Catalog& catalog, const SellAtTotal& sale) {
@@ -253,13 +265,12 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
     return Done{};
 }
 
-/// The hash of what a client asks for. Hashes of Update and AddBook are stored without their kind.
-template <typename Command>
-std::uint64_t request_hash(const Command& command) {
-    base::Row values;
-    record::flatten<ChangeTerms>(command, values);
-    constexpr bool has_kind = !std::is_same_v<Command, Update> && !std::is_same_v<Command, AddBook>;
-    return base::row_hash(has_kind ? boost::mp11::mp_find<CatalogCommand, Command>::value : 0, values);
+/// After any other outcome, the key can be used again.
+bool is_final(const CatalogOutcome& outcome) {
+    return !std::holds_alternative<ConditionFailed>(outcome) &&
+           !std::holds_alternative<InvalidCommand>(outcome) && !std::holds_alternative<Outdated>(outcome) &&
+           !std::holds_alternative<NotReady>(outcome) &&
+           outcome != CatalogOutcome(Refused{Refused::Reason::other_version});
 }
 
 template <typename Command>
@@ -276,7 +287,7 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
     if (terms.key.empty()) return catalog.journal.is_full() ? MemoryFull{} : change(catalog, command, entry);
     if (!is_idempotency_key(terms.key)) return InvalidCommand{};
     const std::string key = remembered_form(catalog, terms.key).value_or(terms.key);
-    if (catalog.sales.find(key)) return KeyReused{};
+    if (catalog.sales.find(key) || catalog.holdings.reservation(key) != nullptr) return KeyReused{};
     entry.key = terms.key;
     const std::uint64_t request = entry.request = request_hash(command);
     if (auto remembered = catalog.outcomes.find(key)) {
@@ -288,9 +299,7 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
         return MemoryFull{};
 
     CatalogOutcome outcome = change(catalog, command, std::move(entry));
-    const bool decided =
-        !std::holds_alternative<ConditionFailed>(outcome) && !std::holds_alternative<InvalidCommand>(outcome);
-    if (decided) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
+    if (is_final(outcome)) catalog.outcomes.add_change(terms.key, terms.at, {request, outcome});
     return outcome;
 }
 
@@ -308,6 +317,27 @@ CatalogOutcome decide(Catalog& catalog, const Update& update) {
 }
 
 } // namespace
+
+PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines) {
+    OutOfStock refusal;
+    std::vector<SoldLine> priced;
+    priced.reserve(lines.size());
+    for (const Line& line : lines) {
+        const StoredBook* book = catalog.inventory.find(line.item);
+        if (book == nullptr || book->unlisted) return CatalogOutcome(UnknownItem{line.item});
+        if (book->stock < line.quantity) refusal.items.push_back({line.item, book->stock});
+        priced.push_back({line.item, book->title, line.quantity, book->cost});
+    }
+    if (!refusal.items.empty()) return CatalogOutcome(std::move(refusal));
+    return priced;
+}
+
+PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal total) {
+    const std::string key = remembered_form(catalog, sell.key).value_or(sell.key);
+    if (catalog.sales.find(key)) return CatalogOutcome(KeyReused{});
+    if (auto refusal = refuse_again(catalog, key, sell, total)) return std::move(*refusal);
+    return price_or_refuse(catalog, sell, total);
+}
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command) {
     return std::visit([&](const auto& specific) { return decide(catalog, specific); }, command);

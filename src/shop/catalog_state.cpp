@@ -138,6 +138,34 @@ bool CatalogState::may_be_outdated() const {
     return impl_->may_be_outdated();
 }
 
+CatalogOutcome CatalogState::quote(const std::vector<Line>& lines, const Tariff& tariff) const {
+    if (!impl_->is_open() || impl_->may_be_outdated()) return NotReady{};
+    if (problem_with(lines) || record::check(tariff)) return InvalidCommand{};
+    PricedLines priced = price_lines(*impl_, lines);
+    if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
+    return Quoted{quote_for(*impl_, std::get<std::vector<SoldLine>>(std::move(priced)), tariff)};
+}
+
+const Reservation* CatalogState::find_reservation(EntryNumber id) const {
+    return impl_->holdings.reservation(id);
+}
+
+const Reservation* CatalogState::find_reservation(std::string_view key) const {
+    return impl_->holdings.reservation(key);
+}
+
+std::vector<Reservation> CatalogState::payable(EntryNumber after, std::size_t limit) const {
+    return impl_->holdings.payable(after, limit);
+}
+
+std::vector<StrayPayment> CatalogState::stray_payments(EntryNumber after, std::size_t limit) const {
+    return impl_->holdings.payments(after, limit);
+}
+
+std::vector<CatalogCommand> CatalogState::expiries(base::WallTime now, std::size_t limit) const {
+    return impl_->is_waiting() ? std::vector<CatalogCommand>() : impl_->holdings.expiries(now, limit);
+}
+
 JournalStatus CatalogState::journal() const {
     const ShopRow& shop = impl_->shop;
     return {shop.journal, shop.opening != ItemId{}, impl_->journal.confirmed(), impl_->journal.head(),

@@ -6,7 +6,8 @@ namespace bookstore::shop {
 
 record::Problem EditBook::problem() const {
     if (patch.members.empty()) return "name at least one member of the book, or delta";
-    if (patch.has("id") || patch.has("version")) return "id and version cannot be changed";
+    if (patch.has("id") || patch.has("version") || patch.has("reserved"))
+        return "id, version and reserved cannot be changed";
     if (patch.has("stock") && patch.values.delta) return "give either stock, which sets the number, or delta";
     if (patch.has("delta") != patch.values.delta.has_value()) return "delta must be an integer";
     return patch.problem();
@@ -45,6 +46,10 @@ std::string encode(const OrderCommand& command) {
 
 base::result<OrderCommand> decode_order_command(std::string_view bytes) {
     return record::decode<OrderCommand>(bytes);
+}
+
+base::result<OrderOutcome> decode_order_outcome(std::string_view bytes) {
+    return record::decode<OrderOutcome>(bytes);
 }
 
 std::string encode(const OrderOutcome& outcome) {

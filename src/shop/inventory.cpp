@@ -138,6 +138,7 @@ const StoredBook& Inventory::put(const Book& book, bool described) {
     if (old != nullptr) {
         if (reindex) leave_indexes(*old);
         next.sold = old->sold;
+        next.reserved = old->reserved;
         next.description_hash = old->description_hash;
         next.description_key = old->description_key;
     }
@@ -147,7 +148,7 @@ const StoredBook& Inventory::put(const Book& book, bool described) {
         next.description_key = hash == 0 ? 0 : next.change_number;
         if (hash != 0) descriptions_.put({next.description_key, book.description});
     }
-    next.received = next.stock + next.sold;
+    next.received = next.stock + next.sold + next.reserved;
     const StoredBook& stored = books_.put(std::move(next));
     if (reindex)
         index(stored, book);
@@ -161,6 +162,16 @@ const StoredBook& Inventory::move(ItemId item, std::int64_t delta, bool sale) {
         book.stock += delta;
         sale ? book.sold -= delta : book.received += delta;
         INVARIANT(book.stock >= 0 && book.stock <= amount_max && book.sold >= 0);
+        book.change_number = ++shop_.changes;
+    });
+}
+
+void Inventory::hold(ItemId item, std::int64_t copies) {
+    if (find(item) == nullptr) return;
+    books_.change(item, [&](StoredBook& book) {
+        const std::int64_t moved = std::clamp(copies, -book.reserved, book.sold);
+        book.sold -= moved;
+        book.reserved += moved;
         book.change_number = ++shop_.changes;
     });
 }

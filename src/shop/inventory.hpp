@@ -75,6 +75,9 @@ public:
     const StoredBook& put(const Book& book, bool described);
     /// Adds `delta` to the stock: copies that were sold or are not sold after all, else a delivery or a loss.
     const StoredBook& move(ItemId item, std::int64_t delta, bool sale);
+    /// Counts sold copies as reserved, or with a negative number the other way round, as far as the book
+    /// exists and has them.
+    void hold(ItemId item, std::int64_t copies);
     /// See RenumberChanges.
     void renumber_changes(std::uint64_t last_known, std::uint64_t next);
 

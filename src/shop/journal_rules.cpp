@@ -26,19 +26,12 @@ const StoredBook& put_book(Catalog& catalog, const Book& book, bool described) {
     return catalog.inventory.put(book, described);
 }
 
-/// A decision fits the stock. An entry from another history may not, and is then applied as far as it does.
-void move_stock(Catalog& catalog, ItemId item, std::int64_t delta, bool sale) {
-    const StoredBook* book = catalog.inventory.find(item);
-    if (book == nullptr) return;
-    const std::int64_t room = amount_max - book->stock;
-    catalog.inventory.move(item, std::clamp(delta, -book->stock, sale ? std::min(room, book->sold) : room),
-                           sale);
-}
-
 void enact(Catalog& catalog, Entry& entry) {
     const bool described =
         entry.type == entry_type::book_added || std::ranges::count(entry.changed, "description") > 0;
-    if (entry.book)
+    if (concerns_holdings(entry))
+        enact_holdings(catalog, entry);
+    else if (entry.book)
         entry.book->change_number = put_book(catalog, *entry.book, described).change_number;
     else
         for (const StockDelta& change : entry.stock)
@@ -46,13 +39,17 @@ void enact(Catalog& catalog, Entry& entry) {
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, entry.key);
 }
 
-/// Takes back the copies and the key of an entry that was never committed. Any other change stays, and enters
-/// the journal when its book is opened again.
+/// Takes back an entry that was never committed. A change to a book stays, but for its copies and its key,
+/// and enters the journal when the book is opened again.
 void undo(Catalog& catalog, const Entry& entry) {
-    if (entry.type == entry_type::stock_opened || entry.stock.empty()) return;
-    for (const StockDelta& change : entry.stock)
-        move_stock(catalog, change.item, -change.delta, entry.order != OrderNumber{});
-    if (entry.order != OrderNumber{})
+    if (concerns_holdings(entry)) {
+        undo_holdings(catalog, entry);
+    } else {
+        if (entry.type == entry_type::stock_opened || entry.stock.empty()) return;
+        for (const StockDelta& change : entry.stock)
+            move_stock(catalog, change.item, -change.delta, entry.order != OrderNumber{});
+    }
+    if (entry.type == entry_type::order_placed)
         catalog.sales.erase(entry.key);
     else
         catalog.outcomes.erase(entry.key);
@@ -127,12 +124,23 @@ void take_over(Catalog& catalog, const StoredEntry& taken) {
     if (entry.type == entry_type::stock_opened || entry.type == entry_type::shop_restored)
         open_all_again(catalog.shop);
 
-    if (entry.order != OrderNumber{} || !is_idempotency_key(entry.key)) return;
+    const bool has_own_row = entry.type == entry_type::order_placed || entry.reservation != EntryNumber{};
+    if (has_own_row || !is_idempotency_key(entry.key)) return;
     catalog.outcomes.erase(entry.key);
-    catalog.outcomes.add_change(entry.key, entry.at, {entry.request, outcome_of(catalog, entry)});
+    const CatalogOutcome outcome =
+        entry.order == OrderNumber{} ? outcome_of(catalog, entry) : OrderChanged{entry.number};
+    catalog.outcomes.add_change(entry.key, entry.at, {entry.request, outcome});
 }
 
 } // namespace
+
+void move_stock(Catalog& catalog, ItemId item, std::int64_t delta, bool sale) {
+    const StoredBook* book = catalog.inventory.find(item);
+    if (book == nullptr) return;
+    const std::int64_t room = amount_max - book->stock;
+    catalog.inventory.move(item, std::clamp(delta, -book->stock, sale ? std::min(room, book->sold) : room),
+                           sale);
+}
 
 Entry entry_of(Order order) {
     Entry entry;
@@ -146,9 +154,17 @@ Entry entry_of(Order order) {
 }
 
 void publish(Catalog& catalog, Entry& entry) {
-    if (catalog.shop.opening != ItemId{})
-        for (const ItemId item : entry.items())
+    if (catalog.shop.opening != ItemId{}) {
+        std::vector<ItemId> items = entry.items();
+        if (items.empty()) // an order of reserved copies has no deltas
+            std::ranges::transform(entry.lines, std::back_inserter(items), &SoldLine::item);
+        for (const ItemId item : items)
             if (const StoredBook* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
+    }
+    if (entry.expires_at || concerns_holdings(entry)) { // rows refer to the entry
+        entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
+        if (entry.expires_at) entry.reservation = entry.number;
+    }
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);
 }

@@ -73,7 +73,7 @@ std::optional<std::string> problem_with(const std::vector<Line>& lines) {
 
 record::Problem Order::problem() const {
     if (!is_idempotency_key(key)) return "key is not an idempotency key";
-    if (total != total_of(lines)) return "total is not that of the lines";
+    if (total != total_of(lines) + shipping) return "total is not that of the lines";
     return lines.size() == 1 ? std::nullopt : problem_with(lines_asked(lines));
 }
 

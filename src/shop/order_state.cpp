@@ -5,7 +5,9 @@
 
 #include <boost/icl/interval_set.hpp>
 
+#include <bookstore/base/hash.hpp>
 #include <bookstore/record/codec.hpp>
+#include <bookstore/shop/customers.hpp>
 
 #include "shop/rows.hpp"
 
@@ -115,13 +117,60 @@ struct StockRow {
 struct CursorRow {
     EntryNumber number{};
     std::uint64_t hash = 0;
-    std::uint64_t journal_digest = 0, movements_digest = 0;
+    std::uint64_t journal_digest = 0, movements_digest = 0, payments_digest = 0, changes_digest = 0;
+    EntryNumber first_checkout{};
     static constexpr auto fields() {
         return list(field("number", &CursorRow::number, {.min = 1, .max = entry_number_max}),
                     field("hash", &CursorRow::hash), field("journal_digest", &CursorRow::journal_digest),
-                    field("movements_digest", &CursorRow::movements_digest));
+                    field("movements_digest", &CursorRow::movements_digest),
+                    field("payments_digest", &CursorRow::payments_digest),
+                    field("changes_digest", &CursorRow::changes_digest),
+                    field("first_checkout", &CursorRow::first_checkout));
     }
 };
+
+struct OpenOrder {
+    OrderNumber number{};
+    std::uint64_t customer = 0;
+    static constexpr auto fields() {
+        return list(field("number", &OpenOrder::number), field("customer", &OpenOrder::customer));
+    }
+};
+
+struct PaymentRow {
+    static constexpr std::size_t hash_column = 1;
+
+    EntryNumber entry{};
+    std::int64_t hash = 0;
+    static constexpr auto fields() {
+        return list(field("entry", &PaymentRow::entry), field("hash", &PaymentRow::hash, {.indexed = true}));
+    }
+};
+
+struct OrderChangeRow {
+    static constexpr std::size_t order_column = 1;
+
+    EntryNumber entry{};
+    OrderNumber order{};
+    static constexpr auto fields() {
+        return list(field("entry", &OrderChangeRow::entry),
+                    field("order_number", &OrderChangeRow::order, {.indexed = true}));
+    }
+};
+
+struct FollowerRow {
+    std::int64_t id = 0; ///< a hash of the name
+    std::string name;
+    EntryNumber entry{};
+    static constexpr auto fields() {
+        return list(field("id", &FollowerRow::id), field("name", &FollowerRow::name),
+                    field("entry", &FollowerRow::entry));
+    }
+};
+
+std::int64_t positive_hash(std::string_view text) {
+    return static_cast<std::int64_t>(base::hash64(text) >> 1 | 1);
+}
 
 /// Wraps around instead of overflowing: only a damaged log has such deltas.
 std::int64_t wrapping_sum(std::int64_t a, std::int64_t b, bool subtract = false) {
@@ -161,7 +210,8 @@ struct OrderState::Impl {
     void complete(Entry& entry, base::WallTime now) {
         if (entry.type == entry_type::order_placed) {
             apply(RecordOrder{{entry.order, std::exchange(entry.key, {}), entry.at,
-                               std::exchange(entry.lines, {}), entry.total.value_or(0)}});
+                               std::exchange(entry.lines, {}), entry.total.value_or(0),
+                               entry.checkout ? entry.checkout->shipping : 0}});
         } else if (entry.type == entry_type::stock_opened) {
             // After a gap the journal explains a part of the stock already.
             for (StockDelta& change : entry.stock)
@@ -184,7 +234,38 @@ struct OrderState::Impl {
         if (entry.book && entry.items().size() > entry.stock.size()) movements.put({id, entry.book->id, 0});
         cursor.number = entry.number;
         cursor.hash = stored.hash;
+        note_checkout(entry);
+        customers.follow(entry);
     }
+
+    void note_checkout(const Entry& entry) {
+        const bool places = entry.type == entry_type::order_placed;
+        const bool has_money = !entry.payment_id.empty() && (places || entry.order == OrderNumber{});
+        const bool changes = entry.order != OrderNumber{} && !places;
+        if (changes) order_changes.put({entry.number, entry.order});
+        if ((entry.checkout || has_money || changes) && cursor.first_checkout == EntryNumber{})
+            cursor.first_checkout = entry.number;
+        if (has_money) payments.put({entry.number, positive_hash(entry.payment_id)});
+        if (places && entry.checkout) open_orders.put({entry.order, entry.checkout->customer});
+        const bool closes =
+            entry.type == entry_type::order_shipped || entry.type == entry_type::order_cancelled;
+        if (closes && open_orders.find(entry.order) != nullptr) open_orders.erase(entry.order);
+    }
+
+    OrderOutcome apply(const AdvanceFollower& command) {
+        if (record::check(command) || command.entry > cursor.number) return InvalidCommand{};
+        const std::int64_t id = positive_hash(command.name);
+        const FollowerRow* known = followers.find(id);
+        if (known == nullptr && followers.size() >= AdvanceFollower::followers_max)
+            followers.erase(std::ranges::min(followers.rows(), {}, &FollowerRow::entry).id);
+        if (known == nullptr || known->entry < command.entry)
+            followers.put({id, command.name, command.entry});
+        return Done{};
+    }
+
+    OrderOutcome apply(const StoreCustomer& command) { return customers.apply(command); }
+    OrderOutcome apply(const ChangeCustomers& command) { return customers.apply(command); }
+    OrderOutcome apply(const ForgetCustomers& command) { return customers.apply(command); }
 
     OrderOutcome apply(const RecordOrder& command) {
         if (record::check(command.order)) return InvalidCommand{};
@@ -208,6 +289,13 @@ struct OrderState::Impl {
     record::Archive<Movement> movements{
         tables, {movements_table, "movements", journal_level}, &cursor.movements_digest};
     record::Table<StockRow, std::unordered_map> stock{tables, {stock_table, "stock", journal_level}};
+    record::Table<OpenOrder> open_orders{tables, {open_orders_table, "open_orders", checkout_level}};
+    record::Archive<PaymentRow> payments{
+        tables, {payments_table, "payments", checkout_level}, &cursor.payments_digest};
+    record::Archive<OrderChangeRow> order_changes{
+        tables, {order_changes_table, "order_changes", checkout_level}, &cursor.changes_digest};
+    record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
+    Customers customers{tables};
 };
 
 OrderState::OrderState() : impl_(std::make_unique<Impl>()) {}
@@ -267,6 +355,54 @@ Cursor OrderState::cursor() const {
     return {impl_->cursor.number, impl_->cursor.hash};
 }
 
+std::vector<OrderNumber> OrderState::open_orders(OrderNumber after, std::size_t limit, bool falling) const {
+    std::vector<OrderNumber> found;
+    const auto take = [&](auto&& rows) {
+        for (const OpenOrder& row : rows) {
+            if (found.size() == limit) break;
+            if (row.number != after) found.push_back(row.number);
+        }
+    };
+    const auto& table = impl_->open_orders;
+    falling ? take(table.rows_before(after) | std::views::reverse) : take(table.rows_from(after));
+    return found;
+}
+
+bool OrderState::is_open(OrderNumber number) const {
+    return impl_->open_orders.find(number) != nullptr;
+}
+
+EntryNumber OrderState::first_checkout() const {
+    return impl_->cursor.first_checkout;
+}
+
+std::optional<EntryNumber> OrderState::follower(std::string_view name) const {
+    const FollowerRow* row = impl_->followers.find(positive_hash(name));
+    return row == nullptr ? std::nullopt : std::optional(row->entry);
+}
+
+base::Selection OrderState::select_changes(EntryNumber after, std::size_t limit, OrderNumber order) {
+    return {order_changes_table, static_cast<std::int64_t>(after), limit, OrderChangeRow::order_column,
+            static_cast<std::int64_t>(order)};
+}
+
+const Customers& OrderState::customers() const {
+    return impl_->customers;
+}
+
+std::vector<std::uint64_t> OrderState::open_customers() const {
+    std::vector<std::uint64_t> ids;
+    for (const OpenOrder& row : impl_->open_orders.rows())
+        ids.push_back(row.customer);
+    std::ranges::sort(ids);
+    return ids;
+}
+
+base::Selection OrderState::select_payment(std::string_view payment_id) {
+    constexpr std::size_t entries_max = 100; // one is enough; hashes hardly ever collide
+    return {payments_table, 0, entries_max, PaymentRow::hash_column, positive_hash(payment_id)};
+}
+
 void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber last_order,
                          EntryNumber last_entry) {
     // No default: a new table does not compile until it has its rule here.
@@ -276,8 +412,25 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
             impl_->apply(RecordOrder{std::move(order)});
         return;
     case journal_table:
-        if (const StoredEntry stored = entry_of(row); stored.entry.number <= last_entry) impl_->store(stored);
+        if (const StoredEntry stored = entry_of(row); stored.entry.number <= last_entry) {
+            impl_->store(stored);
+            impl_->customers.restore(stored.entry);
+        }
         return;
+    case followers_table: {
+        const auto follower = record::RowReader(tables()[table], row).record<FollowerRow>();
+        impl_->apply(AdvanceFollower{follower.name, std::min(follower.entry, cursor().number)});
+        return;
+    }
+    case customers_table:
+    case customer_keys_table:
+        impl_->customers.restore(table, row);
+        return;
+    case customer_orders_table:
+    case customer_counters_table:
+    case order_changes_table:
+    case open_orders_table:
+    case payments_table:
     case recorded_table:
     case movements_table:
     case stock_table:

@@ -104,11 +104,11 @@ std::optional<std::vector<T>> parse_lines(std::string_view text, T (*scan)(Scann
 } // namespace
 
 SaleRow SaleRow::of(const Order& order) {
-    return {order.number, order.key, order.at, order.total, to_text(order.lines)};
+    return {order.number, order.key, order.at, order.total, to_text(order.lines), order.shipping};
 }
 
 Order SaleRow::order() const {
-    Order order{number, key, at, parse_sold_lines(lines).value_or(std::vector<SoldLine>()), total};
+    Order order{number, key, at, parse_sold_lines(lines).value_or(std::vector<SoldLine>()), total, shipping};
     if (const auto problem = record::check(order))
         throw std::runtime_error("sale " + std::to_string(shop::number(number)) + ": " + *problem);
     return order;
@@ -157,6 +157,7 @@ std::string to_text(const RememberedChange& change) {
         append(text, book.cost);
         text += ", version ";
         append(text, book.change_number);
+        if (book.reserved != 0) append(text += ", reserved ", book.reserved);
     };
     if (const auto* updated = std::get_if<Updated>(&change.outcome)) {
         append_book(updated->book);
@@ -172,7 +173,7 @@ std::string to_text(const RememberedChange& change) {
         CatalogOutcome kept = change.outcome;
         if (auto* several = std::get_if<StockChanged>(&kept))
             for (Book& book : several->books)
-                book = {book.id, "", "", book.cost, book.stock, book.change_number};
+                book = with_numbers_of({book.id, "", ""}, book);
         text += "bytes " + boost::algorithm::hex_lower(encode(kept));
     }
     return text;
@@ -235,6 +236,7 @@ std::optional<RememberedChange> parse_change(std::string_view text) {
             book.cost = in.integer<std::int64_t>();
             in.expect(", version ");
             book.change_number = in.integer<std::uint64_t>();
+            if (in.skip(", reserved ")) book.reserved = in.integer<std::int64_t>();
             if (in.skip(", refused"))
                 change.outcome = UpdateRefused{std::move(book)};
             else

@@ -15,10 +15,12 @@ struct SaleRow {
     base::WallTime at{};
     std::int64_t total = 0;
     std::string lines;
+    std::int64_t shipping = 0;
     static constexpr auto fields() {
         return list(field("number", &SaleRow::number, {.min = 1}), field("key", &SaleRow::key),
                     field("at", &SaleRow::at), field("total", &SaleRow::total),
-                    field("lines", &SaleRow::lines, {.free_text = true}));
+                    field("lines", &SaleRow::lines, {.free_text = true}),
+                    field("shipping", &SaleRow::shipping, {.since = checkout_level}));
     }
 
     static SaleRow of(const Order& order);
@@ -47,6 +49,7 @@ struct ShopRow {
     ItemId opening{};
     std::uint64_t opening_change = 0;
     std::uint64_t descriptions_digest = 0;
+    EntryNumber dropped{};
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -54,20 +57,29 @@ struct ShopRow {
         using S = ShopRow;
         constexpr record::Rules counter{.min = 1, .max = change_number_max}, flag{.min = 1, .max = 1};
         constexpr record::Rules aged{.min = 0, .max = change_number_max};
-        return list(field("parts", &S::parts, counter), field("open", &S::open, {.min = 1, .max = 2}),
-                    field("orders", &S::orders, counter), field("outcomes", &S::outcomes, counter),
-                    field("changes", &S::changes, counter), field("memory", &S::memory, {.min = 1}),
-                    field("hash_keys", &S::hash_keys, flag), field("quoted_keys", &S::quoted_keys, flag),
-                    field("age_sales", &S::age_sales, aged), field("age_outcomes", &S::age_outcomes, aged),
-                    field("age_seconds", &S::age_seconds, {.min = 0, .max = age_seconds_max}),
-                    field("age_entries", &S::age_entries, counter), field("journal", &S::journal, flag),
-                    field("confirmed", &S::confirmed, counter), field("confirmed_hash", &S::confirmed_hash),
-                    field("forgotten", &S::forgotten, counter), field("restored", &S::restored, counter),
-                    field("opening", &S::opening, item_rules),
-                    field("opening_change", &S::opening_change, counter),
-                    field("descriptions_digest", &S::descriptions_digest));
+        return list(
+            field("parts", &S::parts, counter), field("open", &S::open, {.min = 1, .max = 2}),
+            field("orders", &S::orders, counter), field("outcomes", &S::outcomes, counter),
+            field("changes", &S::changes, counter), field("memory", &S::memory, {.min = 1}),
+            field("hash_keys", &S::hash_keys, flag), field("quoted_keys", &S::quoted_keys, flag),
+            field("age_sales", &S::age_sales, aged), field("age_outcomes", &S::age_outcomes, aged),
+            field("age_seconds", &S::age_seconds, {.min = 0, .max = age_seconds_max}),
+            field("age_entries", &S::age_entries, counter), field("journal", &S::journal, flag),
+            field("confirmed", &S::confirmed, counter), field("confirmed_hash", &S::confirmed_hash),
+            field("forgotten", &S::forgotten, counter), field("restored", &S::restored, counter),
+            field("opening", &S::opening, item_rules), field("opening_change", &S::opening_change, counter),
+            field("descriptions_digest", &S::descriptions_digest), field("dropped", &S::dropped, counter));
     }
 };
+
+/// `book` with the stock, reserved copies, cost and version of `numbers`.
+inline Book with_numbers_of(Book book, const Book& numbers) {
+    book.stock = numbers.stock;
+    book.reserved = numbers.reserved;
+    book.cost = numbers.cost;
+    book.change_number = numbers.change_number;
+    return book;
+}
 
 // ---- Text forms ----
 //
@@ -78,7 +90,7 @@ struct ShopRow {
 //                ", unknown" for an item that does not exist; or in each line " @ <cost>" when the total had
 //                changed
 // A change has one line, "request <hash>: ", then
-//     made       "<item> x <stock> @ <cost>, version <change number>"
+//     made       "<item> x <stock> @ <cost>, version <change number>", then perhaps ", reserved <copies>"
 //     refused    the same with ", refused", or "<item> unknown", or "id taken"
 //     any other  "bytes <its encoding in hexadecimal>"
 // A set of orders is the list of its ranges, "1-1204 1207-1207".

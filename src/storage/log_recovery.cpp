@@ -306,6 +306,10 @@ void LogState::apply(const LogWrite& write, std::uint64_t compact_term) {
 }
 
 void note_entries(std::deque<SegmentInfo>& segments, const LogWrite& write) {
+    if (write.truncate_from)
+        for (SegmentInfo& segment : segments)
+            segment.last_index = std::min(segment.last_index, *write.truncate_from - 1);
+    segments.back().has_entries |= !write.append.empty();
     auto& last_index = segments.back().last_index;
     if (!write.append.empty()) last_index = std::max(last_index, write.append.back().index);
     if (!write.reset) return;

@@ -56,7 +56,8 @@ private:
 struct SegmentInfo {
     std::uint64_t number = 0;
     std::uint64_t end = segment_header_bytes; ///< offset behind its last record
-    std::uint64_t last_index = 0;             ///< of the entries in it; those erased by a reset do not count
+    std::uint64_t last_index = 0;             ///< of the entries in it; erased ones do not count
+    bool has_entries = false;                 ///< also erased ones
 };
 
 /// Updates last_index for a record in the last segment.

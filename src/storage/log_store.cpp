@@ -174,7 +174,12 @@ void SegmentedLog::write_record(const LogWrite& write) {
     INVARIANT(state_.contradiction(write).empty());
     const auto compact_term = state_.compact_term(write).value_or(0);
     auto record = encode_record(write, std::nullopt, compact_term, end(), next_);
-    const bool full = !file_ || end().offset + record.bytes.size() > segment_bytes_;
+    if (write.new_segment) {
+        allocator_.wait(); // a quiet log has no later write that would begin the segment or remove old ones
+        allocate_again_ = 0;
+    }
+    const bool full = !file_ || end().offset + record.bytes.size() > segment_bytes_ ||
+                      (write.new_segment && segments_.back().has_entries);
     if (full && begin_segment()) record = encode_record(write, state_.summary(), compact_term, end(), next_);
     file_->write_at(end().offset, record.bytes);
     file_->sync_data();

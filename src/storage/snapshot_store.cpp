@@ -1,8 +1,11 @@
 #include <bookstore/storage/snapshot_store.hpp>
 
+#include <sys/stat.h>
+
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/log.hpp>
 #include <bookstore/storage/file.hpp>
 
 #include "storage/sqlite.hpp"
@@ -95,6 +98,22 @@ private:
     std::optional<FileChecksum> checksum_; ///< while it is verified
 };
 
+/// The time of the renaming is the copy's ctime. A database goes with its write-ahead log.
+void remove_corrupt_copy(const std::filesystem::path& original, base::Duration age) {
+    const auto renamed_until = std::chrono::system_clock::now() - age;
+    while (const auto copy = corrupt_copy_of(original)) {
+        struct stat status{};
+        if (::stat(copy->c_str(), &status) != 0) return;
+        if (std::chrono::system_clock::from_time_t(status.st_ctime) > renamed_until) return;
+        base::log::info("removing a damaged file: it may hold erased personal data",
+                        {{"file", copy->string()}});
+        if (S_ISDIR(status.st_mode))
+            std::filesystem::remove_all(*copy);
+        else
+            remove_stepwise(*copy);
+    }
+}
+
 class SqliteSnapshots final : public SnapshotStore {
 public:
     SqliteSnapshots(std::string directory, std::span<const base::Table> tables)
@@ -138,6 +157,10 @@ public:
         rows_.reset();
         incoming_.drop();
     }
+    void drop_corrupt_copies(base::Duration age) override {
+        remove_corrupt_copy(files_.current, age);
+        remove_corrupt_copy(std::filesystem::path(directory_) / "log", age);
+    }
 
 private:
     const std::string directory_;
@@ -173,6 +196,8 @@ std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,
     // VACUUM INTO and not SQLite's backup API: it writes the tables anew, so that damage to the structure of
     // one replica's file does not spread, and free pages are not copied.
     TemporaryFile file(path);
+    // The copy may become a state, so it must have each erasable row only once.
+    state.execute("copy to " + path.string(), "PRAGMA secure_delete = ON");
     sqlite::Statement vacuum(state, "copy to " + path.string(), "VACUUM INTO ?");
     vacuum.bind_text(0, path.native());
     if (!vacuum.run_while([&] { return !file.sync_stepwise() || wanted(); })) return std::nullopt;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <limits>
+#include <map>
 #include <optional>
 #include <stdexcept>
 #include <utility>
@@ -52,8 +53,9 @@ std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& pat
     database->execute("open", state_page_size_sql);
     database->execute("open", "PRAGMA journal_mode = WAL");
     database->execute("open", "PRAGMA synchronous = NORMAL");
-    // Debian's SQLite overwrites deleted rows with zeros, which only costs writes.
-    database->execute("open", "PRAGMA secure_delete = OFF");
+    // Debian's SQLite overwrites deleted rows with zeros. That costs writes, and only erasable rows need it.
+    const bool erasable = std::ranges::any_of(tables, &base::Table::erasable);
+    database->execute("open", erasable ? "PRAGMA secure_delete = ON" : "PRAGMA secure_delete = OFF");
     prepare_schema(*database, tables);
     // A power cut may take the contents of a new file, which the log has, but not its name.
     sync_directory(path.parent_path());
@@ -70,9 +72,9 @@ std::size_t bytes_of(const base::Row& row) {
 }
 
 /// One pass of a scrub. Reading the archived rows can take hours, and one transaction for them would make the
-/// write-ahead log grow all that time. Those in the digest never change, so each piece is a transaction of
-/// its own; new rows outside the unread range enter the digest when they are committed. Then one transaction
-/// reads all other rows.
+/// write-ahead log grow all that time. So each piece is a transaction of its own, and rows that are put
+/// outside the unread range enter the digest when they are committed. Then one transaction reads all other
+/// rows.
 class ScrubPass {
 public:
     ScrubPass(const std::string& path, std::span<const base::Table> tables)
@@ -102,9 +104,11 @@ public:
         return progress;
     }
 
-    /// Call it after each commit of the store.
-    void add_committed(const base::RowChanges& changes) {
-        if (in_transaction()) return; // which sees an earlier version
+    /// The amount that `changes`, which are not stored yet, add to the rows outside the unread range.
+    std::uint64_t effect_of(const base::RowChanges& changes) {
+        if (in_transaction()) return 0; // which sees an earlier version
+        std::uint64_t sum = 0;
+        std::map<std::pair<std::uint8_t, std::int64_t>, std::uint64_t> erasable; // the rows' last hashes
         for (std::size_t i = 0; i < changes.size(); ++i) {
             const auto change = changes[i];
             const base::Table& table = tables_[change.table()];
@@ -112,9 +116,17 @@ public:
             INVARIANT(change.kind() == base::RowChanges::Kind::put);
             const auto key = std::get<std::int64_t>(change[0]);
             const auto [after, last] = unread_[change.table()];
-            if (key <= after || key > last) archived_digest_ += base::row_hash(change);
+            if (key > after && key <= last) continue;
+            const std::uint64_t hash = base::row_hash(change);
+            sum += hash;
+            if (!table.erasable) continue;
+            const auto [known, first] = erasable.try_emplace({change.table(), key}, hash);
+            sum -= first ? stored_checksum(table, key) : std::exchange(known->second, hash);
         }
+        return sum;
     }
+    /// Call it after each commit of the store, with the effect_of() its changes.
+    void add_committed(std::uint64_t effect) { archived_digest_ += effect; }
 
     bool in_transaction() const { return loadable_.has_value(); }
 
@@ -129,6 +141,13 @@ private:
 
     sqlite::Statement select_rows(const base::Table& table, const char* clauses) {
         return {database_, "read " + std::string(table.name), select_sql(table) + ' ' + clauses};
+    }
+
+    /// 0 when there is no such row.
+    std::uint64_t stored_checksum(const base::Table& table, std::int64_t key) {
+        return static_cast<std::uint64_t>(database_.integer(
+            "read " + std::string(table.name),
+            "SELECT checksum FROM " + sqlite::quoted(table.name) + " WHERE rowid = " + std::to_string(key)));
     }
 
     /// Returns the bytes read; less than `max_bytes` only at the end of the range.
@@ -314,14 +333,15 @@ void StateFile::write(Write write) {
 void StateFile::apply(const base::RowChanges& changes, Position position, std::uint64_t digest) {
     write([&] {
         extend_tables(changes);
+        const std::uint64_t effect = scrub_ ? scrub_->effect_of(changes) : 0;
         sqlite::Transaction transaction(*database_, "apply");
         for (std::size_t at = 0; at < changes.size();)
             at += put_or_erase(changes, at);
         save_position(*database_, {position, digest});
         transaction.commit();
         stored_ = {position, digest};
+        if (scrub_) scrub_->add_committed(effect);
     });
-    if (scrub_) scrub_->add_committed(changes);
     if (database_->wal_pages() < wal_pages_kept_ + wal_pages_max) return;
     try {
         checkpoint();

@@ -131,6 +131,24 @@ class BackOffice(unittest.TestCase):
 
     # Signing in
 
+    def test_plain_purchases_are_listed_returned_and_counted(self):
+        office, book = self.office, self.add('Tides', stock=100)
+        numbers = [self.shop.bought((book['id'], 1))['order'] for _ in range(51)]
+        office.go('Orders')
+        office.find('.orders li', 'Tides')
+        self.assertEqual(50, office.run('return document.querySelectorAll(".orders li").length'))
+        self.assertEqual([], office.all('.tabs'))
+        office.click('.more button')
+        office.click(f'.orders a[href="?order={numbers[0]}"]')
+        office.click('.next-step button', 'Take a return')
+        office.click('.returned [aria-label="One copy more"]')
+        office.click('.action .main', 'Take back 1 copy and refund')
+        office.find('.order .pill', 'Refunded')
+        self.assertEqual(50, self.now(book)['stock'])
+        office.go('Takings')
+        cells = office.find('.best-sellers tbody tr').find_elements('css selector', 'td')
+        self.assertEqual(['Tides', '50'], [cell.text for cell in cells[:2]])
+
     def test_a_tab_signs_in_once(self):
         office = self.office
         office.driver.refresh()

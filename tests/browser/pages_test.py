@@ -86,7 +86,8 @@ class Pages(unittest.TestCase):
             with Browser(self.page, dark=dark) as browser:
                 for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),
                                     ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office', '.books'),
-                                    ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'), ('/office?upload', '.drop')):
+                                    ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'), ('/office?upload', '.drop'),
+                                    ('/office?orders', '.empty'), ('/office?takings', '.empty')):
                     with self.subTest(path=path, dark=dark):
                         browser.open(path)
                         browser.run('localStorage.cart = arguments[0]', CART)

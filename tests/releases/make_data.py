@@ -14,10 +14,11 @@ import tarfile
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'system'))
-entries, http, releases, shops = (importlib.import_module(f'support.{name}')
-                                  for name in ('entries', 'http', 'releases', 'shop'))
+entries, http, releases, shops, stripes = (importlib.import_module(f'support.{name}')
+                                           for name in ('entries', 'http', 'releases', 'shop', 'stripe'))
 
 BOOKS = [{'id': 1, 'title': 'RPCs for Dummies', 'topic': 'ds', 'cost': 200, 'stock': 100},
          {'id': 2, 'title': 'Die Blechtrommel: "Größe" @ 3 x 2', 'topic': 'Romane', 'cost': 1250, 'stock': 3},
@@ -25,6 +26,18 @@ BOOKS = [{'id': 1, 'title': 'RPCs for Dummies', 'topic': 'ds', 'cost': 200, 'sto
          {'id': 70000, 'title': 'Never sold', 'topic': 'ds', 'cost': 10_000_000_000, 'stock': 0}]
 HOURS_OF_RETENTION = 24
 LEVEL_MAX = 'BOOKSTORED_CONSENSUS_FEATURE_LEVEL_MAX'
+CHECKOUT = ['--checkout.payment=later,stripe', '--checkout.delivery=post 3.90 DE', '--checkout.tax=books 7',
+            '--checkout.url=https://books.example']
+# Moves only the wall clock. With libfaketime, processes that start with a shifted clock never get ready.
+DAYS_AHEAD_C = '''#include <stdlib.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+int clock_gettime(clockid_t id, struct timespec *now) {
+    int failed = syscall(SYS_clock_gettime, id, now);
+    if (id == CLOCK_REALTIME) now->tv_sec += 86400 * atol(getenv("DAYS_AHEAD"));
+    return failed;
+}'''
 
 
 class Story:
@@ -32,6 +45,7 @@ class Story:
 
     def __init__(self, shop: Any, folder: Path) -> None:
         self.shop, self.folder = shop, folder
+        self.has_checkouts = 22 in releases.COMMANDS[folder.name]['catalog']
         self.has_journal = folder.name not in ('c3dabca', 'ce5ceac')
         self.purchases: list[dict[str, Any]] = []
         self.changes: list[dict[str, Any]] = []
@@ -160,6 +174,10 @@ class Story:
         shops.wait_until(lambda: '0' == (headers := self.shop['catalog', 0].get('/resync').headers).get(
             'Bookstore-Unsettled', headers.get('Bookstore-Unconfirmed')))
         journal = {'journal': entries.journal_of(self.shop)} if self.has_journal else {}
+        if self.has_checkouts:
+            orders = entries.read(self.shop, '/v1/orders')['orders']
+            journal.update(checkouts=[order for order in orders if 'payment' in order],
+                           payments=entries.read(self.shop, '/v1/payments')['payments'])
         return {'order': self.state('order'), 'catalog': self.state('catalog'), 'books': releases.books_of(self.shop),
                 'orders': releases.orders_of(replica), 'purchases': list(self.purchases), 'changes': list(self.changes),
                 **journal}
@@ -185,6 +203,88 @@ def use_details(story: Story) -> None:
     story.change('POST', '/v1/stock-changes', {'reason': 'delivery 4711', 'changes': delivery}, 200)
     story.change('POST', '/v1/stock-changes', {'changes': [{'item': 3, 'delta': -5}]}, 409)
     story.change('POST', '/v1/book-batches', {'books': [{'id': 4, 'publisher': 'Imported'}], 'update': True}, 200)
+
+
+class Checkouts:
+    """Its processes live 50 years ahead, so that no reservation, order or customer is due when a test opens them."""
+
+    def __init__(self, story: Story) -> None:
+        self.story, self.shop = story, story.shop
+        self.requests = 0
+        self.library = self.shop.folder / 'days_ahead.so'
+        subprocess.run(['cc', '-shared', '-fPIC', '-o', self.library, '-xc', '-'], input=DAYS_AHEAD_C, text=True,
+                       check=True)
+
+    def environment(self, days: int) -> dict[str, str]:
+        return {**os.environ, 'LD_PRELOAD': str(self.library), 'DAYS_AHEAD': str(days)}
+
+    def restart(self, days: int, *arguments: str) -> None:
+        for process in self.shop.processes.values():
+            process.kill()
+        for process in self.shop.processes.values():
+            process.start(*arguments, environment=self.environment(days))
+        self.story.wait_whole()
+
+    def send(self, method: str, target: str, body: Any = None, key: str = '') -> Any:
+        self.requests += 1
+        headers = {'Idempotency-Key': key or f'a-key-of-the-checkouts-{self.requests}'}
+        address = self.shop.frontend().address
+        answer = shops.wait_until(lambda: (sent := http.request(address, method, target, body, headers)).status != 503
+                                  and sent)
+        assert answer.status < 300, f'{target}: {answer.text}'
+        return answer.body and answer.json()
+
+    def check_out(self, name: str, payment: str = 'later') -> Any:
+        address = {'line1': 'Straße 1', 'city': 'Town', 'postal_code': '12345', 'country': 'DE'}
+        return self.send('POST', '/v1/checkouts', {
+            'lines': [{'item': 1, 'quantity': 2}], 'delivery': 'post', 'payment': payment, 'expected_total': 888,
+            'customer': {'name': f'Customer "{name}"', 'email': f'{name}@example.org', 'address': address}})
+
+    def order(self, name: str, *steps: tuple[str, Any]) -> str:
+        target = f'/v1/orders/{self.check_out(name)["order"]}'
+        for step, body in steps:
+            self.send('POST', f'{target}/{step}', body)
+        return target
+
+    def pay_at_stripe(self, stripe: Any) -> None:
+        """One payment is refunded in part and disputed. Another one is too late, and its refund fails."""
+        paid, late = self.check_out('stripe', 'stripe'), self.check_out('late', 'stripe')
+        stripe.pay(paid['payment_url'])
+        order = shops.wait_until(lambda: self.send('GET', f'/v1/checkouts/{paid["checkout"]}').get('order'))
+        for action, value, member in (('refund', 100, 'refunds'), ('dispute', 'needs_response', 'dispute')):
+            stripe.act(paid['payment_url'], action, value)
+            shops.wait_until(lambda: member in self.send('GET', f'/v1/orders/{order}'))
+
+        stripe.act(late['payment_url'], 'pay', 'delayed')
+        self.send('DELETE', f'/v1/checkouts/{late["checkout"]}?force=true')
+        stock = self.send('GET', '/v1/books/1')['stock']
+        self.send('PATCH', '/v1/books/1', {'delta': -stock})
+        stripe.act(late['payment_url'], 'settle')
+        refund, = shops.wait_until(lambda: stripe.session(late['payment_url'])['refunds'])
+        stripe.act(late['payment_url'], 'fail-refund', refund['id'])
+        shops.wait_until(lambda: self.send('GET', '/v1/payments')['payments'][0]['status'] == 'unmatched')
+        self.send('PATCH', '/v1/books/1', {'delta': stock})
+
+    def use(self) -> None:
+        days = 50 * 365
+        with mock.patch.dict(os.environ, self.environment(days)):
+            stripe = stripes.StripeStandIn(events=stripes.events_of(self.shop))
+        with stripe:
+            self.restart(days, *CHECKOUT, *stripe.options(self.shop.folder))
+            self.pay_at_stripe(stripe)
+        self.restart(days + 2, *CHECKOUT[1:], '--checkout.payment=later')
+        shops.wait_until(lambda: 6 in self.story.kinds('order'))    # the keys of those customers are forgotten
+
+        paid, shipped = ('payment', None), ('shipment', {'tracking': 'RR 1'})
+        self.send('PATCH', self.order('open') + '/customer', {'name': 'Corrected'})
+        self.order('shipped', shipped)
+        self.send('DELETE', self.order('cancelled', paid, ('cancellation', {'reason': 'asked for'})) + '/customer')
+        self.order('returned', paid, shipped, ('returns', {'lines': [{'item': 1, 'quantity': 1}], 'refund': 249}))
+        for key in ('held', 'bought', 'released'):
+            self.send('POST', '/v1/reservations', {'lines': [{'item': 1, 'quantity': 3}]}, key)
+        self.send('POST', '/v1/orders', {'reservation': 'bought'})
+        self.send('DELETE', '/v1/reservations/released')
+        self.restart(0)
 
 
 def use_every_command(story: Story) -> None:
@@ -216,6 +316,8 @@ def use_every_command(story: Story) -> None:
     story.change('POST', '/v1/books', {'id': 4, 'title': 'Id taken', 'topic': 'gs', 'cost': 6, 'stock': 8}, 409)
     if 21 in releases.COMMANDS[story.folder.name]['catalog']:
         use_details(story)
+    if story.has_checkouts:
+        Checkouts(story).use()
     story.buy('new-price', (1, 1), (70001, 2))
 
 

@@ -26,7 +26,8 @@ public:
     base::TimePoint now() const override { return now_; }
     base::WallTime wall_now() const override {
         constexpr std::int64_t start_ms = 1'769'860'800'000; // 2026-01-31T12:00:00Z
-        const auto since = std::chrono::duration_cast<base::milliseconds>(now_.time_since_epoch());
+        const auto since =
+            std::chrono::duration_cast<base::milliseconds>(now_.time_since_epoch() + wall_moved_);
         return base::WallTime{start_ms + since.count()};
     }
     void post(std::function<void()> task) override { boost::asio::post(loop_, std::move(task)); }
@@ -42,6 +43,7 @@ public:
 
     /// The process is paused: time passes, and no timer runs before it continues.
     void pause_for(base::Duration time) { now_ += time; }
+    void move_wall_clock(base::Duration by) { wall_moved_ += by; }
 
 private:
     using Key = std::pair<base::TimePoint, std::uint64_t>;
@@ -68,6 +70,7 @@ private:
 
     std::shared_ptr<Tasks> tasks_ = std::make_shared<Tasks>();
     base::TimePoint now_{base::seconds(1'000)}; ///< TimePoint{} means "never" to some
+    base::Duration wall_moved_{};
     std::uint64_t next_ = 0;
     boost::asio::io_context loop_{1}; ///< last: what waits in it may own timers
 };

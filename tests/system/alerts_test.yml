@@ -74,3 +74,19 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: '{alertname="BookstoredJournalBacklog"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'bookstored_stuck_seconds{work="mail", instance="a:3212"}', values: '0+60x8 0x2'}
+      - {series: 'bookstored_stuck_seconds{work="mail", instance="b:3212"}', values: '0x11'}
+      - {series: 'bookstored_stuck_seconds{work="refunds", instance="a:3212"}', values: '0+60x3 0+60x3 0x3'}
+    promql_expr_test:
+      - expr: count by (work) (ALERTS{alertname="BookstoredWorkStuck", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (work) (ALERTS{alertname="BookstoredWorkStuck", alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{work="mail"}', value: 1}
+      - expr: count by (work) (ALERTS{alertname="BookstoredWorkStuck", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []

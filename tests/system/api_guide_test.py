@@ -14,11 +14,19 @@ class ApiGuide(unittest.TestCase):
     def setUp(self):
         self.shop = self.enterContext(Shop(1, 1, 1, STEADY, credentials=True))
         self.shop.start()
-        refused = {'lines': [{'item': 1, 'quantity': 1}], 'expected_total': 0}
-        wait_until(lambda: self.shop.post('/v1/orders', refused).status == 409, what='the newest feature level')
-        wait_until(lambda: self.shop.get('/v1/books?ids=1').status == 200, what='the newest feature level')
+        self.wait_for_quotes()
         self.variables = {'PATH': os.environ['PATH'], 'SHOP': f'http://{self.shop.frontend().address}',
                           'TOKEN': self.shop.administrator['Authorization'].removeprefix('Bearer ')}
+
+    def wait_for_quotes(self):
+        wait_until(lambda: self.shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200, what='the newest feature level')
+
+    def restart_with(self, settings):
+        self.shop.config.write_text(self.shop.config.read_text() + settings)
+        for role in ('frontend', 'order', 'catalog'):
+            self.shop.kill(role, 0)
+        self.shop.start()
+        self.wait_for_quotes()
 
     def output_of(self, command):
         """Keeps the variables that the command sets for the next one."""
@@ -38,9 +46,15 @@ class ApiGuide(unittest.TestCase):
 
     def test_each_command_prints_what_the_guide_shows(self):
         guide = (TOP / 'docs' / 'api.md').read_text()
-        examples = EXAMPLE.findall(guide)
+        before, settings, after = re.split(r'(?m)(^    \[checkout\]\n(?:    .*\n)+)', guide)
+        self.run_examples(before)
+        self.restart_with(settings)
+        self.run_examples(after)
+
+    def run_examples(self, text):
+        examples = EXAMPLE.findall(text)
         self.assertTrue(examples)
-        self.assertEqual(guide.count('    $ '), len(examples))
+        self.assertEqual(text.count('    $ '), len(examples))
         for command, shown in examples:
             shown = shown.strip()
             run = self.output_without_order_server if shown.startswith('503') else self.output_of

@@ -27,6 +27,9 @@ IN_A_GROUP = {
     'GET /v1/backup/{backup}/bytes': 'cluster',
     'DELETE /v1/backup/{backup}': 'cluster',
 }
+CHANGES_OF_A_CHECKOUT = ('POST /v1/orders/{number}/payment', 'POST /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/cancellation',
+                         'PATCH /v1/orders/{number}/customer')
+# In a shop without a checkout. openapi_test.py tries the routes that a checkout closes.
 ACCESS = {
     'catalog': {**EVERYWHERE, **IN_A_GROUP,
                 'GET /query': 'cluster',
@@ -59,6 +62,22 @@ ACCESS = {
                  'POST /v1/book-files': 'administrator',
                  'POST /v1/orders': 'public',
                  'GET /v1/orders/{number}': 'public',   # for who knows its key
+                 'GET /v1/orders': 'administrator',
+                 **dict.fromkeys(CHANGES_OF_A_CHECKOUT, 'administrator'),
+                 'POST /v1/orders/{number}/returns': 'administrator',
+                 'DELETE /v1/orders/{number}/customer': 'administrator',
+                 'POST /v1/reservations': 'public',
+                 'DELETE /v1/reservations/{key}': 'public',
+                 'POST /v1/quotes': 'public',
+                 'POST /v1/checkouts': 'public',
+                 'GET /v1/checkouts': 'administrator',
+                 'GET /v1/checkouts/{id}': 'public',    # for who knows its key
+                 'DELETE /v1/checkouts/{id}': 'public',
+                 'POST /v1/stripe/events': 'public',    # with a signature
+                 'GET /v1/payments': 'administrator',
+                 'POST /v1/payments/{payment_id}/refund': 'administrator',
+                 'POST /v1/payments/{payment_id}/settlement': 'administrator',
+                 'GET /v1/reports/sales': 'administrator',
                  'GET /v1/journal': 'administrator',
                  'GET /v1/status': 'internal',
                  'GET /v1/events': 'internal',
@@ -68,14 +87,18 @@ ACCESS = {
                  'GET /web/{file}': 'public',
                  'GET /openapi.json': 'public'},
 }
-QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0',
+QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0', '/v1/reports/sales': 'from=2026-01-01&to=2026-01-01',
            **dict.fromkeys(('/lookup', '/buy', '/query', '/update', '/invalidate'), 'item=1')}
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
           'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
-          'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n'}
+          'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',
+          'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
-             'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404]}
+             'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
+             **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],
+             **dict.fromkeys(('DELETE /v1/reservations/{key}', 'POST /v1/checkouts', 'GET /v1/checkouts/{id}', 'DELETE /v1/checkouts/{id}',
+                              'POST /v1/payments/{payment_id}/refund', 'POST /v1/payments/{payment_id}/settlement'), [404])}
 
 
 def bearer(token):
@@ -91,10 +114,12 @@ class Credentials(unittest.TestCase):
                         arguments=[f'--frontend.public={cls.public}']).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
+        wait_until(lambda: cls.shop.post('/v1/quotes', LINES).status == 200, what='the newest feature level')
 
     def ask(self, role, operation, headers, address=None):
         method, path = operation.split(' ')
         target = path.replace('{id}', '1').replace('{number}', '1').replace('{node}', NODE).replace('{backup}', 'none')
+        target = target.replace('{key}', 'none').replace('{payment_id}', 'none')
         if path in QUERIES:
             target += '?' + QUERIES[path]
         return http.request(address or self.shop[role, 0].address, method, target, BODIES.get(operation), headers)

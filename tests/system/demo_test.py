@@ -134,12 +134,25 @@ class DemoTest(unittest.TestCase):
             self.assertTrue(lost, 'the disconnected process was sent nothing')
             demo.end()
 
+    def pay_for_a_book(self, shop):
+        wait_until(lambda: http.request(shop, 'PATCH', '/v1/books/1', {'stock': 1000}).status == 200)
+        key = {'Idempotency-Key': 'a-checkout-in-the-demo'}
+        wanted = {'lines': [{'item': 1, 'quantity': 1}], 'delivery': 'pickup', 'payment': 'stripe',
+                  'customer': {'name': 'A Reader', 'email': 'reader@example.org'}}
+        checkout = wait_until(lambda: (a := http.request(shop, 'POST', '/v1/checkouts', wanted, key)).status != 503 and a.json())
+        stand_in, page = checkout['payment_url'].removeprefix('http://').split('/', 1)
+        self.assertIn('Test payment', http.request(stand_in, 'GET', f'/{page}').text)
+        paid = http.request(stand_in, 'POST', f'/{page}', 'choice=pay')
+        self.assertEqual(f'http://{shop}/#/checkout/{checkout["checkout"]}', paid.headers['Location'])
+        wait_until(lambda: http.request(shop, 'GET', f'/v1/checkouts/{checkout["checkout"]}', headers=key).json().get('order'), what='the order')
+
     def test_the_classics_can_be_sold_out_and_unlisted(self):
         with Demo('--catalog=classics', layout='1+1+1') as demo:
             demo.wait_sales(3)
             shop = f'127.0.0.1:{demo.port + 1}'
             books = http.request(shop, 'GET', '/v1/books?limit=1000').json()['books']
             self.assertEqual((100, ['Jane Austen']), (len(books), books[0]['authors']))
+            self.pay_for_a_book(shop)
             for book in books:
                 change = {'stock': 0} if book['id'] <= 10 else {'listed': False}
                 wait_until(lambda: http.request(shop, 'PATCH', f'/v1/books/{book["id"]}', change).status == 200)

@@ -376,7 +376,7 @@ class FrontendApi(unittest.TestCase):
     def test_unknown_paths_and_wrong_methods(self):
         self.problem(self.shop.get('/nowhere'), 404)
         for method, target, allow in (('DELETE', '/v1/books/1', {'GET', 'HEAD', 'PATCH'}), ('POST', '/search?topic=ds', {'GET', 'HEAD'}),
-                                      ('GET', '/v1/orders', {'POST'}), ('PUT', '/buy?item=1', {'GET', 'POST'})):
+                                      ('PUT', '/v1/orders', {'GET', 'POST'}), ('PUT', '/buy?item=1', {'GET', 'POST'})):
             with self.subTest(target):
                 answer = http.request(self.shop.frontend().address, method, target)
                 self.problem(answer, 405)

@@ -7,11 +7,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support.shop import STEADY, Shop
+from support.shop import STEADY, Shop, wait_until
 
 PACKAGES = ('@redocly/cli@2.83.0', 'oazapfts@7.5.0', '@oazapfts/runtime@1.2.0', 'typescript@5.9.3')
 BUYER = '''
-import { createOrder, defaults, getOrder, listBooks } from "./shop";
+import { createOrder, createReservation, defaults, getOrder, listBooks } from "./shop";
 declare const process: { argv: string[] };
 
 defaults.baseUrl = process.argv[2];
@@ -25,6 +25,10 @@ async function buy(): Promise<void> {
     const { order, key, total } = bought.data;
     const read = await getOrder(order, { idempotencyKey: key });
     if (read.status !== 200) throw new Error(read.data.detail);
+    const held = await createReservation({ lines: [{ item: book.id }] });
+    if (held.status !== 201) throw new Error(held.data.detail);
+    const second = await createOrder({ reservation: held.data.reservation });
+    if (second.status !== 201 || second.data.total !== held.data.total) throw new Error(JSON.stringify(second.data));
     const hidden = await getOrder(order);
     console.log(`${read.data.lines[0].title}: ${total === 2 * book.cost}, then ${hidden.status}`);
 }
@@ -53,6 +57,7 @@ class GeneratedClient(unittest.TestCase):
 
         with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY, credentials=True) as shop:
             shop.start()
+            wait_until(lambda: shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200, what='the newest feature level')
             (self.folder / 'openapi.json').write_bytes(shop.get('/openapi.json').body)
             (self.folder / 'buyer.ts').write_text(BUYER)
             tools = self.folder / 'node_modules' / '.bin'

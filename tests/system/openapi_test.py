@@ -1,30 +1,45 @@
 """docs/openapi.json and the running programs agree: each documented operation, parameter and status is tried at each role that it names,
 and the answers have the documented status, headers and members."""
+import hmac
 import json
 import re
+import time
 import unittest
 import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
 
 from support import http
 from support.shop import STEADY, TOP, Shop, wait_until
+from support.stripe import WEBHOOK_SECRET, StripeStandIn, events_of
 
 DOCUMENT = json.loads((TOP / 'docs' / 'openapi.json').read_text())
 METHODS = ('get', 'post', 'patch', 'put', 'delete')
 BOOK = {'title': 'Knots', 'topic': 'sea', 'cost': 900, 'stock': 2}
 BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_000}, {'id': 2, 'title': 'Winds', 'topic': 'sea', 'cost': 5, 'stock': 0},
+         {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
+SETTINGS = STEADY + '[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
+LINES = {'lines': [{'item': 1}]}
+CUSTOMER = {'name': 'Test', 'email': 'test@books.example', 'address': {'line1': 'Quay 1', 'city': 'Kiel', 'country': 'DE'}}
+CHECKOUT = {**LINES, 'payment': 'later', 'customer': CUSTOMER}
 
 # Further parameters of a successful call, beside the parameters' examples.
 BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0},
-          'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n'}
+          'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n',
+          'createReservation': LINES, 'createQuote': {**LINES, 'delivery': 'post', 'country': 'DE'}, 'createCheckout': CHECKOUT, 'receiveStripeEvent': '{}',
+          'shipOrder': {'tracking': '1Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
             'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*', 'sort': 'title', 'in_stock': 'true', 'stock_max': 1, 'listed': 'true', 'ids': '2,1',
-            'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true'}
+            'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
+            'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
+            'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv'}
+GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
+ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer')     # each call gets a new order
 PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
-NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], 'getOrder': ['Idempotency-Key']}
+NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
 
 # (operation, status, arguments of ask()): what makes the programs answer so.
 FORM = {'Content-Type': 'application/x-www-form-urlencoded'}
@@ -88,11 +103,27 @@ REFUSALS = [
     ('readBackup', 404, {}),
     ('addMember', 409, {}),
     ('removeMember', 404, {}),
+    *((name, status, dict(body={**BODIES[name], 'lines': [{'item': item}]}))
+      for name in ('createReservation', 'createQuote', 'createCheckout') for status, item in ((404, 99_999), (409, 2))),
+    *((name, 413, dict(body=LARGE)) for name in ('createReservation', 'createQuote', 'createCheckout', 'receiveStripeEvent', *ORDER_CHANGES)),
+    *((name, 415, dict(body='item=1', headers=FORM)) for name in ('createReservation', 'createQuote', 'createCheckout', 'receiveStripeEvent', *ORDER_CHANGES)),
+    *((name, 422, {'body': {**BODIES[name], 'lines': [{'item': 1, 'quantity': 2}]}, 'Idempotency-Key': f'key-of-{name}'}) for name in ('createReservation', 'createCheckout')),
+    *((name, 404, dict(number=99_999)) for name in ORDER_CHANGES),
+    *((name, 409, dict(number=1, body={'refund': 99_999} if name == 'returnOrder' else None)) for name in ORDER_CHANGES),
+    *((name, 412, {'If-Match': '"999999"'}) for name in ORDER_CHANGES),
+    *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES),
+    ('releaseReservation', 404, dict(key='none')),
+    ('createCheckout', 429, dict(body={**CHECKOUT, 'lines': [{'item': 1, 'quantity': 101}]})),
+    ('getCheckout', 404, {'Idempotency-Key': 'guess'}),
+    ('giveUpCheckout', 401, dict(force='true')),
+    ('giveUpCheckout', 404, {'Idempotency-Key': 'guess'}),
+    ('refundStrayPayment', 404, dict(payment_id='pi_none')),
+    ('settleStrayPayment', 404, dict(payment_id='pi_none')),
 ]
 # Documented, and not tried here: they need a replica that joins (member_test.py), one whose disk is full or damaged, or more than
-# 25,000 books (tests/unit/roles/catalog/query_service_test.cpp), or uploads that wait (tests/unit/roles/frontend).
+# 25,000 books (tests/unit/roles/catalog/query_service_test.cpp), or uploads that wait, or a report of millions of orders (tests/unit/roles/frontend).
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
-           ('reportBackupBegun', 503), ('reportBackupStored', 503), ('readBookFile', 503)}
+           ('reportBackupBegun', 503), ('reportBackupStored', 503), ('readBookFile', 503), ('reportSales', 422)}
 
 
 def resolved(thing):
@@ -140,12 +171,6 @@ def is_at(role, part):
     return role in part.get('x-served-by', [role])
 
 
-def example(operation, name):
-    if name == 'Idempotency-Key':
-        return 'the-first' if operation in PURCHASES else f'key-of-{operation}'
-    return EXAMPLES[name]
-
-
 class Operation:
     def __init__(self, path, method, item):
         self.path, self.method, self.document = path, method, item[method]
@@ -157,12 +182,33 @@ OPERATIONS = {o.name: o for o in (Operation(path, method, item) for path, item i
 
 
 class OpenApi(unittest.TestCase):
+    def example(self, operation, name):
+        if (operation, name) in self.examples:
+            return self.examples[operation, name]
+        if name == 'Idempotency-Key':
+            return 'the-first' if operation in PURCHASES else f'key-of-{operation}'
+        if name == 'Stripe-Signature':
+            now = int(time.time())
+            return f"t={now},v1={hmac.new(WEBHOOK_SECRET.encode(), f'{now}.{BODIES[operation]}'.encode(), 'sha256').hexdigest()}"
+        if name == 'number' and operation == 'returnOrder':
+            return self.ask('createOrder', 'frontend').json()['order']
+        if name == 'number' and operation in ORDER_CHANGES:
+            return self.checkout()['order']
+        return EXAMPLES[name]
+
+    def checkout(self, **members):
+        """As the staff, whose unpaid orders are not limited."""
+        answer = self.ask('createCheckout', 'frontend', headers=self.shop.administrator, body={**CHECKOUT, **members})
+        self.assertEqual(201, answer.status, answer.text)
+        return answer.json()
+
     def ask(self, name, role, headers=None, body=None, more='', **given):
         """Calls an operation with what it needs, the parameters given, and `more` in the query. The answer must be documented."""
         operation = OPERATIONS[name]
         path, query, headers = operation.path, {}, {**self.credential(operation, role), **(headers or {})}
         for p in operation.parameters:
-            value = given.get(p['name'], example(name, p['name']) if p.get('required') or p['name'] in NEEDED.get(name, ()) else None)
+            needed = p['name'] not in given and (p.get('required') or p['name'] in NEEDED.get(name, ()))
+            value = self.example(name, p['name']) if needed else given.get(p['name'])
             if p['in'] == 'path':
                 path = path.replace('{%s}' % p['name'], urllib.parse.quote(str(value), safe=''))
             elif value is not None:
@@ -181,7 +227,7 @@ class OpenApi(unittest.TestCase):
         security = operation.document['security']
         if role != 'frontend' and {'cluster': []} in security:
             return self.shop.credential
-        if {'administrator': []} in security and {} not in security:
+        if {'administrator': []} in security and ({} not in security or operation.name in GUARDED):
             return self.shop.administrator
         return self.shop.credential if {'cluster': []} in security and {} not in security else {}
 
@@ -211,14 +257,19 @@ class OpenApi(unittest.TestCase):
             yield 'two words'
 
     def test_the_document_and_the_programs_agree(self):
-        self.seen = set()
-        with Shop(catalogs=2, orders=2, frontends=1, settings=STEADY + '[frontend]\nupload-mb = 1\n', books=BOOKS, credentials=True) as self.shop:
+        self.seen, self.examples = set(), {('listOrders', 'sort'): 'newest'}
+        with Shop(catalogs=2, orders=2, frontends=1, settings=SETTINGS, books=BOOKS, credentials=True) as self.shop:
+            self.stripe = self.enterContext(StripeStandIn(events=events_of(self.shop)))
+            self.shop.arguments += self.stripe.options(self.shop.folder)
             self.shop.start()
-            wait_until(lambda: self.shop.get('/v1/topics').status == 200, what='the newest feature level')
-            self.shop.bought((1, 1), key='the-first')
+            wait_until(lambda: self.ask('createQuote', 'frontend').status == 200, what='the newest feature level')
+            self.assertEqual(1, self.ask('createOrder', 'frontend', **{'Idempotency-Key': 'the-first'}).json()['order'])
             self.assertEqual(DOCUMENT, self.shop.get('/openapi.json').json())
             self.try_backup()
             self.try_journal()
+            self.try_reservations()
+            self.try_checkouts()
+            self.try_stray_payments()
             for operation in OPERATIONS.values():
                 for role in operation.roles:
                     with self.subTest(f'{operation.name} at {role}'):
@@ -230,6 +281,8 @@ class OpenApi(unittest.TestCase):
                         with self.subTest(f'{name} at {role}: {status}'):
                             answer = self.ask(name, role, **arguments)
                             self.assertEqual(status, answer.status, answer.text)
+            for name, arguments in (('readJournal', dict(after=len(BOOKS), limit=1000)), ('listOrders', {}), ('reportSales', dict(by='tax'))):
+                self.assertEqual(200, self.ask(name, 'frontend', **arguments).status)     # with all that has happened
             self.try_without_a_majority()
         documented = {(o.name, int(status)) for o in OPERATIONS.values() for status in o.document['responses']}
         self.assertEqual(UNTRIED, documented - self.seen)
@@ -250,7 +303,7 @@ class OpenApi(unittest.TestCase):
         for parameter in parameters:
             if parameter['in'] != 'path':
                 others = {'item': None} if parameter['name'] == 'topic' else {}     # one or the other
-                status = self.ask(operation.name, role, **others, **{parameter['name']: example(operation.name, parameter['name'])}).status
+                status = self.ask(operation.name, role, **others, **{parameter['name']: self.example(operation.name, parameter['name'])}).status
                 self.assertTrue(status < 300 or status in refused, f"{parameter['name']}: {status}")
             for wrong in self.wrong_values(parameter):
                 self.assertEqual(400, self.ask(operation.name, role, **{parameter['name']: wrong}).status, f"{parameter['name']}={wrong}")
@@ -270,10 +323,43 @@ class OpenApi(unittest.TestCase):
         types = [entry['type'] for item in (1, book) for entry in self.ask('readJournal', 'frontend', item=item).json()['entries']]
         self.assertEqual(['stock.opened', 'order.placed', 'book.added', 'stock.changed', 'book.changed'], types)
 
+    def try_reservations(self):
+        bought, released = (self.ask('createReservation', 'frontend').json()['reservation'] for _ in range(2))
+        self.assertEqual(204, self.ask('releaseReservation', 'frontend', key=released).status)
+        self.assertEqual([201, 410], [self.ask('createOrder', 'frontend', body={'reservation': key}).status for key in (bought, released)])
+        self.assertEqual(409, self.ask('releaseReservation', 'frontend', key=bought).status)
+
+    def try_checkouts(self):
+        waiting, ordered = self.checkout(payment='stripe'), self.checkout()
+        for name in ('getCheckout', 'giveUpCheckout'):
+            self.examples |= {(name, 'id'): waiting['checkout'], (name, 'Idempotency-Key'): waiting['key']}
+        self.assertEqual([waiting], self.ask('listCheckouts', 'frontend').json()['checkouts'])
+        self.assertEqual(409, self.ask('giveUpCheckout', 'frontend', id=ordered['checkout'], **{'Idempotency-Key': ordered['key']}).status)
+
+    def try_stray_payments(self):
+        """Two customers pay for a copy that the staff has released and sold. One refund fails."""
+        last_copy, urls = {'lines': [{'item': 3}]}, []
+        for _ in range(2):
+            checkout = self.checkout(payment='stripe', **last_copy)
+            self.assertEqual(204, self.ask('giveUpCheckout', 'frontend', headers=self.shop.administrator, id=checkout['checkout'], force='true').status)
+            urls.append(checkout['payment_url'])
+        self.assertEqual(201, self.ask('createOrder', 'frontend', body=last_copy).status)
+        for url in urls:
+            self.assertTrue(self.stripe.pay(url))
+        wait_until(lambda: all(self.stripe.session(url)['refunds'] for url in urls), what='the refunds')
+        refunded, failed = map(self.stripe.session, urls)
+        self.assertTrue(self.stripe.act(failed['url'], 'fail-refund', failed['refunds'][0]['id']))
+        wait_until(lambda: 'unmatched' in [p['status'] for p in self.ask('listStrayPayments', 'frontend').json()['payments']], what='the failure')
+        self.examples |= {('refundStrayPayment', 'payment_id'): refunded['payment_id'], ('settleStrayPayment', 'payment_id'): failed['payment_id']}
+        self.assertEqual(200, self.ask('settleStrayPayment', 'frontend').status)
+        self.assertEqual(409, self.ask('settleStrayPayment', 'frontend', payment_id=refunded['payment_id']).status)
+        self.assertEqual(409, self.ask('refundStrayPayment', 'frontend', payment_id=failed['payment_id']).status)
+
     def try_without_a_majority(self):
         """Then everybody says 503, with Retry-After."""
         def refuses(name, role):
             return self.ask(name, role).status == 503
+        self.examples |= {(name, 'number'): 1 for name in ORDER_CHANGES}
         for gone in (('catalog', 1), ('order', 1), ('frontend', 0)):
             self.shop.kill(*gone)
         for role in ('catalog', 'order'):
@@ -291,9 +377,9 @@ class OpenApi(unittest.TestCase):
             except OSError:
                 return False
         wait_until(listens, what='the frontend listening')
-        for operation in OPERATIONS.values():
-            if 'frontend' in operation.roles and '503' in operation.document['responses'] and (operation.name, 503) not in UNTRIED:
-                wait_until(lambda o=operation: refuses(o.name, 'frontend'), what=f'{operation.name} refusing')
+        names = [o.name for o in OPERATIONS.values() if 'frontend' in o.roles and '503' in o.document['responses'] and (o.name, 503) not in UNTRIED]
+        with ThreadPoolExecutor(len(names)) as together:    # some wait for their deadline
+            list(together.map(lambda name: wait_until(lambda: refuses(name, 'frontend'), what=f'{name} refusing'), names))
 
     def test_every_405_names_the_documented_methods(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:
@@ -304,7 +390,7 @@ class OpenApi(unittest.TestCase):
                     if 'GET' in documented:
                         documented.add('HEAD')
                     with self.subTest(f'{path} at {role}'):
-                        answer = http.request(shop[role, 0].address, 'PUT', re.sub('{.*}', '1', path))
+                        answer = http.request(shop[role, 0].address, 'PUT', re.sub('{.*?}', '1', path))
                         if documented:
                             self.assertEqual(405, answer.status)
                             self.assertEqual(documented, {m.strip() for m in answer.headers['Allow'].split(',')})

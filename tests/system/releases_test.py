@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 from support import http, releases
-from support.entries import explained_journal, types
+from support.entries import explained_journal, read, types
 from support.releases import RELEASES, books_of, orders_of
 from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, wait_until
 
@@ -62,13 +62,13 @@ class ReleaseTest(unittest.TestCase):
         Returns the types of the journal's new entries."""
         self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
         orders = orders_of(shop['order', 0])
-        self.assertEqual(shown['orders'], orders[:len(shown['orders'])])
+        self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders[:len(shown['orders'])])
         self.assertEqual(list(later_keys), [order['key'] for order in orders[len(shown['orders']):]])
         for purchase in shown['purchases']:
             answer = decided(lambda: shop.order(*purchase['lines'], key=purchase['key']))
             self.assertEqual(purchase['status'], answer.status, purchase)
             if answer.status == 201:
-                self.assertEqual(purchase['answer'], answer.json())
+                self.assertEqual({'status': 'completed', **purchase['answer']}, answer.json())
             self.assertEqual(purchase['answer'].get('short'), answer.json().get('short'))
             self.assertEqual(422, decided(lambda: shop.order((4, 1), key=purchase['key'])).status, purchase)
         for key, order in zip(later_keys, orders[len(shown['orders']):]):
@@ -93,10 +93,8 @@ class Ce5ceac(ReleaseTest):
     def check_digests(self, shop, shown):
         """One group at a time: together they would record the order of the last sale."""
         for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
-            # At a higher level the catalog would change its rules for keys, and with them its digest.
-            limit = ['--consensus.feature-level-max=4'] if self.release == 'ce5ceac' else []
             for process in processes:
-                process.start(*limit)
+                process.start()
             for process in shop.of(role):
                 wait_until(process.ready, what=f'{process.name} being ready')
                 wait_until(lambda: process.get('/heartbeat').json()['version'] > shown[role]['version'])
@@ -152,6 +150,23 @@ class Level6(Ce5ceac):
 class Level7(Level6):
     """Its books have details and descriptions."""
     release = 'level7'
+
+
+class Level8(Level7):
+    """It has a reservation, orders in every state, customers and a stray payment."""
+    release = 'level8'
+
+    def check_shop(self, shop, shown, later_keys=()):
+        self.assertEqual(shown['checkouts'], [read(shop, f'/v1/orders/{o["order"]}') for o in shown['checkouts']])
+        self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
+        new_types = super().check_shop(shop, shown, later_keys)
+        unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']
+        for target, body in ((f'/v1/orders/{unpaid["order"]}/cancellation', None),
+                             ('/v1/orders', {'reservation': 'held'})):
+            answer = decided(lambda: shop.post(target, body, headers={'Idempotency-Key': 'afterwards'}))
+            self.assertIn(answer.status, (200, 201), answer.text)
+        self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
+        return new_types
 
 
 class C3dabca(ReleaseTest):

@@ -7,7 +7,7 @@ import time
 import unittest
 from pathlib import Path
 
-from support.entries import all_orders, explained_journal, types
+from support.entries import all_orders, explained_journal, read, types
 from support.http import split
 from support.shop import BIN, TIMEOUT_S, Shop, wait_until, whole
 from support.clients import Clients
@@ -57,14 +57,39 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(503, shop.get('/v1/topics').status)
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
-            wait_until(lambda: levels() == [7, 7], what='the new feature level')
+            wait_until(lambda: levels() == [8, 8], what='the new feature level')
             self.assertEqual(['ds'], shop.get('/v1/topics').json()['topics'])
 
             catalog = shop['catalog', 1]
             catalog.stop()
             catalog.start(former)
             self.assertEqual(1, catalog.popen.wait(TIMEOUT_S))
-            self.assertIn('its group uses feature level 7, and this process supports 1', catalog.log_tail())
+            self.assertIn('its group uses feature level 8, and this process supports 1', catalog.log_tail())
+
+    def test_orders_change_once_both_groups_have_level_8(self):
+        """LEVEL7_BIN: a folder with the bookstored of 53cc2c1. Without it, this program acts as one of that level."""
+        lines = {'lines': [{'item': 1, 'quantity': 2}]}
+        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS) as shop:
+            for process in shop.processes.values():
+                process.programs = Path(os.environ.get('LEVEL7_BIN', BIN))
+            shop.start('--consensus.feature-level-max=7')
+            order = shop.bought((1, 3))['order']
+            for process in reversed(shop.processes.values()):
+                self.assertEqual(0, process.stop(), process.log_tail())
+                process.programs = BIN
+                shop.restart(process.role, process.id)
+                whole(shop)
+                self.assertEqual('completed', read(shop, f'/v1/orders/{order}')['status'])
+                if process is shop['order', 0]:     # the order group is complete, the catalog is not
+                    self.assertEqual(503, shop.post(f'/v1/orders/{order}/returns', lines).status)
+                    self.assertEqual(503, shop.get('/v1/reports/sales?from=2026-01-01&to=2026-01-01').status)
+                    audit = bookstorectl('audit', f'--config={shop.config}', f'--wait={TIMEOUT_S}')
+                    self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
+            key = {'Idempotency-Key': 'the-return'}
+            wait_until(lambda: shop.post(f'/v1/orders/{order}/returns', lines, headers=key).status == 201,
+                       what='the return of an earlier order')
+            self.assertEqual([2], [o['lines'][0]['returned'] for o in read(shop, '/v1/orders')['orders']])
+            explained_journal(self, shop)
 
     def test_a_shop_without_a_journal_gets_one_under_load(self):
         """FORMER_BIN: a folder with the bookstored of ce5ceac. Without it, this program acts as one of that level."""

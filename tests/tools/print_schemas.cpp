@@ -7,8 +7,11 @@
 #include <boost/json/value.hpp>
 
 #include <bookstore/record/json_reader.hpp>
+#include <bookstore/roles/checkout_protocol.hpp>
 #include <bookstore/roles/json.hpp>
-#include <bookstore/roles/protocol.hpp>
+
+#include "roles/frontend/checkout_json.hpp"
+#include "roles/frontend/sales_report.hpp"
 
 namespace {
 
@@ -119,9 +122,13 @@ struct Places {
                    .emplace_object() = schema_of<T>(Source::request);
     }
     template <typename T>
-    object& response(const std::string& operation) {
-        return schemas["paths " + operation + " responses 200 content application/json schema"]
+    object& response(const std::string& operation, const std::string& status = "200") {
+        return schemas["paths " + operation + " responses " + status + " content application/json schema"]
                    .emplace_object() = schema_of<T>(Source::own);
+    }
+    template <typename T>
+    void component(const std::string& name, Source source) {
+        schemas["components schemas " + name] = schema_of<T>(source);
     }
     /// The fields of a refusal are members of its problem document.
     template <typename T>
@@ -131,6 +138,24 @@ struct Places {
             schemas["components schemas Problem properties " + std::string(name)] = member;
     }
 };
+
+void add_checkout(Places& places) {
+    namespace json = roles::json;
+    places.component<json::ReservedOrder>("ReservedOrder", Source::request);
+    places.request<json::NewReservation>("/v1/reservations post");
+    places.response<json::ShownReservation>("/v1/reservations post", "201");
+    places.request<json::NewQuote>("/v1/quotes post");
+    places.response<shop::Quote>("/v1/quotes post");
+    // It shares the schema Customer with orders.
+    places.request<json::NewCheckout>("/v1/checkouts post").at("properties").at("customer") =
+        schema_of<shop::Customer>(Source::own);
+    places.response<json::CheckoutPage>("/v1/checkouts get");
+    places.request<json::Shipment>("/v1/orders/{number}/shipment post");
+    places.request<json::Cancellation>("/v1/orders/{number}/cancellation post");
+    places.request<shop::Return>("/v1/orders/{number}/returns post");
+    places.response<roles::FoundStrayPayments>("/v1/payments get");
+    places.response<roles::frontend::SalesReport>("/v1/reports/sales get");
+}
 
 } // namespace
 
@@ -147,7 +172,7 @@ int main() try {
     places.request<shop::ImportBooks>("/v1/book-batches post");
     places.response<shop::Imported>("/v1/book-batches post");
     places.request<json::ForwardedUpdate>("/update post");
-    places.request<roles::Purchase>("/v1/orders post");
+    places.component<roles::Purchase>("OrderRequest", Source::request);
     for (const char* operation : {"/search get", "/lookup get", "/query get", "/update post"})
         places.response<json::FoundBooks>(operation); // they share the schema Book
     // One route has three shapes: SortedPage, BookPage and FoundBooks.
@@ -155,13 +180,15 @@ int main() try {
     page["required"] = array{"books"};
     page.at("properties").at("next").at("type") = array{"integer", "string", "null"};
     places.response<json::TopicPage>("/v1/topics get");
-    places.response<json::OrderPage>("/v1/orders get");
+    places.response<json::OrderPage>("/v1/orders get").at("properties").at("orders").at("items") =
+        schema_of<roles::ShownOrder>(Source::own); // frontends add the customer
     places.response<json::Shop>("/v1/shop get");
     places.refusal<shop::StockShort>(); // also OutOfStock
     places.refusal<shop::IsbnTaken>();
     places.refusal<shop::UnknownIsbn>();
     places.refusal<shop::TotalChanged>();
-    places.schemas["components schemas JournalEntry"] = schema_of<shop::Entry>(Source::own);
+    places.component<shop::Entry>("JournalEntry", Source::own);
+    add_checkout(places);
     std::cout << boost::json::serialize(places.schemas) << '\n';
 } catch (const std::exception& e) {
     std::cerr << "print_schemas: " << e.what() << '\n';

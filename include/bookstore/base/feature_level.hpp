@@ -15,6 +15,7 @@ namespace bookstore::base {
 ///   5: the commands SellAtTotal and MatchQuotedKeys; purchases with an expected total
 ///   6: the journal
 ///   7: details of books, corrections, stock changes and imports
-inline constexpr std::uint64_t feature_level = 7;
+///   8: reservations, checkouts, changes to orders, personal data and followers
+inline constexpr std::uint64_t feature_level = 8;
 
 } // namespace bookstore::base

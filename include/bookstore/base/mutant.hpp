@@ -63,6 +63,13 @@ inline constexpr std::array mutants{
     Mutant{"applies-entry-twice", "shop", "the order group takes entries that it has already"},
     Mutant{"reads-without-waiting", "shop", "a read of orders or entries does not wait for the journal"},
     Mutant{"forgets-digest", "shop", "a changed book stays in the digest as it was"},
+    Mutant{"ignores-expected-total", "shop", "a checkout is made although its total is not the accepted one"},
+    Mutant{"reprices-reservation", "shop", "a reservation is bought at the prices of that moment"},
+    Mutant{"releases-on-timer", "shop", "a timer alone releases copies that can still be paid"},
+    Mutant{"refunds-again", "shop", "a new leader repeats a refund without looking for the first one"},
+    Mutant{"forgets-payments", "shop", "a repeated event of a forgotten checkout is refunded"},
+    Mutant{"ignores-late-payment", "shop", "a payment for a released checkout is dropped"},
+    Mutant{"trusts-webhooks-alone", "shop", "nobody asks Stripe about a session whose event was lost"},
 };
 
 /// The index in `mutants`. An unknown name does not compile.

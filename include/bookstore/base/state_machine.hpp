@@ -35,10 +35,13 @@ struct Table {
     std::string_view name;
     std::span<const Column> columns;
     /// The state machine does not keep these rows in memory. The key is an integer. A row that is in the
-    /// digest is added once and never changed.
+    /// digest is added once and never changed, unless the table is `erasable`.
     bool archived = false;
     bool in_digest = true;   ///< false: only archived rows can be
     std::uint64_t since = 0; ///< the feature level that added it
+    /// An archived row may be replaced by a shorter one, and the store then overwrites the old bytes. The
+    /// keys of new rows must rise, and no row is removed: SQLite leaves copies behind when it moves rows.
+    bool erasable = false;
 };
 
 /// Rows that changed: each was put (inserted, or it replaces the row with the same key) or erased (then only

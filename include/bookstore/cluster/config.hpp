@@ -15,6 +15,7 @@
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/time.hpp>
+#include <bookstore/cluster/checkout_settings.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/endpoint.hpp>
@@ -126,6 +127,12 @@ struct Config {
     /// [frontend] public-cert-file and public-key-file: both or neither, also without [tls], never with
     /// public-tls = no. A reload may name other files, but neither add nor remove the pair.
     std::filesystem::path public_cert_file, public_key_file;
+    std::string time_zone = "UTC"; ///< [shop] time-zone
+    std::string client_header;     ///< [frontend] client-header; empty: no proxy is trusted
+    CheckoutSettings checkout;
+    StripeSettings stripe;
+    MailSettings mail;
+    std::vector<WebhookEndpoint> webhooks;
 
     const std::vector<net::Endpoint>& of(Role r) const { return replicas[static_cast<std::size_t>(r)]; }
     /// The address that others use for this process.

@@ -23,6 +23,7 @@ struct Condition {
     std::string damage;                       ///< found on its disk and not repaired yet
     std::vector<unsigned> without_voter;      ///< slots of its group
     std::optional<std::uint64_t> disk_free{}; ///< bytes
+    std::vector<std::string> stuck{};         ///< a sentence for each follower or payment that is stuck
 };
 
 /// A replica's answer to GET /heartbeat.

@@ -16,6 +16,10 @@ namespace bookstore::cluster {
 /// The token of a file with one entry.
 std::string read_secret(const std::filesystem::path& file);
 
+/// A key or password that another service has issued: the only line of the file, of any characters, without
+/// white space at its ends.
+std::string read_one_secret(const std::filesystem::path& file);
+
 /// At least one, at most 100, no name and no token twice. An entry without a name counts as "admin".
 std::vector<http::Administrator> read_administrators(const std::filesystem::path& file);
 

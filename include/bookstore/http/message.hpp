@@ -33,7 +33,8 @@ struct Request {
     std::string body;
     base::TimePoint deadline; ///< for the response
     bool is_public = false;   ///< came through a listener for the public
-    std::string client = {};  ///< the IP address of the connection; only set for requests with Authorization
+    std::string client =
+        {}; ///< the IP address of the connection; only set with Authorization, and for checkouts
 
     /// The first header of that name (case-insensitive), or nothing.
     std::optional<std::string_view> header(std::string_view name) const;

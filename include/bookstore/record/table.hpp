@@ -78,6 +78,9 @@ public:
     auto rows_from(Key first) const {
         return std::ranges::subrange(slots_.lower_bound(first), slots_.end()) | std::views::transform(row_in);
     }
+    auto rows_before(Key end) const {
+        return std::ranges::subrange(slots_.begin(), slots_.lower_bound(end)) | std::views::transform(row_in);
+    }
     const Row& front() const { return slots_.begin()->second.row; }
     const Row& back() const { return slots_.rbegin()->second.row; }
 

@@ -230,6 +230,10 @@ public:
     std::uint64_t applied() const;
     /// Writes applied changes to the state's store as soon as possible, without the usual delay.
     void store_applied();
+    /// From now on, commands and the rows that they have erased (base::Table::erasable) leave this replica's
+    /// files within `time`. A follower that is away for a quarter of it may need a snapshot. Call after
+    /// start().
+    void purge_within(base::Duration time);
     Phase phase() const;                 ///< that of status(), but cheap
     std::uint64_t feature_level() const; ///< the same
     std::uint64_t term() const;          ///< the same

@@ -17,9 +17,10 @@ namespace bookstore::roles {
 
 /// {"status":"up","role":"catalog","id":0,"program":"0.1.0","feature_level":2,"ready":true,"leader":true,
 /// "version":12,"digest":"…"}, and for replicas also "verified":{"state":TIME,"log":TIME},"shortage":"",
-/// "damage":"","without_voter":[SLOT],"term":3,"takeover_ms":340,"disk_free":BYTES,"group_feature_level":1.
+/// "damage":"","without_voter":[SLOT],"term":3,"takeover_ms":340,"disk_free":BYTES,"group_feature_level":1,
+/// and "stuck":[SENTENCE] while any work is.
 http::Response heartbeat_response(const cluster::Config& config, const replication::Status& status,
-                                  bool ready);
+                                  bool ready, const std::vector<std::string>& stuck = {});
 
 /// "ready", "leader", "version" and "digest" are required; other members may be missing or unknown.
 /// Errc::protocol_error for anything else.

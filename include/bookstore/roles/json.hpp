@@ -56,10 +56,41 @@ struct TopicPage {
 };
 
 struct OrderPage {
-    std::vector<shop::Order> orders;
+    std::vector<shop::OrderView> orders;
     std::optional<shop::OrderNumber> next = {};
     static constexpr auto fields() {
         return list(field("orders", &OrderPage::orders), field("next", &OrderPage::next));
+    }
+};
+
+struct DeliveryChoice {
+    std::string name;
+    std::int64_t price = 0;
+    std::vector<std::string> countries = {};
+    static constexpr auto fields() {
+        using D = DeliveryChoice;
+        return list(field("name", &D::name), field("price", &D::price), field("countries", &D::countries));
+    }
+};
+
+/// The public part of [checkout].
+struct CheckoutChoices {
+    std::vector<std::string> payments;
+    std::vector<DeliveryChoice> deliveries;
+    std::int64_t copies_max = 0;
+    bool test_mode = false; ///< payments with Stripe move no money
+    std::vector<std::string> seller = {}, bank_details = {}, pickup = {};
+    std::string tax_number = {}, terms_url = {}, privacy_url = {}, url = {};
+    static constexpr auto fields() {
+        using C = CheckoutChoices;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("payments", &C::payments), field("deliveries", &C::deliveries),
+                    field("copies_max", &C::copies_max, optional),
+                    field("test_mode", &C::test_mode, optional), field("seller", &C::seller, optional),
+                    field("bank_details", &C::bank_details, optional), field("pickup", &C::pickup, optional),
+                    field("tax_number", &C::tax_number, optional),
+                    field("terms_url", &C::terms_url, optional),
+                    field("privacy_url", &C::privacy_url, optional), field("url", &C::url, optional));
     }
 };
 
@@ -69,10 +100,14 @@ struct Shop {
     std::int64_t decimals = 0;
     std::string locale;
     std::vector<std::string> cover_origins = {};
+    std::optional<CheckoutChoices> checkout = {};
+    std::string time_zone = {}; ///< empty: UTC
     static constexpr auto fields() {
         return list(field("name", &Shop::name), field("currency", &Shop::currency),
                     field("decimals", &Shop::decimals), field("locale", &Shop::locale),
-                    field("cover_origins", &Shop::cover_origins, {.optional = true}));
+                    field("cover_origins", &Shop::cover_origins, {.optional = true}),
+                    field("checkout", &Shop::checkout, {.optional = true}),
+                    field("time_zone", &Shop::time_zone, {.optional = true}));
     }
 };
 

@@ -26,6 +26,10 @@
 #include <bookstore/storage/snapshot_store.hpp>
 #include <bookstore/storage/state_store.hpp>
 
+namespace bookstore::outside {
+class Network;
+}
+
 namespace bookstore::roles {
 
 /// The environment of a node: real in production, virtual in the simulator. All of it outlives every node.
@@ -38,6 +42,7 @@ struct NodeContext {
     rpc::Transport& transport;
     /// Ends the process with status 1, for a reason that only an operator can remove.
     std::function<void(const std::string& reason)> fatal = {};
+    outside::Network* outside = nullptr; ///< may be null while no Stripe, mail or webhook is configured
 };
 
 struct Readiness {

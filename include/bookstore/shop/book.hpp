@@ -41,6 +41,9 @@ inline constexpr record::Rules topic_rules{.min = 1, .max = base::limits::topic_
 /// The feature level of the members after `version`, and of the commands that correct and import books.
 inline constexpr std::uint64_t details_level = 7;
 
+/// The feature level of reservations, checkouts and changes to orders. Both groups need it.
+inline constexpr std::uint64_t checkout_level = 8;
+
 /// Books with one ISBN.
 inline constexpr std::size_t variants_max = 10;
 
@@ -70,6 +73,7 @@ struct Book {
     std::string published = {}; ///< YYYY, YYYY-MM or YYYY-MM-DD
     std::string cover = {};     ///< an http or https URL
     std::string tax_class = {};
+    std::int64_t reserved = 0; ///< copies in open reservations; `stock` does not have them
 
     static constexpr auto fields() {
         constexpr auto detail = [](std::int64_t max, bool lines = false) {
@@ -85,7 +89,9 @@ struct Book {
             field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
             field("variant", &Book::variant, detail(100)), field("publisher", &Book::publisher, detail(200)),
             field("published", &Book::published, detail(10)), field("cover", &Book::cover, detail(500)),
-            field("tax_class", &Book::tax_class, detail(50)));
+            field("tax_class", &Book::tax_class, detail(50)),
+            field("reserved", &Book::reserved,
+                  {.since = checkout_level, .optional = true, .read_only = true}));
     }
     auto operator<=>(const Book&) const = default;
 
@@ -106,7 +112,7 @@ struct StoredBook {
     std::string topic;
     std::int64_t cost = 0;
     std::int64_t stock = 0;
-    std::int64_t sold = 0;     ///< copies sold ever
+    std::int64_t sold = 0;     ///< copies sold ever, and not put back
     std::int64_t received = 0; ///< sum of the initial stock and all stock changes
     std::uint64_t change_number = 0;
     std::uint64_t isbn = 0;             ///< 0: none
@@ -114,25 +120,27 @@ struct StoredBook {
     std::uint64_t description_hash = 0; ///< 0: it has no description
     std::uint64_t description_key = 0;  ///< of its row in the table `descriptions`
     bool unlisted = false;
+    std::int64_t reserved = 0;
 
     static constexpr auto fields() {
         using B = StoredBook;
         constexpr record::Rules added{.since = details_level};
-        return list(field("id", &B::id, item_rules), field("title", &B::title, title_rules),
-                    field("topic", &B::topic, topic_rules), field("cost", &B::cost, amount_rules),
-                    field("stock", &B::stock, amount_rules),
-                    field("sold", &B::sold, {.min = 0, .max = INT64_MAX - amount_max}),
-                    field("received", &B::received),
-                    field("version", &B::change_number, {.min = 1, .max = change_number_max}),
-                    field("isbn", &B::isbn, added), field("details", &B::details, added),
-                    field("description_hash", &B::description_hash, added),
-                    field("description_key", &B::description_key, added),
-                    field("unlisted", &B::unlisted, added));
+        return list(
+            field("id", &B::id, item_rules), field("title", &B::title, title_rules),
+            field("topic", &B::topic, topic_rules), field("cost", &B::cost, amount_rules),
+            field("stock", &B::stock, amount_rules),
+            field("sold", &B::sold, {.min = 0, .max = INT64_MAX - amount_max}),
+            field("received", &B::received),
+            field("version", &B::change_number, {.min = 1, .max = change_number_max}),
+            field("isbn", &B::isbn, added), field("details", &B::details, added),
+            field("description_hash", &B::description_hash, added),
+            field("description_key", &B::description_key, added), field("unlisted", &B::unlisted, added),
+            field("reserved", &B::reserved, {.min = 0, .max = INT64_MAX / 4, .since = checkout_level}));
     }
     bool operator==(const StoredBook&) const = default;
     record::Problem problem() const;
 
-    /// Leaves `sold`, `received` and the members for the description 0.
+    /// Leaves `sold`, `reserved`, `received` and the members for the description 0.
     static StoredBook of(const Book& book);
     /// Without the description. Takes about a microsecond for a book with details. Throws std::runtime_error
     /// when `details` is invalid.

@@ -43,6 +43,9 @@ enum CatalogTable : std::uint8_t {
     confirmed_entries_table,
     former_books_table,
     descriptions_table,
+    reservations_table,
+    held_orders_table,
+    stray_payments_table,
 };
 
 struct Catalog;
@@ -52,9 +55,9 @@ struct Catalog;
 ///
 /// Tables, which operators read with sqlite3:
 ///   books(id, title, topic, cost, stock, sold, received, version, isbn, details, description_hash,
-///         description_key, unlisted)
-///       received = stock + sold, counted separately as a check. `details` is JSON. The columns after
-///       `version` appear with the first book that needs them.
+///         description_key, unlisted, reserved)
+///       received = stock + sold + reserved, counted separately as a check. `details` is JSON. The columns
+///       after `version` appear with the first book that needs them.
 ///   descriptions(key, description)
 ///       on disk only. The key is the version at which a book got the text. Replaced texts stay.
 ///   sales(number, key, at, total, lines)
@@ -87,6 +90,13 @@ struct Catalog;
 ///       restored  the last shop.restored
 ///       opening, opening_change   books from this id on with at most this version lack their stock.opened
 ///       descriptions_digest   the part of the digest that the table `descriptions` has
+///       dropped   the last entry of any row that has left the next three tables
+///   reservations(id, key, at, expires_at, lines, total, checkout, status, session, ...)
+///       the open ones, and the others of the retention time
+///   held_orders(number, entry, client, state)
+///       open orders, and those with a recent change; `state` is JSON
+///   stray_payments(id, at, payment_id, amount, currency, status, reason, refund, entry)
+///       payments without an order: the unmatched ones, and the last 1,000 others
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
@@ -97,6 +107,8 @@ class CatalogState final : public record::Machine {
 public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
     static constexpr std::size_t journal_bytes_max = 64u << 20;
+    /// When reservations and held orders take this much memory, new reservations get MemoryFull.
+    static constexpr std::size_t holdings_bytes_max = 128u << 20;
 
     /// `observer` may be null, and outlives the state.
     explicit CatalogState(InventoryObserver* observer = nullptr);
@@ -140,6 +152,16 @@ public:
     bool waits_for_order_number() const;
     /// It waits, and the order group may have later entries. Nothing is changed or shown meanwhile.
     bool may_be_outdated() const;
+
+    /// Quoted, or the refusal that a purchase would get.
+    CatalogOutcome quote(const std::vector<Line>& lines, const Tariff& tariff) const;
+    const Reservation* find_reservation(EntryNumber id) const;
+    const Reservation* find_reservation(std::string_view key) const;
+    /// At most `limit` open reservations that have a session, by id.
+    std::vector<Reservation> payable(EntryNumber after, std::size_t limit) const;
+    std::vector<StrayPayment> stray_payments(EntryNumber after, std::size_t limit) const;
+    /// At most `limit` commands for the reservations and unpaid orders whose time is over.
+    std::vector<CatalogCommand> expiries(base::WallTime now, std::size_t limit) const;
 
     JournalStatus journal() const;
     std::size_t journal_bytes() const; ///< of waiting entries

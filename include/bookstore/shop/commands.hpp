@@ -13,6 +13,8 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/time.hpp>
+#include <bookstore/shop/checkout_commands.hpp>
+#include <bookstore/shop/customer.hpp>
 #include <bookstore/shop/outcomes.hpp>
 
 namespace bookstore::shop {
@@ -56,36 +58,6 @@ struct SellAtTotal {
     static constexpr auto fields() { return list(&SellAtTotal::sell, &SellAtTotal::total); }
 
     bool operator==(const SellAtTotal&) const = default;
-};
-
-/// The administrator and the time of a change, for its entry in the journal.
-struct Author {
-    std::string name; ///< empty: no administrator is configured
-    base::WallTime at{};
-    static constexpr auto fields() { return list(&Author::name, &Author::at); }
-    bool operator==(const Author&) const = default;
-};
-
-/// Idempotency key and precondition of a change to a book.
-struct ChangeTerms {
-    /// The change is made once per key. Empty: no key.
-    std::string key = {};
-    base::WallTime at{}; ///< when the change was requested, for operators; only with a key
-    /// If set, the change is made only when the book's change number is in this list. Update and EditBook
-    /// encode it.
-    std::optional<std::vector<std::uint64_t>> expected = {};
-    Author author = {};
-    static constexpr auto fields() {
-        return list(&ChangeTerms::key, &ChangeTerms::at,
-                    field(&ChangeTerms::author, {.since = journal_level}));
-    }
-
-    bool operator==(const ChangeTerms&) const = default;
-
-    static void code(auto& codec, auto& self) {
-        codec(self.key);
-        if (!self.key.empty()) codec(self.at);
-    }
 };
 
 /// Adds `delta` to the stock, sets `cost`, or both.
@@ -353,7 +325,8 @@ struct ResumeJournal {
 using CatalogCommand =
     std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory, RenumberChanges,
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
-                 ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks>;
+                 ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
+                 ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder>;
 
 // ---- Commands of the order group ----
 
@@ -375,7 +348,22 @@ struct FollowJournal {
     bool operator==(const FollowJournal&) const = default;
 };
 
-using OrderCommand = std::variant<RecordOrder, FollowJournal>;
+/// A follower, such as the one that sends mail, has handled the entries up to `entry`. Its cursor never goes
+/// back. An empty `name` is invalid, and so is an entry that the group does not have.
+struct AdvanceFollower {
+    static constexpr std::uint64_t feature_level = checkout_level;
+    static constexpr std::size_t followers_max = 1'000; ///< then the one that is furthest behind is forgotten
+
+    std::string name;
+    EntryNumber entry{};
+    static constexpr auto fields() {
+        return list(field("name", &AdvanceFollower::name, {.min = 1, .max = 100}), &AdvanceFollower::entry);
+    }
+    bool operator==(const AdvanceFollower&) const = default;
+};
+
+using OrderCommand = std::variant<RecordOrder, FollowJournal, AdvanceFollower, StoreCustomer, ChangeCustomers,
+                                  ForgetCustomers>;
 
 // ---- record::encode() and record::decode(), compiled once ----
 
@@ -387,5 +375,6 @@ std::string encode(const OrderOutcome& outcome);
 base::result<CatalogCommand> decode_catalog_command(std::string_view bytes);
 base::result<CatalogOutcome> decode_catalog_outcome(std::string_view bytes);
 base::result<OrderCommand> decode_order_command(std::string_view bytes);
+base::result<OrderOutcome> decode_order_outcome(std::string_view bytes);
 
 } // namespace bookstore::shop

@@ -4,18 +4,13 @@
 /// The journal: one numbered entry for each decision of the catalog (docs/architecture/journal.md).
 
 #include <bookstore/base/error.hpp>
-#include <bookstore/shop/order.hpp>
+#include <bookstore/shop/checkout.hpp>
 
 namespace bookstore::shop {
 
 /// The feature level that both groups need for the journal.
 inline constexpr std::uint64_t journal_level = 6;
 
-/// 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever used.
-enum class EntryNumber : std::uint64_t {};
-constexpr std::uint64_t number(EntryNumber n) {
-    return static_cast<std::uint64_t>(n);
-}
 /// JSON numbers are exact up to here.
 inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
 
@@ -26,6 +21,19 @@ inline constexpr std::string_view book_changed = "book.changed";
 inline constexpr std::string_view stock_changed = "stock.changed";
 inline constexpr std::string_view stock_opened = "stock.opened";
 inline constexpr std::string_view shop_restored = "shop.restored";
+inline constexpr std::string_view reservation_created = "reservation.created";
+inline constexpr std::string_view reservation_released = "reservation.released";
+inline constexpr std::string_view checkout_opened = "checkout.opened";
+inline constexpr std::string_view order_paid = "order.paid";
+inline constexpr std::string_view order_shipped = "order.shipped";
+inline constexpr std::string_view order_cancelled = "order.cancelled";
+inline constexpr std::string_view order_returned = "order.returned";
+inline constexpr std::string_view order_refunded = "order.refunded";
+inline constexpr std::string_view order_disputed = "order.disputed";
+inline constexpr std::string_view refund_failed = "refund.failed";
+inline constexpr std::string_view payment_unmatched = "payment.unmatched";
+inline constexpr std::string_view payment_refunded = "payment.refunded";
+inline constexpr std::string_view payment_settled = "payment.settled";
 } // namespace entry_type
 
 struct StockDelta {
@@ -41,7 +49,7 @@ struct StockDelta {
 struct EntryDetails {
     static constexpr std::int64_t stock_max = 1'000;
 
-    std::optional<std::int64_t> total; ///< of the order
+    std::optional<std::int64_t> total; ///< of the order, the reservation or the stray payment
     std::string by;                    ///< the administrator
     std::vector<StockDelta> stock;     ///< each item once
     /// After the change; absent when only its stock changed. Has the description only if that is new.
@@ -50,13 +58,27 @@ struct EntryDetails {
     std::optional<EntryNumber> kept;  ///< of shop.restored: the entry before it
     std::string key;                  ///< idempotency key
     std::uint64_t request = 0;        ///< hash of a change that has a key
-    std::vector<SoldLine> lines;      ///< of a new order
-    std::string reason;               ///< of a stock change
+    std::vector<SoldLine> lines;      ///< of a new order or reservation
+    std::string reason;               ///< of a stock change, a release, a cancellation or a stray payment
     bool of_several = false;          ///< made by ChangeStock, which is answered with a list
+    EntryNumber reservation{};        ///< its id
+    std::optional<CheckoutTerms> checkout;    ///< of a new order or reservation, and of a release
+    std::optional<base::WallTime> expires_at; ///< of a new reservation, or of the time to pay an order
+    std::string session, payment_url;         ///< of checkout.opened
+    std::string payment_id;                   ///< of every entry that moves money at Stripe
+    std::string currency;                     ///< of a stray payment
+    /// The money that goes back; for refund.failed, that did not. With a `payment_id` and without a
+    /// `refund_id`, Stripe has to be asked for it.
+    std::int64_t refund = 0;
+    std::string refund_id;      ///< Refund::id, for order.refunded and refund.failed
+    std::vector<Line> returned; ///< of order.returned
+    std::string tracking, dispute;
 
     static constexpr auto fields() {
         using E = EntryDetails;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
+        constexpr record::Rules added{.since = checkout_level, .optional = true};
+        constexpr record::Rules added_hidden{.since = checkout_level, .optional = true, .hidden = true};
         return list(
             field("total", &E::total, optional), field("by", &E::by, {.optional = true, .free_text = true}),
             field("stock", &E::stock, {.max = stock_max}), field("book", &E::book, optional),
@@ -64,7 +86,16 @@ struct EntryDetails {
             field("key", &E::key, hidden), field("request", &E::request, hidden),
             field("lines", &E::lines, {.max = lines_rules.max, .optional = true, .hidden = true}),
             field("reason", &E::reason, {.since = details_level, .optional = true}),
-            field("of_several", &E::of_several, {.since = details_level, .optional = true, .hidden = true}));
+            field("of_several", &E::of_several, {.since = details_level, .optional = true, .hidden = true}),
+            field("reservation", &E::reservation, added), field("checkout", &E::checkout, added),
+            field("expires_at", &E::expires_at, added), field("session", &E::session, added_hidden),
+            field("payment_url", &E::payment_url, added_hidden), field("payment_id", &E::payment_id, added),
+            field("currency", &E::currency, added),
+            field("refund", &E::refund, {.min = 0, .since = checkout_level, .optional = true}),
+            field("refund_id", &E::refund_id, added),
+            field("returned", &E::returned,
+                  {.max = lines_rules.max, .since = checkout_level, .optional = true}),
+            field("tracking", &E::tracking, added), field("dispute", &E::dispute, added));
     }
     bool operator==(const EntryDetails&) const = default;
 };
@@ -87,8 +118,13 @@ struct Entry : EntryDetails {
     /// The books that it concerns, each once.
     std::vector<ItemId> items() const;
     /// The order that an entry of the type order.placed makes, while it has its key and lines.
-    Order placed() const { return {order, key, at, lines, total.value_or(0)}; }
+    Order placed() const {
+        return {order, key, at, lines, total.value_or(0), checkout ? checkout->shipping : 0};
+    }
 };
+
+/// Applies an entry of `order`. An order is OrderView::of() its row, advanced by all its entries.
+void advance(OrderView& order, const Entry& entry);
 
 /// A position in a journal. A recovered log may end with entries that were never committed, so two groups can
 /// have different entries with one number. The hash covers all entries up to here: equal cursors have equal

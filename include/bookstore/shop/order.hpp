@@ -65,10 +65,13 @@ struct Order {
     base::WallTime at{};
     std::vector<SoldLine> lines;
     std::int64_t total = 0;
+    std::int64_t shipping = 0; ///< a part of the total
     static constexpr auto fields() {
         return list(field("order", &Order::number, {.min = 1}), field("key", &Order::key),
                     field("at", &Order::at), field("lines", &Order::lines, lines_rules),
-                    field("total", &Order::total));
+                    field("total", &Order::total),
+                    field("shipping", &Order::shipping,
+                          {.min = 0, .max = amount_max, .since = checkout_level, .optional = true}));
     }
     auto operator<=>(const Order&) const = default;
 

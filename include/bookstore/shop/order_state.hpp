@@ -14,13 +14,15 @@
 
 namespace bookstore::shop {
 
+class Customers;
+
 /// Orders and entries are in the store, not in memory: this knows which orders are recorded, the cursor and
 /// the stock of each book, and holds the rows that are not stored yet.
 ///
 /// Thread: the event loop.
 ///
 /// Tables, which operators read with sqlite3:
-///   orders(number, key, at, total, lines)
+///   orders(number, key, at, total, lines, shipping)
 ///       `lines` as in the catalog's table of sales
 ///   recorded(id, numbers, digest)
 ///       one row: the numbers in `orders`, e.g. "1-1204 1207-1207", and the sum of the rows' hashes
@@ -33,6 +35,16 @@ namespace bookstore::shop {
 ///   cursor(name, value)
 ///       number, hash   of the last entry
 ///       digest         the sum of the hashes of the rows in `journal` and `movements`
+///       first_checkout the first entry of a checkout, a stray payment or a change to an order
+///   open_orders(number, customer)
+///   payments(entry, hash)
+///       the entry that made each payment an order or a stray one, and a hash of its id
+///   order_changes(entry, order_number)
+///       the entries that have changed an order; a reader notices when `journal` has lost one
+///   followers(id, name, entry)
+///       the last entry that each follower has handled
+///   customers, customer_orders, customer_keys, customer_counters
+///       see customers.hpp
 class OrderState final : public record::Machine {
 public:
     /// Indexes into tables().
@@ -42,7 +54,15 @@ public:
         journal_table,
         movements_table,
         stock_table,
-        cursor_table
+        cursor_table,
+        open_orders_table,
+        payments_table,
+        followers_table,
+        order_changes_table,
+        customers_table,
+        customer_orders_table,
+        customer_keys_table,
+        customer_counters_table,
     };
 
     OrderState();
@@ -59,6 +79,17 @@ public:
     /// At most `limit` ranges of recorded numbers from `first` on.
     std::vector<OrderRange> recorded(OrderNumber first, std::size_t limit) const;
     Cursor cursor() const;
+    /// At most `limit` open orders: above `after` in rising order, or below it in falling order.
+    std::vector<OrderNumber> open_orders(OrderNumber after, std::size_t limit, bool falling = false) const;
+    bool is_open(OrderNumber number) const;
+    /// No earlier entry needs a mail or a refund, or gives an order a state. 0: none does.
+    EntryNumber first_checkout() const;
+    /// Nothing until the first AdvanceFollower with this name.
+    std::optional<EntryNumber> follower(std::string_view name) const;
+    /// Valid until clear().
+    const Customers& customers() const;
+    /// The customers of the open orders, sorted.
+    std::vector<std::uint64_t> open_customers() const;
 
     /// Fills an empty state with the rows of a backup, each table by key, without what follows the catalog's
     /// `last_order` and `last_entry`. Throws std::runtime_error when a row is invalid.
@@ -68,6 +99,10 @@ public:
     static base::Selection select_entries(EntryNumber after, std::size_t limit, OrderNumber order = {});
     /// Rows of `movements`.
     static base::Selection select_movements(EntryNumber after, std::size_t limit, ItemId item);
+    /// Rows of `order_changes`, whose keys are entries.
+    static base::Selection select_changes(EntryNumber after, std::size_t limit, OrderNumber order);
+    /// Rows of `payments`, whose keys are entries. The caller compares the payment_id of those.
+    static base::Selection select_payment(std::string_view payment_id);
 
     // These read a row of their table, and throw std::runtime_error when it is invalid.
     static Order order_of(const base::Row& row);

@@ -233,10 +233,67 @@ struct Imported {
     bool operator==(const Imported&) const = default;
 };
 
+struct Quoted {
+    Quote quote;
+    static constexpr auto fields() { return list(&Quoted::quote); }
+    bool operator==(const Quoted&) const = default;
+};
+struct Reserved {
+    Reservation reservation;
+    static constexpr auto fields() { return list(&Reserved::reservation); }
+    bool operator==(const Reserved&) const = default;
+};
+struct PaymentNoted {
+    StrayPayment payment;
+    static constexpr auto fields() { return list(&PaymentNoted::payment); }
+    bool operator==(const PaymentNoted&) const = default;
+};
+struct OrderChanged {
+    EntryNumber entry{}; ///< 0: the order was in that state already
+    static constexpr auto fields() { return list(&OrderChanged::entry); }
+    bool operator==(const OrderChanged&) const = default;
+};
+/// Nothing changed: the proposer has to read or store something first, and then propose again.
+struct Outdated {
+    static constexpr auto fields() { return list(); }
+    bool operator==(const Outdated&) const = default;
+};
+/// A refusal that concerns a reservation, a payment or an order. Nothing changed.
+struct Refused {
+    /// Stored with remembered outcomes, so values are only appended.
+    enum class Reason : std::uint8_t {
+        unknown,
+        not_open,
+        not_completed,
+        not_unpaid,
+        not_in_order,
+        too_many_copies,
+        too_much_money,
+        too_many_refunds,
+        other_version,
+        client_limit,
+        shop_limit,
+        address_limit,
+    };
+    Reason reason = Reason::unknown;
+    static constexpr auto fields() {
+        return list(field(&Refused::reason, {.max = static_cast<int>(Reason::address_limit)}));
+    }
+    bool operator==(const Refused&) const = default;
+    Refusal refusal() const;
+};
+struct CustomerStored {
+    std::uint64_t id = 0;
+    static constexpr auto fields() { return list(&CustomerStored::id); }
+    bool operator==(const CustomerStored&) const = default;
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
-                 StockChanged, StockShort, Imported>;
-using OrderOutcome = std::variant<Done, InvalidCommand>;
+                 StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
+                 Refused>;
+using OrderOutcome =
+    std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 
 } // namespace bookstore::shop

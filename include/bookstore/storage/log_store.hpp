@@ -41,6 +41,9 @@ struct LogWrite {
     };
     std::optional<Reset> reset = {};
     std::optional<std::string> metadata = {}; ///< a few bytes of the layer above, e.g. the group's members
+    /// Goes into a new segment if the disk has room, so that compaction can remove all earlier entries'
+    /// bytes.
+    bool new_segment = false;
 };
 
 struct LoadedLog {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <bookstore/base/state_machine.hpp>
+#include <bookstore/base/time.hpp>
 #include <bookstore/storage/state_store.hpp>
 
 namespace bookstore::storage {
@@ -56,6 +57,9 @@ public:
     virtual std::optional<Rows> next_rows() = 0;
     /// Removes what has arrived and was not installed.
     virtual void drop_received() = 0;
+
+    /// Removes the corrupt copies of state and log (preserve_corrupt()) that have been kept for `age`.
+    virtual void drop_corrupt_copies(base::Duration /*age*/) {}
 };
 
 /// For the `state.db` in `directory`, which its store has opened. `tables`: as the state's; the spans outlive

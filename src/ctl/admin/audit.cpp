@@ -7,6 +7,7 @@
 #include <bookstore/roles/heartbeat.hpp>
 
 #include "ctl/admin/audit_check.hpp"
+#include "ctl/admin/audit_payments.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 
@@ -20,6 +21,23 @@ namespace json = boost::json;
 
 /// A replica's version changed between two of its pages.
 class VersionChanged : public std::exception {};
+
+/// A replica of an earlier release shows no status.
+struct AuditedOrder : shop::OrderView {
+    static constexpr auto fields() {
+        auto all = OrderView::fields();
+        std::apply([](auto&... one) { ((one.rules.optional |= one.name == "status"), ...); }, all);
+        return all;
+    }
+};
+
+struct AuditedOrders {
+    std::vector<AuditedOrder> orders;
+    std::optional<shop::OrderNumber> next;
+    static constexpr auto fields() {
+        return list(field("orders", &AuditedOrders::orders), field("next", &AuditedOrders::next));
+    }
+};
 
 class Reader {
 public:
@@ -102,6 +120,7 @@ private:
                 contents.entries.emplace(after, record::to_json(book));
                 ++contents.count;
                 contents.copies[after] = book.sold;
+                if (book.reserved != 0) contents.reserved[after] = book.reserved;
             }
         }
     }
@@ -113,8 +132,9 @@ private:
         for (std::optional after = shop::OrderNumber{}; after;) {
             const http::Response answer =
                 co_await get_page(replica, into, "/v1/orders?after=" + decimal(*after));
-            const auto page = parse<roles::json::OrderPage>(answer);
-            for (const Order& order : page.orders) {
+            auto page = parse<AuditedOrders>(answer);
+            for (shop::OrderView& order : page.orders) {
+                if (order.status.empty()) order.status = shop::order_status::completed;
                 contents.add_order(number(order.number), record::to_json(order));
                 for (const shop::SoldLine& line : order.lines)
                     contents.copies[number(line.item)] += line.quantity;
@@ -126,6 +146,8 @@ private:
         }
         while (journal.wants_entries(std::nullopt) && more_entries)
             more_entries = co_await read_entries(replica, into, journal);
+        for (const auto& [item, copies] : journal.states().put_back())
+            contents.copies[item] -= copies;
         if (with_journal) contents.journal = std::move(journal);
     }
 
@@ -188,6 +210,7 @@ struct Audit {
     ShopFacts facts;
     std::vector<Disagreement> disagreements;
     std::string reason; ///< why the shop was too busy
+    PaymentAudit payments;
 };
 
 /// "catalog 1: connection refused", for each replica that could not be read.
@@ -197,6 +220,22 @@ std::vector<std::string> failures_in(const ShopFacts& facts) {
         for (const ReplicaFacts& replica : *group)
             if (!replica.failure.empty()) all.push_back(replica.name + ": " + replica.failure);
     return all;
+}
+
+/// The same, and Stripe.
+std::vector<std::string> failures_in(const Audit& audit) {
+    std::vector<std::string> all = failures_in(audit.facts);
+    if (!audit.payments.failure.empty()) all.push_back(audit.payments.failure);
+    return all;
+}
+
+void add_payments(Audit& audit, PaymentAudit payments) {
+    for (const std::string& text : payments.differences)
+        audit.disagreements.push_back({text, true});
+    if (!payments.differences.empty()) audit.conclusion = Conclusion::disagreement;
+    if (!payments.failure.empty() && audit.conclusion == Conclusion::clean)
+        audit.conclusion = Conclusion::incomplete;
+    audit.payments = std::move(payments);
 }
 
 Audit conclude(ShopFacts facts) {
@@ -253,27 +292,28 @@ std::string_view name_of(Conclusion conclusion) {
 void print_text(const Audit& audit, Context& context) {
     for (const Disagreement& one : audit.disagreements)
         context.out << context.style.red("disagreement") << "  " << printable_lines(one.text) << "\n";
-    for (const std::string& one : failures_in(audit.facts))
+    for (const std::string& one : failures_in(audit))
         context.out << context.style.yellow("not read") << "  " << printable(one) << "\n";
     if (audit.conclusion == Conclusion::busy)
         context.out << "not conclusive: the shop was never quiet (last: " << printable_lines(audit.reason)
                     << "); see --wait\n";
     else
-        context.out << summary(audit.facts) << ": " << context.style.bold(name_of(audit.conclusion)) << "\n";
+        context.out << summary(audit.facts) << audit.payments.summary << ": "
+                    << context.style.bold(name_of(audit.conclusion)) << "\n";
 }
 
 void print_json(const Audit& audit, Context& context) {
     json::array disagreements;
     for (const Disagreement& one : audit.disagreements)
         disagreements.emplace_back(one.text);
-    const auto failures = failures_in(audit.facts);
+    const auto failures = failures_in(audit);
     json::object out{{"result", name_of(audit.conclusion)},
                      {"disagreements", std::move(disagreements)},
                      {"not_heard", json::array(failures.begin(), failures.end())}};
     if (audit.conclusion == Conclusion::busy)
         out["reason"] = audit.reason;
     else
-        out["summary"] = summary(audit.facts);
+        out["summary"] = summary(audit.facts) + audit.payments.summary;
     context.out << json::serialize(out) << "\n";
 }
 
@@ -285,7 +325,8 @@ awaitable<int> audit(Context& context) {
     const base::TimePoint deadline = context.scheduler.now() + context.options.duration("wait", wait_default);
     auto replicas = co_await find_replicas(context);
     Reader reader(context, std::move(replicas), std::move(secret));
-    const Audit result = co_await audit_until(context, reader, deadline);
+    Audit result = co_await audit_until(context, reader, deadline);
+    add_payments(result, co_await audit_payments(context, deadline));
     context.json() ? print_json(result, context) : print_text(result, context);
     if (result.conclusion == Conclusion::clean) co_return 0;
     co_return result.conclusion == Conclusion::disagreement ? 1 : 3;
@@ -303,14 +344,16 @@ const Command audit_command{
     .synopsis = "[--wait=SECONDS]",
     .summary = "Checks that books, orders and journal agree.",
     .details =
-        "Reads all data of every catalog and order replica, and checks that: copies gone from stock are\n"
-        "copies on order, for every item; no order number is missing; no sale waits to be confirmed;\n"
-        "replicas at the same version have the same digest, which is that of their data. In the journal,\n"
-        "numbers rise by one except at shop.restored, the deltas of each item add up to its stock, and the\n"
-        "order.placed entries agree with the orders. Disagreements are listed by replica, item, order and\n"
-        "entry. On a busy shop it waits for a moment in which nothing changes.\n"
+        "Reads all data of every catalog and order replica, and checks that: copies sold are copies on\n"
+        "order, less those put back, for every item; no order number is missing; no sale waits to be\n"
+        "confirmed; replicas at the same version have the same digest, which is that of their data. In the\n"
+        "journal, numbers rise by one except at shop.restored, the deltas of each item add up to its stock\n"
+        "and its open reservations to its reserved copies, and the entries of each order follow the rules\n"
+        "and give its state. Disagreements are listed by replica, item, order and entry. On a busy shop it\n"
+        "waits for a moment in which nothing changes. With --config of a shop that uses Stripe, it also\n"
+        "compares payments and refunds with Stripe's.\n"
         "\nExit status: 0 all agrees, 1 something disagrees, 3 not conclusive: the shop was too busy, or a\n"
-        "replica could not be read.\n",
+        "replica or Stripe could not be read.\n",
     .options = audit_options,
     .arguments_min = 0,
     .arguments_max = 0,

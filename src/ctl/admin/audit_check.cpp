@@ -112,9 +112,10 @@ public:
         add_some(journal.gaps, true);
         add_some(journal.mismatches, true);
         add_some(journal.unentered, false);
+        add_some(journal.states().faults(), true);
     }
 
-    /// The deltas of each item add up to its stock.
+    /// The deltas of each item add up to its stock, and its open reservations to its reserved copies.
     void check_deltas(const ReplicaFacts& catalog, const Contents& books, const JournalAudit& journal) {
         const shop::EntryNumber head = catalog.journal_head.value_or(shop::EntryNumber{});
         if (head != journal.last())
@@ -134,6 +135,18 @@ public:
                 wrong.add("item " + std::to_string(item) + ": stock " + std::to_string(stock) +
                           ", but the journal explains " + std::to_string(copies));
         }
+        add_some(wrong, false);
+        check_reserved(books.reserved, journal.states().reserved());
+    }
+
+    void check_reserved(StateAudit::Copies shown, const StateAudit::Copies& explained) {
+        for (const auto& [item, copies] : explained)
+            shown.try_emplace(item, 0);
+        FirstTexts wrong;
+        for (const auto& [item, copies] : shown)
+            if (const std::int64_t held = explained.contains(item) ? explained.at(item) : 0; held != copies)
+                wrong.add("item " + std::to_string(item) + ": " + std::to_string(copies) +
+                          " copies reserved, but open reservations have " + std::to_string(held));
         add_some(wrong, false);
     }
 

@@ -11,7 +11,7 @@ std::string placing_text(shop::EntryNumber entry, shop::OrderNumber order) {
     return "entry " + std::to_string(number(entry)) + " places order " + std::to_string(number(order));
 }
 
-bool takes_copies_of(const std::vector<shop::StockDelta>& stock, const shop::Order& order) {
+bool takes_copies_of(const std::vector<shop::StockDelta>& stock, const shop::OrderView& order) {
     std::vector<shop::StockDelta> sold;
     sold.reserve(order.lines.size());
     for (const shop::SoldLine& line : order.lines)
@@ -20,10 +20,6 @@ bool takes_copies_of(const std::vector<shop::StockDelta>& stock, const shop::Ord
 }
 
 } // namespace
-
-void FirstTexts::add(std::string text) {
-    if (++count <= kept_max) kept.push_back(std::move(text));
-}
 
 bool JournalAudit::wants_entries(std::optional<shop::OrderNumber> order) {
     const auto passed = order ? placed_.lower_bound(*order) : placed_.end();
@@ -41,20 +37,22 @@ void JournalAudit::add_entry(const shop::Entry& entry) {
     if (restores) restored_ = entry.number;
     for (const auto& [item, delta] : entry.stock)
         stock_[number(item)] += delta;
-    if (entry.type == shop::entry_type::order_placed) add_placed(entry);
+    std::vector<shop::StockDelta> taken = states_.add_entry(entry);
+    if (entry.type == shop::entry_type::order_placed) add_placed(entry, std::move(taken));
 }
 
-void JournalAudit::add_placed(const shop::Entry& entry) {
+void JournalAudit::add_placed(const shop::Entry& entry, std::vector<shop::StockDelta> taken) {
     if (entry.order > last_sale_) {
-        placed_[entry.order] = {entry.number, restored_, entry.total.value_or(0), entry.stock};
-        if (!entry.stock.empty()) last_sale_ = entry.order;
-    } else if (!entry.stock.empty()) { // a recovered catalog may enter a sale from before the journal late
+        if (!taken.empty()) last_sale_ = entry.order;
+        placed_[entry.order] = {entry.number, restored_, entry.total.value_or(0), std::move(taken)};
+    } else if (!taken.empty()) { // a recovered catalog may enter a sale from before the journal late
         mismatches.add(placing_text(entry.number, entry.order) + " after order " +
                        std::to_string(number(last_sale_)));
     }
 }
 
-void JournalAudit::add_order(const shop::Order& order) {
+void JournalAudit::add_order(const shop::OrderView& order) {
+    states_.add_order(order);
     const auto found = placed_.extract(order.number);
     if (found.empty()) {
         if (needs_entry())

@@ -8,33 +8,25 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/shop/journal.hpp>
+#include "ctl/admin/audit_states.hpp"
 
 namespace bookstore::ctl {
 
-/// The first texts of one kind, and the number of all.
-struct FirstTexts {
-    static constexpr std::size_t kept_max = 10;
-
-    std::vector<std::string> kept;
-    std::uint64_t count = 0;
-
-    void add(std::string text);
-};
-
 /// Entries and orders each come by number. Before add_order(), give it entries as long as wants_entries()
-/// says so and there are any. Its memory then depends only on the number of books and the size of a page.
+/// says so and there are any. Its memory then depends only on the number of books, the size of a page
+/// and the orders that StateAudit keeps.
 class JournalAudit {
 public:
     /// `order`: the next order; nothing: all orders were added. Notes the entries whose orders should have
     /// come before, so call it also after the last entry.
     bool wants_entries(std::optional<shop::OrderNumber> order);
     void add_entry(const shop::Entry& entry);
-    void add_order(const shop::Order& order);
+    void add_order(const shop::OrderView& order);
 
     shop::EntryNumber last() const { return last_; }
     /// The sum of the deltas, by item.
     const std::map<std::uint64_t, std::int64_t>& stock() const { return stock_; }
+    const StateAudit& states() const { return states_; }
     std::size_t waiting_entries() const { return placed_.size(); }
 
     FirstTexts gaps;       ///< in the numbers of entries
@@ -50,7 +42,7 @@ private:
         std::vector<shop::StockDelta> stock; ///< empty for a sale from before the journal
     };
 
-    void add_placed(const shop::Entry& entry);
+    void add_placed(const shop::Entry& entry, std::vector<shop::StockDelta> taken);
     bool needs_entry() const;
 
     shop::EntryNumber last_{}, restored_{};
@@ -59,6 +51,7 @@ private:
     std::optional<shop::EntryNumber> entered_since_;
     std::map<shop::OrderNumber, Placed> placed_;
     std::map<std::uint64_t, std::int64_t> stock_;
+    StateAudit states_;
 };
 
 } // namespace bookstore::ctl

@@ -138,7 +138,8 @@ const Command doctor_command{
     .summary = "Looks for what is wrong with a shop, and names the remedies.",
     .details =
         "Asks every process, and checks: whether it answers and can serve, configuration, versions, clocks,\n"
-        "disks, open files, certificates, votes, the last backup, and the idle time-out of a proxy.\n"
+        "disks, open files, certificates, votes, the last backup, stuck mail, webhooks and payments,\n"
+        "and the idle time-out of a proxy.\n"
         "With --config, all processes in the file are asked; with --endpoints alone, those that a frontend\n"
         "names. To check a proxy, give its address as --endpoints beside --config.\n"
         "--output=json adds the metrics, settings and status of all processes, as a support file. It has\n"

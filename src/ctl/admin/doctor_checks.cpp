@@ -427,6 +427,23 @@ void check_backup(const Facts& facts, Check& check) {
                               "bookstorectl backup FILE, every day"});
 }
 
+/// Mail, webhooks, refunds and open checkouts. Each frontend repeats what the order group's leader says.
+void check_stuck_work(const Facts& facts, Check& check) {
+    check.summary = "nothing is stuck";
+    for (const Process& frontend : facts.processes) {
+        for (const json::value& replica : list(frontend.status, "replicas")) {
+            const std::string name =
+                "order-" + std::to_string(roles::member_or_default<unsigned>(replica, "id"));
+            for (const auto& stuck : roles::member_or_default<std::vector<std::string>>(replica, "stuck"))
+                check.findings.push_back({Severity::error, name + " (" + text(replica, "address") + ")",
+                                          stuck,
+                                          "remove the cause; the shop keeps trying. See Stuck work in "
+                                          "operations.md"});
+        }
+        if (!check.findings.empty()) return;
+    }
+}
+
 /// If a frontend closes an idle connection just as the proxy sends a purchase on it, the purchase fails with
 /// 502.
 void check_proxies(const Facts& facts, Check& check) {
@@ -480,7 +497,8 @@ std::vector<Check> examine(const Facts& facts) {
         {"certificates", check_certificates},
         {"votes", check_votes},
         {"backup", check_backup},
-        {"proxies", check_proxies}};
+        {"proxies", check_proxies},
+        {"stuck work", check_stuck_work}};
     const bool any_answers = std::ranges::any_of(facts.processes, &std::string::empty, &Process::failure);
     std::vector<Check> checks;
     for (const auto& [name, run] : all) {

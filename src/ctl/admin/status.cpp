@@ -89,6 +89,9 @@ std::string show_problems(const json::array& replicas, const Style& style) {
         };
         show("damage", "has a damaged disk");
         show("shortage", "accepts no writes");
+        for (const auto& stuck : member_or_default<std::vector<std::string>>(replica, "stuck"))
+            out +=
+                style.red(text(replica, "role") + " " + text(replica, "id") + ": " + printable(stuck)) + "\n";
     }
     return out;
 }

@@ -438,7 +438,7 @@ awaitable<int> run_demo(Context& context) {
 
 constexpr CommandOption demo_options[] = {
     {"layout", "C+O+F", "Catalogs, orders and frontends, 1 to 7 each: 3+3+2."},
-    {"catalog", "NAME", "lab (seven books) or classics (about 100): lab."},
+    {"catalog", "NAME", "lab (seven books) or classics (about 100, with a checkout): lab."},
     {"customers", "N", "1 to 100: 8."},
     {"port", "PORT", "Of the page: 3280. The processes use the next ones."},
     {"seconds", "N", "Ends by itself."},

@@ -164,6 +164,14 @@ Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, DemoCa
         views_.push_back({.role = role, .id = id});
     for (std::size_t process = 0; process < views_.size(); ++process)
         http::check_address(address(process), false);
+    if (catalog == DemoCatalog::classics) {
+        constexpr std::int64_t stripe_requests_per_second = 25;
+        std::vector<StandInServer::Receiver> receivers;
+        for (const net::Endpoint& frontend : frontends())
+            receivers.push_back({frontend});
+        stripe_ = std::make_unique<StandInServer>(context, loop, net::Endpoint{"127.0.0.1", 0},
+                                                  std::move(receivers), stripe_requests_per_second);
+    }
     std::string folder = std::filesystem::temp_directory_path() / "bookstored-demo.XXXXXX";
     if (::mkdtemp(folder.data()) == nullptr)
         throw std::system_error(errno, std::system_category(), "cannot create " + folder);
@@ -193,11 +201,37 @@ void Cluster::write_files(DemoCatalog catalog) {
         if (views_[process].id == 0) config << "[" << to_string(views_[process].role) << "]\n";
         config << "replica = " << net::to_string(address(process)) << "\n";
     }
+    if (stripe_) write_checkout(config);
     if (!config.flush() || !books.flush())
         throw CommandFailed("cannot write to " + folder_.string() + ": is the disk full?");
 }
 
+void Cluster::write_checkout(std::ostream& config) const {
+    const auto secret_file = [this](const char* name, const std::string& secret) {
+        using std::filesystem::perms;
+        std::ofstream(folder_ / name) << secret << "\n";
+        std::filesystem::permissions(folder_ / name, perms::owner_read | perms::owner_write);
+        return (folder_ / name).string();
+    };
+    const outside::StripeStandIn::Options& stand_in = stripe_->options();
+    config << "[checkout]\n"
+              "payment = later, stripe\n"
+              "delivery = pickup 0\n"
+              "delivery = post 3.90 US CA\n"
+              "delivery = post 8.90 GB IE DE AT FR\n"
+              "tax = books 7\n"
+              "seller = A demonstration. Nothing is sold or sent.\n"
+              "pickup = There is nothing to collect: this shop is a demonstration.\n"
+              "bank-details = Do not transfer money: this shop is a demonstration.\n"
+           << "url = http://" << net::to_string(address(0)) << "\n"
+           << "[stripe]\n"
+           << "api-url = " << stand_in.url << "\n"
+           << "secret-key-file = " << secret_file("stripe-key", stand_in.secret_key) << "\n"
+           << "webhook-secret-file = " << secret_file("stripe-webhook", stand_in.webhook_secret) << "\n";
+}
+
 void Cluster::start(TaskGroup& tasks) {
+    if (stripe_) stripe_->start(tasks);
     for (std::size_t process = 0; process < views_.size(); ++process) {
         start(process);
         const auto task = [this, process] { return watch(process); };
@@ -331,6 +365,7 @@ awaitable<void> Cluster::back_up() {
 awaitable<void> Cluster::stop() {
     constexpr base::Duration timeout = base::seconds(15);
     stopping_ = true;
+    if (stripe_) stripe_->stop();
     for (const Running& one : running_) {
         if (!one.child) continue;
         one.child->signal(SIGTERM);

@@ -19,6 +19,7 @@
 
 #include "ctl/command.hpp"
 #include "ctl/demo/demo_network.hpp"
+#include "ctl/demo/stand_in_server.hpp"
 
 namespace bookstore::ctl::demo {
 
@@ -35,7 +36,7 @@ struct Layout {
 /// "3+3+2": catalogs, orders, frontends. Throws UsageError.
 Layout parse_layout(const std::string& text);
 
-/// The books of the demo's shop: the seven of the lab, or those of etc/classics.csv.
+/// The books of the demo's shop: the seven of the lab, or those of etc/classics.csv with a checkout.
 enum class DemoCatalog { lab, classics };
 
 /// Throws UsageError.
@@ -114,6 +115,7 @@ private:
     static std::span<const Word> words();
 
     void write_files(DemoCatalog catalog);
+    void write_checkout(std::ostream& config) const;
     std::filesystem::path config_file() const { return folder_ / "bookstored.conf"; }
     bool can_sell() const;
     void start(std::size_t process);
@@ -139,6 +141,7 @@ private:
     std::filesystem::path program_, folder_;
     std::vector<ProcessView> views_;
     std::vector<Running> running_;
+    std::unique_ptr<StandInServer> stripe_; ///< null without a checkout
     bool stopping_ = false;
 };
 

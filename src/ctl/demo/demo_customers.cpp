@@ -138,11 +138,17 @@ awaitable<bool> Customers::check() {
     std::uint64_t sold = 0;
     try {
         sold = co_await read_sold();
+        sold += put_back_;
     } catch (const CommandFailed&) { // the shop cannot answer at the moment
         co_return false;
     }
     hold_until_ = {};
     const std::uint64_t started = started_;
+    if (sold < bought + others_before) { // the staff may have put copies back
+        const std::uint64_t known = put_back_;
+        const bool counted = co_await count_put_back();
+        if (!counted || put_back_ != known) co_return false;
+    }
     co_await compare_orders(counted_until_, true);
     co_await compare_orders(compared_until_, false);
 
@@ -181,6 +187,27 @@ awaitable<std::uint64_t> Customers::read_sold() {
     throw CommandFailed("no catalog server has the latest version");
 }
 
+/// The catalog's number of sold copies is without those that were put back. False when the journal could not
+/// be read to its end.
+awaitable<bool> Customers::count_put_back() {
+    constexpr int pages_max = 20;
+    for (int pages = 0; pages < pages_max; ++pages) {
+        const auto response =
+            co_await get(choose_frontend(), "/v1/journal?limit=1000&after=" + decimal(journal_until_));
+        if (!response || response->status != 200) co_return false;
+        const auto page = parse<EntryPage>(*response);
+        for (const shop::Entry& entry : page.entries) {
+            if (entry.number <= journal_until_) continue; // another check has counted it
+            journal_until_ = entry.number;
+            for (const auto& [item, delta] : entry.stock)
+                if (entry.order != shop::OrderNumber{} && delta > 0 && is_watched(item))
+                    put_back_ += static_cast<std::uint64_t>(delta);
+        }
+        if (page.entries.empty()) co_return true;
+    }
+    co_return false;
+}
+
 /// Compares one page of orders behind `after` with the customers' record, each time at another server.
 /// `are_new`: they are read for the first time; else begins again after the last one.
 awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
@@ -190,7 +217,7 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
         co_await get(servers[order_server_++ % servers.size()], "/v1/orders?after=" + std::to_string(after));
     if (!response || response->status != 200) co_return;
     const auto page = parse<roles::json::OrderPage>(*response);
-    for (const Order& order : page.orders) {
+    for (const shop::OrderView& order : page.orders) {
         const auto ours = orders_.find(number(order.number));
         if (ours != orders_.end() && order.key != ours->second) lost_orders_.insert(ours->first);
         if (are_new) after = number(order.number);

@@ -13,6 +13,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <bookstore/shop/checkout.hpp>
+
 #include "ctl/command.hpp"
 
 namespace bookstore::ctl::demo {
@@ -61,6 +63,7 @@ private:
     boost::asio::awaitable<void> check_regularly();
     std::uint64_t lasting(std::uint64_t unexplained);
     boost::asio::awaitable<std::uint64_t> read_sold();
+    boost::asio::awaitable<bool> count_put_back();
     boost::asio::awaitable<void> compare_orders(std::uint64_t& after, bool are_new);
     boost::asio::awaitable<base::result<http::Response>> get(net::Endpoint server, std::string target);
     boost::asio::awaitable<void> pause(base::Duration time);
@@ -80,7 +83,9 @@ private:
     std::unordered_set<std::string> keys_;        ///< of all purchases
     std::map<std::uint64_t, std::string> orders_; ///< confirmed ones: number and key
     std::set<std::uint64_t> lost_orders_;
-    std::uint64_t others_ = 0;         ///< copies on orders of other people
+    std::uint64_t others_ = 0;   ///< copies on orders of other people
+    std::uint64_t put_back_ = 0; ///< copies of cancellations and returns, up to `journal_until_`
+    shop::EntryNumber journal_until_{};
     base::TimePoint explained_{};      ///< when orders last explained all sales
     std::uint64_t counted_until_ = 0;  ///< last order number that has been read at all
     std::uint64_t compared_until_ = 0; ///< the same of the current round through all orders

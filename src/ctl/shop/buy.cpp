@@ -39,7 +39,8 @@ const Command buy_command{
                "The purchase carries a random key, or the one given, so it is executed only once even if it\n"
                "is sent to several frontends. If the outcome cannot be established, the command prints the\n"
                "key: repeating the command with it is always safe. `order NUMBER --key=K` shows the order\n"
-               "again. The key gives access to the order: choose one that nobody can guess.\n",
+               "again. The key gives access to the order: choose one that nobody can guess.\n"
+               "A shop with a checkout needs the admin credential: this is a sale at the counter.\n",
     .options = buy_options,
     .arguments_min = 1,
     .arguments_max = base::limits::lines_per_order_max,

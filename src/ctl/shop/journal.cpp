@@ -5,12 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/serialize.hpp>
 #include <sys/poll.h>
 #include <unistd.h>
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/net/loop.hpp>
 
 #include "ctl/shop_api.hpp"
@@ -24,12 +26,29 @@ using shop::EntryNumber;
 /// Of one long poll. A frontend that hangs is left after this time and --timeout.
 constexpr int journal_wait_seconds = 10;
 
+/// The members of an entry about a reservation, a checkout or money.
+void add_checkout_parts(const shop::Entry& entry, int decimals, std::vector<std::string>& parts) {
+    if (entry.reservation != EntryNumber{}) parts.push_back("reservation " + decimal(entry.reservation));
+    if (entry.checkout)
+        parts.push_back("payment " + entry.checkout->method + ", " + entry.checkout->delivery);
+    if (entry.expires_at) parts.push_back("until " + utc_text(*entry.expires_at));
+    for (const auto& [item, quantity] : entry.returned)
+        parts.push_back(std::to_string(quantity) + " of item " + decimal(item) + " returned");
+    if (entry.refund > 0) parts.push_back("refund " + amount(entry.refund, decimals));
+    if (!entry.payment_id.empty()) parts.push_back(entry.payment_id);
+    if (!entry.tracking.empty()) parts.push_back("tracking \"" + entry.tracking + "\"");
+    if (!entry.dispute.empty()) parts.push_back("dispute " + entry.dispute);
+}
+
 /// "41  2026-01-31 12:00:00 UTC  order.placed   order 12, total 4.00, item 7 -2"
 std::string show_entry(const shop::Entry& entry, int decimals, const Style& style) {
     constexpr std::size_t type_width = 13;
+    const std::string currency = boost::to_upper_copy(entry.currency); // of a payment without an order
+    if (!currency.empty()) decimals = base::decimals_of(currency);
     std::vector<std::string> parts;
     if (entry.order != shop::OrderNumber{}) parts.push_back("order " + decimal(entry.order));
-    if (entry.total) parts.push_back("total " + amount(*entry.total, decimals));
+    if (entry.total)
+        parts.push_back("total " + amount(*entry.total, decimals) + (currency.empty() ? "" : " " + currency));
     for (const auto& [item, delta] : entry.stock)
         parts.push_back("item " + decimal(item) + (delta < 0 ? " " : " +") + std::to_string(delta));
     if (const auto& book = entry.book) {
@@ -40,6 +59,7 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
     if (entry.book && std::erase(changed, "listed") > 0)
         parts.emplace_back(entry.book->listed ? "listed again" : "unlisted");
     if (!changed.empty()) parts.push_back("new " + boost::join(changed, " and "));
+    add_checkout_parts(entry, decimals, parts);
     if (!entry.reason.empty()) parts.push_back("reason \"" + entry.reason + "\"");
     if (entry.kept) parts.push_back("continues after entry " + decimal(*entry.kept));
     if (!entry.by.empty()) parts.push_back("by " + entry.by);

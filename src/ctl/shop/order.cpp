@@ -1,20 +1,16 @@
-#include <limits>
-
-#include "ctl/shop_api.hpp"
+#include "ctl/shop/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
 boost::asio::awaitable<int> order(Context& context) {
-    const std::int64_t number = parse_integer("order number", context.options.arguments.front(), 1,
-                                              std::numeric_limits<std::int64_t>::max());
     http::ClientRequest request;
-    request.target = "/v1/orders/" + std::to_string(number);
+    request.target = order_path(context);
     if (context.options.has("key")) request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
     if (response.status == 404)
-        throw CommandFailed("there is no order " + std::to_string(number) +
+        throw CommandFailed("there is no order " + context.options.arguments.front() +
                             ", or it is somebody else's: give its --key, or --admin-secret-file");
     print_order(context, response, decimals);
     co_return 0;

@@ -15,6 +15,7 @@
 #include "roles/catalog/journal_source.hpp"
 #include "roles/catalog/maintenance.hpp"
 #include "roles/catalog/query_service.hpp"
+#include "roles/catalog/reservation_service.hpp"
 #include "roles/change_route.hpp"
 #include "roles/group_member.hpp"
 #include "roles/member_routes.hpp"
@@ -75,6 +76,7 @@ private:
     catalog::InvalidationBarrier barrier_;
     CatalogReplica replica_;
     catalog::JournalSource journal_{context_.scheduler, replica_};
+    catalog::ReservationService reservations_{context_, replica_};
     std::unique_ptr<Serving> serving_;
 };
 
@@ -103,6 +105,7 @@ void CatalogNode::start() {
                      std::bind_front(&catalog::QueryService::answer, &serving_->queries));
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     replica_.start();
+    reservations_.start();
     if (serving_) serving_->maintenance.start();
 }
 
@@ -117,6 +120,7 @@ Readiness CatalogNode::readiness() const {
 }
 
 awaitable<void> CatalogNode::stop(base::TimePoint deadline) {
+    reservations_.stop();
     if (serving_) serving_->maintenance.stop();
     co_await replica_.stop(deadline);
 }

@@ -218,6 +218,7 @@ http::Response resync_response(const http::Request& request, const shop::Catalog
         if (i > 0) body += ',';
         record::append_json(body, original(books[i]));
         body.pop_back(); // "sold" becomes the book's last member
+        if (books[i]->reserved != 0) body += R"(,"reserved":)" + std::to_string(books[i]->reserved);
         body += R"(,"sold":)" + std::to_string(state.sold(books[i]->id)) + "}";
     }
     auto response = http::json_response(body + "]");

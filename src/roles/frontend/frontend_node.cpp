@@ -5,7 +5,6 @@
 #include <variant>
 
 #include <bookstore/base/log.hpp>
-#include <bookstore/base/money.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/roles/heartbeat.hpp>
@@ -15,6 +14,7 @@
 
 #include "roles/change_route.hpp"
 #include "roles/frontend/book_files.hpp"
+#include "roles/frontend/checkout_routes.hpp"
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/journal_handler.hpp"
 #include "roles/frontend/leased_cache.hpp"
@@ -22,6 +22,7 @@
 #include "roles/frontend/read_handler.hpp"
 #include "roles/frontend/replica_selector.hpp"
 #include "roles/frontend/status.hpp"
+#include "roles/frontend/tariff.hpp"
 #include "roles/frontend/web_pages.hpp"
 #include "roles/group_member.hpp"
 
@@ -72,6 +73,9 @@ private:
     frontend::JournalHandler journal_;
     frontend::BookFileHandler files_;
     ChangePath changes_;
+    ShopLink link_;
+    payments::Cashier cashier_{link_};
+    frontend::RouteContext checkout_;
 };
 
 FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe)
@@ -96,7 +100,15 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
                    return catalog_.call(method::preview_import, std::move(command), deadline,
                                         cluster::Repeat::always);
                },
-               std::bind_front(&frontend::ReadHandler::answer, &reads_)} {}
+               std::bind_front(&frontend::ReadHandler::answer, &reads_)},
+      link_(context, catalog_, std::bind_front(&frontend::PurchaseHandler::ask_orders, &purchases_)),
+      checkout_{link_, cashier_, [this](base::TimePoint deadline) {
+                    const auto has_level = [this] {
+                        return std::min(selector_.feature_level(Role::catalog),
+                                        selector_.feature_level(Role::order)) >= shop::checkout_level;
+                    };
+                    return selector_.wait_for_level(has_level, deadline);
+                }} {}
 
 std::vector<http::Route> FrontendNode::routes() {
     using http::Access;
@@ -109,11 +121,17 @@ std::vector<http::Route> FrontendNode::routes() {
         };
     };
     const auto buy = [this](Request& r, http::Responder to) { purchases_.buy(r, std::move(to)); };
+    const auto create_order =
+        [this, reserved = frontend::reserved_order_route(checkout_).handler](Request& r, http::Responder to) {
+            if (r.body.find("\"reservation\"") != std::string::npos) return reserved(r, std::move(to));
+            purchases_.create_order(r, std::move(to));
+        };
+    const Access buyers = frontend::purchase_access(context_.config);
     std::vector<http::Route> routes{
         // The original surface.
         {Verb::get, "/search", read(&parse_search)},
         {Verb::get, "/lookup", read(&parse_lookup)},
-        {Verb::post, "/buy", buy},
+        {Verb::post, "/buy", buy, buyers},
         {Verb::get, "/getcatalog",
          [this](Request) { return frontend::next_replica(monitor_, Role::catalog); }, Access::internal},
         {Verb::get, "/getorder", [this](Request) { return frontend::next_replica(monitor_, Role::order); },
@@ -125,9 +143,7 @@ std::vector<http::Route> FrontendNode::routes() {
         // /v1.
         {Verb::get, "/v1/shop",
          [&config = context_.config](Request) {
-             return http::json_response(record::to_json(json::Shop{config.shop_name, config.currency,
-                                                                   base::decimals_of(config.currency),
-                                                                   config.locale, config.cover_origins}));
+             return http::json_response(record::to_json(frontend::describe_shop(config)));
          }},
         {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed",
          read(&parse_books)},
@@ -143,8 +159,7 @@ std::vector<http::Route> FrontendNode::routes() {
          .handler = [this](Request& r, http::Responder to) { files_.answer(r, std::move(to)); },
          .access = Access::administrator,
          .body_bytes_max = context_.config.upload_bytes_max},
-        {Verb::post, "/v1/orders",
-         [this](Request& r, http::Responder to) { purchases_.create_order(r, std::move(to)); }},
+        {Verb::post, "/v1/orders", create_order, buyers},
         {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},
         {Verb::get, "/v1/journal?after&limit&wait&item&order",
          [this](Request& r, http::Responder to) { journal_.answer(r, std::move(to)); },
@@ -165,11 +180,15 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/openapi.json",
          [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
     };
+    for (const auto more :
+         {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
+          &frontend::order_list_routes, &frontend::customer_routes})
+        std::ranges::move(more(checkout_), std::back_inserter(routes));
     for (http::Route& route : frontend::web_routes(context_, reads_)) {
         route.pattern += "?*"; // other sites add parameters to their links
         routes.push_back(std::move(route));
     }
-    if (context_.config.get_buy) routes.push_back({Verb::get, "/buy", buy, Access::open, false});
+    if (context_.config.get_buy) routes.push_back({Verb::get, "/buy", buy, buyers, false});
     return routes;
 }
 

@@ -8,8 +8,8 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/shop/quoted_key.hpp>
 
+#include "roles/frontend/checkout_routes.hpp"
 #include "roles/frontend/event_feed.hpp"
 
 namespace bookstore::roles::frontend {
@@ -160,9 +160,20 @@ http::Response PurchaseHandler::response(ToResponse to_response, const Answer& a
 awaitable<http::Response> PurchaseHandler::find_order(http::Request request) {
     const auto parsed = parse_find_order(request);
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    const auto answer = co_await ask_for_order(std::get<FindOrderRequest>(parsed), request.deadline);
-    if (!answer || (answer->order && may_read(*answer->order, request)))
-        co_return find_order_response(answer);
+    const auto wanted = std::get<FindOrderRequest>(parsed);
+    const ReadOrder read{shop::OrderNumber{wanted.number}, "", {}, true};
+    auto answer = decode_answer<ReadOrderAnswer>(
+        co_await ask_orders(method::read_order, encode(read), request.deadline));
+    // A replica of an earlier release does not know the method. No order changes while its group has one.
+    if (!answer && answer.error() == base::Errc::protocol_error) {
+        const auto plain = co_await ask_for_order(wanted, request.deadline);
+        if (!plain) co_return http::problem_from(plain.error());
+        answer = ReadOrderAnswer();
+        if (plain->order) answer->order = shop::OrderView::of(*plain->order);
+    }
+    if (!answer) co_return http::problem_from(answer.error());
+    if (answer->order && may_read(context_.config, request, answer->order->key))
+        co_return shown_order(std::move(*answer));
     co_return http::problem(404,
                             "There is no such order, or it is somebody else's. To read an order, send "
                             "the Idempotency-Key of its purchase or an administrator's credential.",
@@ -171,11 +182,19 @@ awaitable<http::Response> PurchaseHandler::find_order(http::Request request) {
 
 awaitable<base::result<FindOrderAnswer>> PurchaseHandler::ask_for_order(FindOrderRequest wanted,
                                                                         base::TimePoint deadline) {
-    ReplicaAttempts attempts(context_, selector_, budget_, cluster::Role::order, deadline, read_retries);
+    co_return decode_answer<FindOrderAnswer>(
+        co_await ask_orders(method::find_order, encode(wanted), deadline));
+}
+
+awaitable<base::result<std::string>> PurchaseHandler::ask_orders(rpc::Method method, std::string request,
+                                                                 base::TimePoint deadline) {
+    // Only the read of a recorded order waits for no election.
+    const auto& policy = method == method::find_order ? read_retries : purchase_retries;
+    ReplicaAttempts attempts(context_, selector_, budget_, cluster::Role::order, deadline, policy);
     for (auto attempt = co_await attempts.next(); attempt; attempt = co_await attempts.next()) {
-        auto answer = decode_answer<FindOrderAnswer>(co_await context_.transport.call(
-            *attempt->endpoint, method::find_order, encode(wanted), attempt->deadline));
-        if (answer) {
+        auto answer =
+            co_await context_.transport.call(*attempt->endpoint, method, request, attempt->deadline);
+        if (answer || (answer.error() == base::Errc::protocol_error && method != method::find_order)) {
             attempts.answered(*attempt);
             co_return answer;
         }
@@ -183,15 +202,6 @@ awaitable<base::result<FindOrderAnswer>> PurchaseHandler::ask_for_order(FindOrde
         metrics_.read_retries.Increment();
     }
     co_return attempts.failure();
-}
-
-/// Order numbers are easy to guess; keys are not. Without secret files everybody is an administrator, but not
-/// on the public listener. With public-office there is always an admin-secret-file.
-bool PurchaseHandler::may_read(const shop::Order& order, const http::Request& request) const {
-    const auto key = request.header("Idempotency-Key");
-    return (key && http::same_secret(shop::unquoted_key(*key), shop::unquoted_key(order.key))) ||
-           ((!request.is_public || context_.config.public_office) &&
-            http::administrator(context_.config.credentials, request.headers).has_value());
 }
 
 } // namespace bookstore::roles::frontend

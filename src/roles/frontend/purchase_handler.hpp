@@ -30,6 +30,9 @@ public:
     void buy(const http::Request& request, http::Responder responder);          ///< GET, POST /buy?item=N
     void create_order(const http::Request& request, http::Responder responder); ///< POST /v1/orders
     boost::asio::awaitable<http::Response> find_order(http::Request request);   ///< GET /v1/orders/{number}
+    /// See ShopLink::AskOrders.
+    boost::asio::awaitable<base::result<std::string>> ask_orders(rpc::Method method, std::string request,
+                                                                 base::TimePoint deadline);
 
 private:
     using Answer = base::result<PurchaseAnswer>;
@@ -41,7 +44,6 @@ private:
     void start(ToResponse to_response, PurchaseRequest parsed, const http::Request& request,
                http::Responder responder);
     http::Response response(ToResponse to_response, const Answer& answer, const std::string& key) const;
-    bool may_read(const shop::Order& order, const http::Request& request) const;
 
     NodeContext context_;
     ReplicaSelector& selector_;

@@ -147,6 +147,9 @@ bj::object replica(const cluster::ReplicaView& view) {
         out["disk_free"] = bj::value_from(view.last.condition.disk_free);
         out["shortage"] = view.last.condition.shortage;
         out["damage"] = view.last.condition.damage;
+        if (const auto& stuck = view.last.condition.stuck;
+            !stuck.empty() && view.state == cluster::ReplicaState::up)
+            out["stuck"] = bj::value_from(stuck);
     }
     if (view.last_seen) out["last_seen"] = base::to_iso8601(*view.last_seen);
     return out;

@@ -32,6 +32,7 @@ PageValues page_values(const cluster::Config& config) {
             {"decimals", std::to_string(base::decimals_of(config.currency))},
             {"locale", config.locale},
             {"retention-hours", std::to_string(retention.count())},
+            {"checkout", config.checkout.enabled() ? "true" : "false"},
             {"upload-bytes", std::to_string(config.upload_bytes_max)}};
 }
 

@@ -183,24 +183,28 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
         if (stored.entry.type == shop::entry_type::order_placed)
             placed.keys.push_back(static_cast<std::int64_t>(stored.entry.order));
     std::ranges::sort(placed.keys);
-    std::map<shop::OrderNumber, std::string> keys;
+    std::map<shop::OrderNumber, shop::Order> recorded;
     if (!placed.keys.empty()) {
         const auto orders = co_await read_archive(replica_, replica_.state(), placed, deadline());
         if (!orders) co_return orders.error();
         for (const base::Row& row : *orders) {
             shop::Order order = shop::OrderState::order_of(row);
-            keys[order.number] = std::move(order.key);
+            recorded[order.number] = std::move(order);
         }
     }
     // A disk that has lost rows must not make the catalog skip them. Scrubbing will repair it.
     shop::EntryNumber before = after.number;
     for (auto& [entry, hash] : entries) {
         if (entry.type == shop::entry_type::order_placed) {
-            entry.key = keys[entry.order];
+            entry.key = recorded[entry.order].key;
+            if (entry.reservation != shop::EntryNumber{}) entry.lines = recorded[entry.order].lines;
             if (entry.key.empty()) co_return base::Errc::storage_failed;
         }
         if (!is_next(entry, std::exchange(before, entry.number))) co_return base::Errc::storage_failed;
     }
+    // With their lines, the entries may not fit one command any more.
+    while (entries.size() > 1 && record::encode(entries).size() > 2 * shop::JournalPage::bytes_max)
+        entries.resize(entries.size() / 2);
     shop::CatalogCommand command = shop::TakeOver{after, std::move(entries)};
     const bool taken = co_await propose(std::move(command));
     co_return taken ? base::result<void>() : base::Errc::outcome_unknown;

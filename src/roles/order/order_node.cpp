@@ -15,7 +15,9 @@
 #include "roles/group_member.hpp"
 #include "roles/member_routes.hpp"
 #include "roles/order/follower.hpp"
+#include "roles/order/order_reader.hpp"
 #include "roles/order/order_service.hpp"
+#include "roles/order/services.hpp"
 
 namespace bookstore::roles {
 namespace {
@@ -59,6 +61,11 @@ private:
     cluster::LeaderClient catalog_;
     order::Follower follower_;
     std::unique_ptr<Serving> serving_;
+    cluster::LeaderClient own_group_;
+    order::JournalReader journal_{context_, replica_, catalog_};
+    order::OrderReader reader_{replica_, journal_};
+    ShopLink link_;
+    std::vector<std::unique_ptr<order::Service>> services_;
 };
 
 OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
@@ -69,7 +76,14 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
                environment_of(context, disk_), state_),
       catalog_(context.transport, context.scheduler,
                cluster::group_of(context.config, cluster::Role::catalog)),
-      follower_(context, replica_, catalog_) {
+      follower_(context, replica_, catalog_),
+      own_group_(context.transport, context.scheduler, membership_.group),
+      link_(context, catalog_, [this](rpc::Method method, std::string request, base::TimePoint deadline) {
+          return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
+      }) {
+    for (const auto make : {&order::make_order_queries, &order::make_customer_service, &order::make_notifier,
+                            &order::make_payment_service})
+        services_.push_back(make({context_, replica_, journal_, link_}));
     if (!membership_.tie_breaker) serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
 }
 
@@ -86,12 +100,16 @@ void OrderNode::start() {
     }
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     replica_.start();
+    for (const auto& service : services_)
+        service->start();
     if (MUTANT("never-reconciles")) return;
     follower_.start(); // the tie-breaker's too: while it leads, no other member can follow the catalog
 }
 
 awaitable<void> OrderNode::stop(base::TimePoint deadline) {
     follower_.stop();
+    for (const auto& service : services_)
+        service->stop();
     if (serving_) {
         // Pending purchases get their answers. Without a journal they also need this replica for their
         // orders.
@@ -123,7 +141,10 @@ std::vector<http::Route> OrderNode::routes() {
         {get, "/v1/journal?after&limit", [this](Request r) { return list_entries(std::move(r)); }, access},
         {get, "/heartbeat",
          [this](Request) {
-             return heartbeat_response(context_.config, replica_.status(), readiness().ready);
+             std::vector<std::string> stuck;
+             for (const auto& service : services_)
+                 std::ranges::move(service->stuck(), std::back_inserter(stuck));
+             return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck);
          },
          access, true, true},
     };
@@ -149,9 +170,11 @@ OrderNode::purchase(PurchaseRequest parsed, http::Request request,
 awaitable<http::Response> OrderNode::find_order(http::Request request) {
     auto parsed = parse_find_order(request);
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const auto answer =
-        co_await serving_->orders.find_order(std::get<FindOrderRequest>(parsed), request.deadline);
-    co_return find_order_response(answer);
+    const ReadOrder wanted{shop::OrderNumber{std::get<FindOrderRequest>(parsed).number}};
+    const auto answer = co_await reader_.read(wanted, request.deadline);
+    if (!answer) co_return http::problem_from(answer.error());
+    if (!answer->order) co_return http::problem(404, "There is no order with this number.", "unknown-order");
+    co_return http::json_response(record::to_json(*answer->order));
 }
 
 /// Read at this replica, so that replicas can be compared.
@@ -167,10 +190,16 @@ awaitable<http::Response> OrderNode::list_orders(http::Request request) {
     if (!replica_.status().contents_whole) co_return http::problem_from(base::Errc::not_ready);
     auto orders = co_await serving_->orders.list(shop::OrderNumber{page.after}, limit + 1, request.deadline);
     if (!orders) co_return http::problem_from(orders.error());
-    json::OrderPage found{std::move(*orders)};
-    if (found.orders.size() > limit) {
-        found.orders.pop_back();
-        found.next = found.orders.back().number;
+    json::OrderPage found;
+    const base::TimePoint stop = request.deadline - (request.deadline - context_.scheduler.now()) / 2;
+    for (shop::Order& row : *orders) {
+        if (found.orders.size() == limit || (!found.orders.empty() && context_.scheduler.now() >= stop)) {
+            found.next = found.orders.back().number;
+            break;
+        }
+        auto state = co_await reader_.state(std::move(row), request.deadline);
+        if (!state) co_return http::problem_from(state.error());
+        found.orders.push_back(std::move(*state));
     }
     co_return http::json_response(record::to_json(found))
         .with("Bookstore-Version", std::to_string(version))

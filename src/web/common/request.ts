@@ -29,10 +29,11 @@ export interface Options {
     body?: unknown; ///< a Blob is sent as it is, anything else as JSON
     signal?: AbortSignal | null;
     timeout_ms?: number;
+    read?: (response: Response) => Promise<unknown>; ///< replaces the reading of a successful answer as JSON
 }
 
-/** The JSON of a successful answer. Throws Refusal, or another error when no answer came from the server itself. */
-export async function request<T>(path: string, {method = 'GET', headers = {}, body, signal, timeout_ms = 8000}: Options = {}): Promise<T> {
+/** The JSON of a successful answer, if it has a body. Throws Refusal, or another error when no answer came from the server itself. */
+export async function request<T>(path: string, {method = 'GET', headers = {}, body, signal, timeout_ms = 8000, read}: Options = {}): Promise<T> {
     const ended = new AbortController();
     const end = () => ended.abort();
     const timer = setTimeout(end, timeout_ms);
@@ -45,7 +46,8 @@ export async function request<T>(path: string, {method = 'GET', headers = {}, bo
             body: body === undefined || is_file ? body : JSON.stringify(body),
             signal: ended.signal,
         });
-        if (response.ok) return await response.json() as T;
+        if (response.status === 204 && method === 'DELETE') return undefined as T;
+        if (response.ok) return await (read ? read(response) : response.json()) as T;
         const problem = await problem_in(response);
         throw problem ? new Refusal(problem) : new Error(`A proxy answered with status ${response.status}.`);
     } finally {

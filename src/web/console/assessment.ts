@@ -34,6 +34,7 @@ function of_replica(replica: Replica, all: Replica[]): Problem[] {
         : {text: `${name} is catching up.`, action: 'Wait: it serves again when it has what it missed.'});
     if (replica.shortage) problems.push({text: `${name} refuses writes: ${replica.shortage}.`, action: `Free disk space on ${host_of(replica.address)}.`});
     if (replica.damage) problems.push({text: `${name} found damaged data: ${replica.damage}.`, action: 'It repairs itself from the other replicas. If this happens again, replace its disk.'});
+    for (const stuck of replica.stuck ?? []) problems.push({text: `${name}: ${stuck}.`, action: 'Remove the cause. The shop keeps trying, and continues where it stopped.'});
     if (differs(replica, all)) problems.push({text: `${name} has other data than its group.`, action: 'It is replaced from the others by itself. Keep its log for a report.'});
     return problems;
 }

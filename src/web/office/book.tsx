@@ -77,6 +77,7 @@ function Stock({book}: {book: Book}) {
     return (
         <Card title={t.fields.stock}>
             <p class="figure number">{t.copies(book.stock, count_text(book.stock))}</p>
+            {book.reserved ? <p class="reserved"><span class="pill lead">{t.reserved(count_text(book.reserved))}</span> <span class="soft small">{t.reserved_hint}</span></p> : null}
             <Field name="copies" label={t.how_many} inputMode="numeric" value={draft.copies ?? ''} change={copies => change_draft(book.id, {copies})}
                 problem={report.invalid?.copies} locked={locked} />
             <Field name="reason" label={t.why} hint={t.why_hint} value={draft.reason ?? ''} change={reason => change_draft(book.id, {reason})} locked={locked} />

@@ -1,24 +1,33 @@
 /** The frame of the back office: signing in, the menu, and the page that the address names. */
 import '../common/style.css';
 import './office.css';
+import './orders.css';
 import {render} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import {Heading, Notice} from '../common/parts';
 import {Refusal} from '../common/request';
 import {route} from '../common/route';
 import {name} from '../common/settings';
+import {resume_actions} from './actions';
 import {BookPage, NewBookPage} from './book';
 import {BooksPage, RunningOutPage} from './books';
 import {resume_drafts} from './drafts';
+import {OrderPage} from './order';
+import {OrdersPage} from './orders';
+import {PaymentsPage} from './payments';
 import {ScanPage} from './scanning';
 import {scan_lists} from './scans';
 import {repeating, sign_in, token} from './session';
+import {useShop} from './shop';
+import {TakingsPage} from './takings';
 import {t} from './texts';
 import {UploadPage} from './uploading';
 
-/** `parameter` names the page in the address. The icons are paths in a square of 24. */
+/** `parameter` names the page in the address, and `below` the pages that belong to it. The icons are paths in a square of 24. */
 const menu = [
     {parameter: '', label: t.books, icon: 'M5 19V6a2 2 0 0 1 2-2h12v13H7a2 2 0 0 0 0 4h12M9 8h6'},
+    {parameter: 'orders', below: ['order', 'payments'], label: t.orders.title, icon: 'M6 3h12v18l-3-2-3 2-3-2-3 2zM9 8h6M9 12h6'},
+    {parameter: 'takings', label: t.takings.title, icon: 'M4 4v16h16M9 16v-4M13 16V7M17 16v-6'},
     {parameter: 'delivery', label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
     {parameter: 'count', label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
     {parameter: 'low', label: t.running_out, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'},
@@ -59,10 +68,21 @@ function SignIn() {
     );
 }
 
+/** These pages need the shop's settings. */
+function SalesPage({query}: {query: URLSearchParams}) {
+    const shop = useShop(), order = query.get('order');
+    if (!shop) return null;
+    if (order !== null) return <OrderPage key={order} number={Number(order)} print={query.get('print')} shop={shop} />;
+    if (query.has('payments')) return <PaymentsPage />;
+    if (query.has('takings')) return <TakingsPage from={query.get('from')} to={query.get('to')} />;
+    return <OrdersPage chosen={query.get('orders')!} words={query.get('q') ?? ''} shop={shop} />;
+}
+
 function Page({query}: {query: URLSearchParams}) {
     const kinds = ['delivery', 'count'] as const;
     const kind = kinds.find(parameter => query.has(parameter)), book = query.get('book');
     if (book !== null) return <BookPage key={book} id={Number(book)} />;
+    if (['orders', 'order', 'payments', 'takings'].some(parameter => query.has(parameter))) return <SalesPage query={query} />;
     if (query.has('new')) return <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />;
     if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
@@ -73,7 +93,7 @@ function Page({query}: {query: URLSearchParams}) {
 function Office() {
     const query = route.use(), secret = token.use(), is_repeating = repeating.use() > 0;
     if (secret === null) return <SignIn />;
-    const current = menu.find(({parameter}) => parameter && query.has(parameter)) ?? menu[0];
+    const current = menu.find(({parameter, below = []}) => parameter && [parameter, ...below].some(page => query.has(page))) ?? menu[0];
     return (
         <div class="office">
             <header>
@@ -112,4 +132,5 @@ addEventListener('keydown', event => {
 });
 
 resume_drafts();
+resume_actions();
 render(<Office />, document.getElementById('page')!);

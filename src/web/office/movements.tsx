@@ -4,6 +4,7 @@ import {useAnswer} from '../common/answer';
 import type {Book, JournalEntry} from '../common/api';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
+import {link} from '../common/route';
 import {locale} from '../common/settings';
 import {label_of} from './fields';
 import {count_text} from './numbers';
@@ -36,8 +37,9 @@ async function read_on(item: number, {movements, next}: History, options: Option
 }
 
 function reason_of({type, reason, order, changed = []}: JournalEntry) {
-    if (reason) return reason;
-    if (type === 'order.placed') return t.sold(order!);
+    const of_order = t.order_entries[type];
+    if (order && of_order) return <a href={link({order})}>{of_order(order)}</a>;
+    if (reason && !type.startsWith('reservation.')) return reason;
     if (type === 'book.changed' && changed.length > 0) return t.changed(changed.map(label_of).join(', '));
     return t.entries[type] ?? type;
 }
@@ -59,7 +61,7 @@ export function Movements({book}: {book: Book}) {
                     {movements.slice(-shown).reverse().map(({entry, delta, stock}) => (
                         <tr key={entry.number}>
                             <td>{reason_of(entry)}<p class="soft small">{times.format(new Date(entry.at))}</p></td>
-                            <td>{entry.by ?? (entry.order ? t.customer : '–')}</td>
+                            <td>{entry.by ?? (['order.placed', 'reservation.created'].includes(entry.type) ? t.customer : '–')}</td>
                             <td class={delta > 0 ? 'amount gain' : 'amount'}>{delta === 0 ? '' : `${delta > 0 ? '+' : '−'}${count_text(Math.abs(delta))}`}</td>
                             <td class="amount soft">{count_text(stock)}</td>
                         </tr>

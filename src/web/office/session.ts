@@ -50,9 +50,9 @@ export async function persist<T>(attempt: (failures: number) => Promise<T>): Pro
 }
 
 export interface Change {
-    method: 'POST' | 'PATCH';
+    method: 'POST' | 'PATCH' | 'DELETE';
     path: string;
-    body: object;
+    body?: object;
     version?: number; ///< for If-Match
 }
 
@@ -65,9 +65,9 @@ export type Outcome<T> = {answer: T; problem?: undefined} | {problem: Problem; o
 
 export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, detail: ''};
 
-/** Makes the change once. The shop's answer has the member `expected`; a page of a proxy has not. The caller stores change
- *  and key first, and calls this again with `sent_before` after a reload. */
-export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T, sent_before = false): Promise<Outcome<T>> {
+/** Makes the change once. The shop's answer has the member `expected`, or is empty if that is null; a page of a proxy is
+ *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
+export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
     const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}};
     let is_repetition = sent_before;
     try {
@@ -75,7 +75,7 @@ export async function make<T extends object>({method, path, body, version}: Chan
             if (Date.now() - key.since >= retention_ms) return {problem: forgotten};
             is_repetition ||= failures > 0;
             const answer = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000});
-            if (!(expected in answer)) throw new Error('This answer is not from the shop.');
+            if (expected === null ? answer !== undefined : !(expected in answer)) throw new Error('This answer is not from the shop.');
             return {answer};
         });
     } catch (failure) {

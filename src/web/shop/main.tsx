@@ -1,14 +1,21 @@
 import '../common/style.css';
 import './shop.css';
+import './checkout.css';
 import {render} from 'preact';
-import {useEffect, useState} from 'preact/hooks';
+import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {BookPage, Catalogue, list_link} from './books';
 import {progress, resume} from './checkout';
+import {CheckoutPage} from './checkout_form';
+import {has_checkout, load_choices} from './choices';
+import {LinkedOrderPage} from './order';
+import {check_payment, order_link, ordering, payment_link, resume_checkout} from './ordering';
 import {Notice} from '../common/parts';
+import {Footer} from './parts';
+import {PaymentOutcome, PaymentPage} from './payment';
 import {CartPage, OrderPage, OrdersPage} from './purchases';
 import {go, link, route} from '../common/route';
 import {name} from '../common/settings';
-import {adopt_bare_names, cart, copies, unanswered} from './stored';
+import {adopt_bare_names, cart, copies, payments, unanswered} from './stored';
 import {t} from './texts';
 
 const search_pause_ms = 150;
@@ -30,7 +37,15 @@ function Search({words}: {words: string}) {
     );
 }
 
+const order_address = /^#\/order\/(\d+)(?:\/(.*))?$/;
+const payment_address = /^#\/checkout\/(\d+)(\/back)?$/;
+const shows_checkout = () => route.value.has('checkout') || payment_address.test(location.hash);
+
 function Page({query}: {query: URLSearchParams}) {
+    const order = order_address.exec(location.hash), payment = payment_address.exec(location.hash);
+    if (order) return <LinkedOrderPage key={order[0]} number={Number(order[1])} encoded_key={order[2] ?? ''} />;
+    if (payment) return <PaymentPage key={payment[0]} id={Number(payment[1])} is_back={payment[2] !== undefined} />;
+    if (has_checkout && query.has('checkout')) return <CheckoutPage />;
     const book = query.get('book');
     if (book !== null) return <BookPage key={book} id={book} />;
     if (query.has('cart')) return <CartPage />;
@@ -46,6 +61,27 @@ function Unanswered() {
             <p>{t.unknown} <span class="mono">{key}</span></p>
             <p><button type="button" class="button compact" onClick={() => { unanswered.value = ''; }}>OK</button></p>
         </Notice>
+    );
+}
+
+/** Leads from the checkout to its order. On other pages, it tells how the checkout stands. */
+function CheckoutNews() {
+    const now = ordering.use();
+    const open = payments.use();
+    const query = route.use();
+    useLayoutEffect(() => { if (now.state === 'ordered' && query.has('checkout')) go(order_link(now.order, now.key), {replace: true}); }, [now]);
+    if (shows_checkout() || order_address.test(location.hash)) return null;
+    const seen = () => { ordering.value = {state: 'idle'}; };
+    return (
+        <>
+            {now.state === 'sent' && <Notice kind="info">{now.attempts > 0 ? t.still_buying : t.ordering}</Notice>}
+            {now.state === 'refused' && <Notice kind="warn">{now.is_certain ? t.not_ordered : t.not_accepted} <a href="?checkout">{t.to_checkout}</a></Notice>}
+            {now.state === 'ordered' && <Notice kind="info">{t.thanks}: <a href={order_link(now.order, now.key)} onClick={seen}>{t.order(now.order)}</a></Notice>}
+            {now.state !== 'given_up' && <PaymentOutcome />}
+            {open.map(payment => (
+                <Notice key={payment.key} kind="info">{payment.is_sent ? t.payment_sent : t.payment_open} <a href={payment_link(payment)}>{t.show_payment}</a></Notice>
+            ))}
+        </>
     );
 }
 
@@ -72,12 +108,18 @@ function Shop() {
                 {purchase.state === 'bought' && !query.has('order') && elsewhere && (
                     <Notice kind="info">{t.thanks}: <a href={link({order: purchase.order})}>{t.order(purchase.order)}</a></Notice>
                 )}
+                <CheckoutNews />
                 <Page query={query} />
             </main>
+            <Footer />
         </>
     );
 }
 
 adopt_bare_names();
 resume();
+if (has_checkout) void load_choices();
+resume_checkout();
+// The customer may have paid without coming back.
+if (!shows_checkout()) payments.value.forEach(payment => void check_payment(payment).catch(() => null));
 render(<Shop />, document.getElementById('page')!);

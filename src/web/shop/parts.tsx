@@ -1,5 +1,10 @@
 /** Parts that several pages use. */
+import type {Quote} from '../common/api';
+import {Cover} from '../common/cover';
 import {Notice} from '../common/parts';
+import {locale, price} from '../common/settings';
+import {choices, delivery_name} from './choices';
+import type {Line} from './stored';
 import {t} from './texts';
 
 export function Trouble({shown}: {shown: boolean}) {
@@ -15,4 +20,78 @@ export function Stepper({title, quantity, most, change}: {title: string; quantit
             <button type="button" aria-label={t.another} disabled={quantity >= most} onClick={() => change(quantity + 1)}>+</button>
         </div>
     );
+}
+
+/** The second click of a double click, or a key that is held, must not accept a new total. */
+export function BindingButton({disabled, press, children}: {disabled: boolean; press: () => void; children: string}) {
+    return (
+        <button type="button" class="button main" disabled={disabled}
+            onClick={event => { if (event.detail < 2) press(); }}
+            onKeyDown={event => { if (event.repeat && event.key === 'Enter') event.preventDefault(); }}>
+            {children}
+        </button>
+    );
+}
+
+interface Amounts {
+    lines: (Line & {returned?: number})[];
+    total: number;
+    delivery?: string;
+    shipping?: number;
+    tax?: Quote['tax'];
+    refunded?: number;
+    before?: Line[];    ///< with the prices that the customer has seen
+    is_stale?: boolean; ///< other amounts are on their way
+}
+
+const percent = new Intl.NumberFormat(locale, {style: 'percent', maximumFractionDigits: 3});
+
+/** The lines and sums of a quote, a checkout or an order. */
+export function Bill({lines, total, delivery, shipping = 0, tax = [], refunded = 0, before = [], is_stale = false}: Amounts) {
+    const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
+    return (
+        <div class="bill" aria-busy={is_stale}>
+            <ul>
+                {lines.map(({item, title, cost, quantity, returned = 0}) => {
+                    const former = before.find(line => line.item === item)?.cost ?? cost;
+                    return (
+                        <li key={item}>
+                            <Cover id={item} title={title} />
+                            <div>
+                                <p>{title}</p>
+                                <p class="soft small number">{quantity} × {price(cost)}{returned > 0 && ` · ${t.returned(returned)}`}</p>
+                                {former !== cost && <p class="stock low number">{t.former_price(price(former))}</p>}
+                            </div>
+                            <span class="number">{price(quantity * cost)}</span>
+                        </li>
+                    );
+                })}
+            </ul>
+            <dl aria-live="polite">
+                {delivery && row(t.subtotal, price(total - shipping))}
+                {delivery && row(delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
+                {row(t.total, price(total), 'sum')}
+                {tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(percent.format(Number(rate) / 100)), price(amount), 'soft small'))}
+                {refunded > 0 && row(t.states.refunded, price(-refunded), 'refunded')}
+            </dl>
+        </div>
+    );
+}
+
+export function TestMark() {
+    return choices.use()?.test_mode ? <p class="test-mark small">{t.test_payment}</p> : null;
+}
+
+/** They open in another tab, so that the form stays. */
+export function LegalLinks() {
+    const {terms_url, privacy_url} = choices.use() ?? {};
+    const anchor = (address: string | undefined, label: string) => address && <a href={address} target="_blank" rel="noreferrer">{label}</a>;
+    return <span class="links">{anchor(terms_url, t.terms)} {anchor(privacy_url, t.privacy)}</span>;
+}
+
+export function Footer() {
+    const offered = choices.use();
+    const seller = [...offered?.seller ?? [], ...offered?.tax_number ? [`${t.tax_number} ${offered.tax_number}`] : []];
+    if (seller.length === 0 && !offered?.terms_url && !offered?.privacy_url) return null;
+    return <footer class="soft small"><address>{seller.map(line => <span key={line}>{line}</span>)}</address><LegalLinks /></footer>;
 }

@@ -1,15 +1,17 @@
-/** The cart with its checkout, an order, and all orders of this browser. */
+/** The cart, a plain purchase's order, and all orders of this browser. */
 import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Order} from '../common/api';
 import {buy, progress} from './checkout';
+import {choices, has_checkout} from './choices';
 import {Cover} from '../common/cover';
 import {Heading, Notice} from '../common/parts';
-import {Stepper, Trouble} from './parts';
+import {order_link} from './ordering';
+import {BindingButton, Stepper, Trouble} from './parts';
 import {link} from '../common/route';
 import {request} from '../common/request';
 import {date, price} from '../common/settings';
-import {Line, cart, orders, purchase, set_cost, set_quantity, total} from './stored';
+import {Line, attempt, cart, copies, orders, purchase, set_cost, set_quantity, total} from './stored';
 import {t} from './texts';
 
 function CartLine({line}: {line: Line}) {
@@ -53,7 +55,14 @@ function Outcome() {
     );
 }
 
+function ToCheckout({lines}: {lines: Line[]}) {
+    const most = choices.use()?.copies_max || Infinity;
+    if (copies(lines) > most) return <Notice kind="warn">{t.copies_max(most)}</Notice>;
+    return <><p class="hint soft small">{t.delivery_follows}</p><a class="button main" href="?checkout">{t.to_checkout}</a></>;
+}
+
 export function CartPage() {
+    const is_ordering = attempt.use() !== null;
     const {lines} = cart.use();
     const pending = purchase.use();
     const buying = progress.use().state === 'sent';
@@ -68,15 +77,12 @@ export function CartPage() {
                 ? <p class="empty">{t.empty_cart} <a href={location.pathname}>{t.browse}</a></p>
                 : (
                     <div class="checkout">
-                        <ul class="card lines" inert={buying || pending !== null}>{shown.map(line => <CartLine key={line.item} line={line} />)}</ul>
+                        <ul class="card lines" inert={buying || pending !== null || is_ordering}>{shown.map(line => <CartLine key={line.item} line={line} />)}</ul>
                         <section class="card summary">
-                            <p class="sum"><span>{t.total}</span><span class="number">{price(total(shown))}</span></p>
-                            {/* The second click of a double click, or a key that is held, must not accept a new total. */}
-                            <button type="button" class="button main" disabled={buying}
-                                onClick={event => { if (event.detail < 2) buy(); }}
-                                onKeyDown={event => { if (event.repeat && event.key === 'Enter') event.preventDefault(); }}>
-                                {buying ? t.buying : t.buy(price(total(shown)))}
-                            </button>
+                            <p class="sum"><span>{has_checkout ? t.subtotal : t.total}</span><span class="number">{price(total(shown))}</span></p>
+                            {has_checkout && !pending
+                                ? <ToCheckout lines={lines} />
+                                : <BindingButton disabled={buying} press={buy}>{buying ? t.buying : t.buy(price(total(shown)))}</BindingButton>}
                         </section>
                     </div>
                 )}
@@ -128,7 +134,7 @@ export function OrdersPage() {
                         <ul class="card orders">
                             {all.map(order => (
                                 <li key={order.order}>
-                                    <a href={link({order: order.order})}>
+                                    <a href={order.checkout === undefined ? link({order: order.order}) : order_link(order.order, order.key)}>
                                         <span><strong>{t.order(order.order)}</strong><br /><span class="soft small">{date(order.at)}</span></span>
                                         <span class="titles">{order.titles.join(', ')}</span>
                                         <span class="number">{price(order.total)}</span>

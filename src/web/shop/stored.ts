@@ -1,4 +1,5 @@
-/** What this browser remembers: the cart, a purchase that has no answer yet, and past orders. */
+/** What this browser remembers: the cart, a purchase or a checkout that has no answer yet, open payments, and past orders. */
+import type {Quote} from '../common/api';
 import {random_key} from '../common/request';
 import {prefix, read_storage, storage_name, stored} from '../common/signal';
 
@@ -28,6 +29,26 @@ export interface Bought {
     total: number;
     expected: number; ///< the total that the customer saw before
     titles: string[];
+    checkout?: number;
+}
+
+export const empty_form = {name: '', email: '', delivery: '', country: '', line1: '', line2: '', postal_code: '', city: '', state: '', payment: ''};
+export type Form = typeof empty_form;
+
+/** A checkout that was sent at the time `since`. */
+export interface Attempt {
+    key: string;
+    since: number;
+    form: Form;
+    quote: Quote;
+}
+
+/** A checkout that is open at Stripe. */
+export interface Payment {
+    checkout: number;
+    key: string;
+    lines: Line[];
+    is_sent: boolean; ///< the customer has paid, as far as this page knows, and the lines have left the cart
 }
 
 const orders_max = 200;
@@ -42,12 +63,20 @@ const is_cart = (value: unknown): value is Cart => has(value, {key: 'string'}) &
 const is_purchase = (value: unknown): value is Purchase => has(value, {since: 'number'}) && is_cart(value);
 const is_bought = (value: unknown): value is Bought =>
     has(value, {order: 'number', key: 'string', at: 'string', total: 'number', expected: 'number'}) && Array.isArray(value['titles']);
+const is_form = (value: unknown): value is Form => has(value, Object.fromEntries(Object.keys(empty_form).map(field => [field, 'string'])));
+const is_attempt = (value: unknown): value is Attempt =>
+    has(value, {key: 'string', since: 'number'}) && is_form(value['form']) && has(value['quote'], {total: 'number'}) && Array.isArray(value['quote']['lines']);
+const is_payment = (value: unknown) => has(value, {checkout: 'number'}) && is_cart(value);
 
 export const cart = stored<Cart>('cart', {key: '', lines: []}, is_cart);
 export const purchase = stored<Purchase | null>('purchase', null, is_purchase);
 /** The key of a purchase that had no answer for as long as the shop remembers keys. It stays until the customer has read that. */
 export const unanswered = stored<string>('unanswered', '', value => typeof value === 'string');
 export const orders = stored<Bought[]>('orders', [], value => Array.isArray(value) && value.every(is_bought));
+/** Personal data is in these two only: in the form until the order is made or the tab is closed, in the attempt until its answer. */
+export const form = stored<Form>('form', empty_form, is_form, 'sessionStorage');
+export const attempt = stored<Attempt | null>('attempt', null, is_attempt);
+export const payments = stored<Payment[]>('payments', [], (value): value is Payment[] => Array.isArray(value) && value.every(is_payment));
 
 /** Takes over what earlier releases stored under the bare names, which they did only at the path /. Values of another shape
  *  belong to other programs and stay. */

@@ -1,7 +1,9 @@
 /** Everything that the shop says, in the language of [shop] locale, or else in English. A language must have every text. */
 import {in_language} from '../common/settings';
+import * as checkout from './checkout_texts';
 
 const english = {
+    ...checkout.english,
     search: 'Title, author or ISBN',
     cart: 'Cart',
     orders: 'My orders',
@@ -39,7 +41,7 @@ const english = {
     buy: (price: string) => `Buy for ${price}`,
     buying: 'Buying…',
     still_buying: 'The shop has not answered yet. This page keeps asking. You will buy only once.',
-    short_of: (title: string, stock: number) => stock === 0 ? `“${title}” is sold out.` : `Of “${title}”, only ${stock} are left.`,
+    short_of: (title: string, stock: number) => stock === 0 ? `“${title}” is sold out.` : `Of “${title}”, only ${stock} ${stock === 1 ? 'is' : 'are'} left.`,
     refused: 'Nothing was bought.',
     try_again: 'Please try again.',
     new_total: (now: string, before: string) => `A price has changed. The total is now ${now} instead of ${before}. Do you want to buy at this price?`,
@@ -57,6 +59,7 @@ const english = {
 type Texts = typeof english;
 
 const german: Texts = {
+    ...checkout.german,
     search: 'Titel, Autor oder ISBN',
     cart: 'Warenkorb',
     orders: 'Meine Bestellungen',
@@ -94,7 +97,7 @@ const german: Texts = {
     buy: price => `Für ${price} kaufen`,
     buying: 'Wird gekauft …',
     still_buying: 'Der Shop hat noch nicht geantwortet. Diese Seite fragt weiter nach. Sie kaufen nur einmal.',
-    short_of: (title, stock) => stock === 0 ? `„${title}“ ist ausverkauft.` : `Von „${title}“ sind nur noch ${stock} da.`,
+    short_of: (title, stock) => stock === 0 ? `„${title}“ ist ausverkauft.` : `Von „${title}“ ${stock === 1 ? 'ist' : 'sind'} nur noch ${stock} da.`,
     refused: 'Es wurde nichts gekauft.',
     try_again: 'Bitte versuchen Sie es noch einmal.',
     new_total: (now, before) => `Ein Preis hat sich geändert. Die Summe ist jetzt ${now} statt ${before}. Möchten Sie zu diesem Preis kaufen?`,
@@ -110,6 +113,7 @@ const german: Texts = {
 };
 
 const french: Texts = {
+    ...checkout.french,
     search: 'Titre, auteur ou ISBN',
     cart: 'Panier',
     orders: 'Mes commandes',
@@ -147,7 +151,7 @@ const french: Texts = {
     buy: price => `Acheter pour ${price}`,
     buying: 'Achat en cours…',
     still_buying: 'La boutique n’a pas encore répondu. Cette page continue de demander. Vous n’achetez qu’une fois.',
-    short_of: (title, stock) => stock === 0 ? `« ${title} » est épuisé.` : `Il ne reste que ${stock} exemplaires de « ${title} ».`,
+    short_of: (title, stock) => stock === 0 ? `« ${title} » est épuisé.` : `Il ne reste que ${stock} exemplaire${stock === 1 ? '' : 's'} de « ${title} ».`,
     refused: 'Rien n’a été acheté.',
     try_again: 'Veuillez réessayer.',
     new_total: (now, before) => `Un prix a changé. Le total est maintenant de ${now} au lieu de ${before}. Voulez-vous acheter à ce prix\u00a0?`,

@@ -44,12 +44,41 @@ json::object book_after(const shop::Entry& entry, const shop::Book& entered, con
     return book;
 }
 
+/// A sale or a reservation, unless it continues an earlier reservation.
+bool takes_new_copies(const shop::Entry& entry) {
+    return entry.reservation == entry.number ||
+           (entry.type == shop::entry_type::order_placed && entry.reservation == shop::EntryNumber{});
+}
+
+/// Gives the books the copies that are held after `entry`.
+void hold_copies(const Ledger& ledger, const shop::Entry& entry, BookSet& books) {
+    for (const auto& [item, timeline] : ledger.copies) {
+        const Ledger::Copies* copies = timeline.at(number(entry.number));
+        if (copies == nullptr) continue;
+        for (const auto& [name, count] :
+             {std::pair("reserved", copies->reserved), {"unshipped", copies->unshipped}}) {
+            const json::object& old = *books.at(number(item));
+            if (old.contains(name) ? old.at(name) == count : count == 0) continue;
+            json::object book = old;
+            book[name] = count;
+            if (count == 0) book.erase(name);
+            put_book(books, std::move(book));
+        }
+    }
+}
+
+void check_prices(const shop::Entry& entry, const BookSet& books) {
+    for (const shop::SoldLine& line : entry.lines)
+        require(books.at(number(line.item))->at("cost") == line.cost, entry,
+                "has another price than the book");
+}
+
 void replay_entry(const shop::Entry& entry, BookSet& books) {
     if (entry.book)
         return put_book(books, book_after(entry, *entry.book, find_book(books, number(entry.book->id))));
     for (const auto& [item, delta] : entry.stock) {
         json::object book = *books.at(number(item));
-        if (entry.type == shop::entry_type::order_placed && book.contains("listed"))
+        if (takes_new_copies(entry) && book.contains("listed"))
             throw sim::Failure("an unlisted book was sold: " + record::to_json(entry));
         book["stock"] = book.at("stock").to_number<std::int64_t>() + delta;
         put_book(books, std::move(book));
@@ -68,7 +97,9 @@ bool same_books(const BookSet& predicted, const BookSet& replayed) {
 
 class BookChecker {
 public:
-    BookChecker(const Observations& seen, const cluster::Timings& timings) : seen_(seen) {
+    BookChecker(const Observations& seen, const cluster::Timings& timings, const Ledger* ledger,
+                std::vector<Claim> claims)
+        : seen_(seen), ledger_(ledger), answers_(std::move(claims)) {
         // The journal does not tell the books before its start, although it has entries for sales of that
         // time.
         compared_from_ = seen.journal_started.value();
@@ -85,9 +116,10 @@ public:
         for (const UnknownItemAnswer& answer : seen_.unknown_items)
             add_answer(answer);
         for (const BookRead& read : seen_.book_reads)
-            answers_.push_back({read.call, read.returned,
-                                [&read](const BookSet& books) { return explains(books, read); },
-                                [&read] { return text_of_read(read); }, true});
+            answers_.push_back(
+                {read.call, read.returned,
+                 [&read](const BookSet& books, std::uint64_t) { return explains(books, read); },
+                 [&read] { return text_of_read(read); }, true});
         return check_answers(journal.known);
     }
 
@@ -98,19 +130,14 @@ private:
         verify::Instant earliest = 0; ///< no answer can show it before this time
         BookSet books;
     };
-    /// An answer that must fit the books of one step.
-    struct Answer {
-        verify::Instant call = 0, returned = 0;
-        std::function<bool(const BookSet&)> fits;
-        std::function<std::string()> describe;
-        bool is_read = false;
-    };
 
     void replay(const Decision& decision) {
         Step step = steps_.empty() ? Step{} : steps_.back();
         for (const shop::Entry& entry : decision.entries)
             replay_entry(entry, step.books);
         const shop::Entry& last = decision.entries.back();
+        if (ledger_ != nullptr) hold_copies(*ledger_, last, step.books);
+        if (ledger_ != nullptr && takes_new_copies(last)) check_prices(last, step.books);
         step.number = number(last.number);
         if (decision.change != nullptr) {
             step.earliest = std::max(step.earliest, decision.change->call);
@@ -133,8 +160,8 @@ private:
             (reason != nullptr && *reason != json::value(entry.reason)))
             throw sim::Failure("an entry differs from " + text_of_change(change) + ": " +
                                record::to_json(entry));
-        // A shop with a gap may have made the change twice.
-        if (!change.returned || seen_.may_have_gap() || seen_.may_be_lost(change.last_call)) return;
+        // A shop that forgets keys may have made the change twice.
+        if (!change.returned || seen_.may_forget_keys() || seen_.may_be_lost(change.last_call)) return;
         if (!explains(prediction, change))
             throw sim::Failure("an answer differs from its entry: " + text_of_change(change) + ": " +
                                record::to_json(entry));
@@ -143,7 +170,7 @@ private:
     void add_answer(const SentChange& change) {
         if (!change.returned || made_.contains(&change)) return;
         // It has no entry, so it was refused or had nothing to change.
-        const auto fits = [&change](const BookSet& books) {
+        const auto fits = [&change](const BookSet& books, std::uint64_t) {
             const Prediction prediction = predict(books, change);
             return explains(prediction, change) && same_books(prediction.books, books);
         };
@@ -152,7 +179,7 @@ private:
     }
 
     void add_answer(const UnknownItemAnswer& answer) {
-        const auto fits = [&answer](const BookSet& books) {
+        const auto fits = [&answer](const BookSet& books, std::uint64_t) {
             return std::ranges::any_of(answer.lines, [&](const shop::Line& line) {
                 const json::object* book = find_book(books, number(line.item));
                 return book == nullptr || book->contains("listed");
@@ -164,16 +191,16 @@ private:
 
     /// Gives each answer the earliest step that fits. That leaves the most steps for the later answers.
     std::uint64_t check_answers(const std::vector<KnownEntry>& known) {
-        std::ranges::sort(answers_, {}, &Answer::returned);
+        std::ranges::sort(answers_, {}, &Claim::returned);
         std::vector<KnownEntry> shown{{0, 0}};
         std::uint64_t reads = 0;
-        for (const Answer& answer : answers_) {
+        for (const Claim& answer : answers_) {
             const std::uint64_t least =
                 std::max(known_before(known, answer.call), known_before(shown, answer.call));
             if (least < first_ || answer.call <= compared_from_) continue;
             auto step = std::ranges::lower_bound(steps_, least, {}, &Step::number);
             const auto may_show = [&] { return step != steps_.end() && step->earliest <= answer.returned; };
-            while (may_show() && !answer.fits(step->books))
+            while (may_show() && !answer.fits(step->books, step->number))
                 ++step;
             if (!may_show())
                 throw sim::Failure("a stale or wrong answer: the books from entry " + std::to_string(least) +
@@ -186,18 +213,19 @@ private:
     }
 
     const Observations& seen_;
+    const Ledger* ledger_;
     verify::Instant compared_from_ = 0;
     std::uint64_t first_ = 1; ///< from this entry on, the journal lacks no decision
     std::vector<Step> steps_;
     std::set<const SentChange*> made_;
-    std::vector<Answer> answers_;
+    std::vector<Claim> answers_;
 };
 
 } // namespace
 
 std::uint64_t check_books(const CheckedJournal& journal, const Observations& seen,
-                          const cluster::Timings& timings) {
-    return BookChecker(seen, timings).run(journal);
+                          const cluster::Timings& timings, const Ledger* ledger, std::vector<Claim> claims) {
+    return BookChecker(seen, timings, ledger, std::move(claims)).run(journal);
 }
 
 void complete_history(const CheckedJournal& journal, Observations& seen) {

@@ -48,7 +48,9 @@ bool shows_book(const json::object& shown, const json::object& book, Members mem
     };
     std::size_t count = shown.count("version") + shown.count("description");
     for (const auto& [name, value] : book) {
-        if (name == "description" || (members == Members::original && !is_original(name))) continue;
+        if (name == "description" || name == "unshipped" ||
+            (members == Members::original && !is_original(name)))
+            continue;
         const json::value* other = shown.if_contains(name);
         if (other == nullptr || *other != value) return false;
         ++count;
@@ -185,7 +187,10 @@ Prediction predict_stock(const BookSet& books, const json::object& body) {
         const Ids named = named_by(line, books);
         if (named.size() != 1) return {named.empty() ? 404 : 409, books};
         json::object book = *prediction.books[named.front()];
-        book["stock"] = line.contains("counted") ? number_in(line, "counted")
+        std::int64_t held = 0; // these copies are on the shelf, too
+        for (const char* name : {"reserved", "unshipped"})
+            held += book.contains(name) ? number_in(book, name) : 0;
+        book["stock"] = line.contains("counted") ? number_in(line, "counted") - held
                                                  : number_in(book, "stock") + number_in(line, "delta");
         put_book(prediction.books, std::move(book));
         if (std::ranges::count(prediction.items, named.front()) == 0)

@@ -12,7 +12,7 @@
 namespace bookstore::shopsim {
 
 /// The books by id, as JSON without `version`; null where there is none. A `description` of null is not
-/// known, and matches any.
+/// known, and matches any. `unshipped`, the copies in open orders, is not shown.
 using BookSet = std::vector<std::shared_ptr<const boost::json::object>>;
 
 const boost::json::object* find_book(const BookSet& books, std::uint64_t id);

@@ -68,6 +68,18 @@ bool ReplicaChecker::has_journal() {
     });
 }
 
+std::uint64_t ReplicaChecker::last_entry() {
+    std::int64_t last = 0;
+    for (const Replica& replica : replicas_) {
+        if (!replica.disk->files().contains("order")) continue;
+        const auto& rows = replica.disk->files().at("order").state.written.rows;
+        auto row = rows.upper_bound({shop::OrderState::journal_table, INT64_MAX});
+        if (row != rows.begin() && (--row)->first.first == shop::OrderState::journal_table)
+            last = std::max(last, std::get<std::int64_t>(row->first.second));
+    }
+    return static_cast<std::uint64_t>(last);
+}
+
 bool ReplicaChecker::was_restored() {
     return load<shop::CatalogState>(files_of("catalog"))->journal().restored != shop::EntryNumber{};
 }
@@ -102,7 +114,7 @@ std::pair<verify::OrderBook, CheckedJournal> ReplicaChecker::check(const Observa
     const auto catalog = load<shop::CatalogState>(files_of("catalog"));
     auto orders = read_orders();
     auto journal = check_journal(*catalog, files_of("order").state, seen);
-    if (!seen.may_have_gap()) compare_groups(*catalog, orders);
+    if (!seen.may_have_gap() && !seen.has_checkout) compare_groups(*catalog, orders);
     return {std::move(orders), std::move(journal)};
 }
 
@@ -140,6 +152,18 @@ void ReplicaChecker::compare_groups(const shop::CatalogState& catalog, const ver
     }
 }
 
+void ReplicaChecker::compare_copies(const Ledger& ledger) {
+    const auto catalog = load<shop::CatalogState>(files_of("catalog"));
+    for (const shop::StoredBook* book : catalog->all(shop::ItemId{0}, catalog->size())) {
+        const auto found = ledger.copies.find(book->id);
+        const Ledger::Copies copies = found == ledger.copies.end() ? Ledger::Copies{} : found->second.last();
+        if (book->reserved != copies.reserved || book->sold != copies.sold)
+            fail_("item " + std::to_string(number(book->id)) + " has " + std::to_string(book->reserved) +
+                  " reserved and " + std::to_string(book->sold) + " sold copies, but the journal has " +
+                  std::to_string(copies.reserved) + " and " + std::to_string(copies.sold));
+    }
+}
+
 verify::OrderBook ReplicaChecker::read_orders() {
     verify::OrderBook book;
     const auto limit = std::numeric_limits<std::size_t>::max();
@@ -174,13 +198,15 @@ using OrdersByKey = std::map<std::string, const verify::BookedOrder*>;
 std::optional<std::string> check_totals(const Observations& seen, const OrdersByKey& orders) {
     for (const auto& [key, order] : orders) {
         const auto known = seen.keys.find(key);
+        const auto has_key = [&wanted = key](const Exchange& sent) { return sent.key == wanted; };
+        if (known == seen.keys.end() && std::ranges::any_of(seen.exchanges, has_key)) continue;
         if (known == seen.keys.end()) return "no client has used the key of an order, " + key;
         std::int64_t total = 0;
         for (const verify::BuyLine& line : order->lines)
             total += line.quantity * line.cost;
         if (total != known->second.expected_total.value_or(total))
             return "the order with the key " + key + " has another total than the expected one";
-        if (known->second.refused && !seen.may_forget())
+        if (known->second.refused && !seen.may_forget() && !seen.short_keys)
             return "the key " + key + " has an order, although its purchase was refused";
     }
     return std::nullopt;
@@ -201,7 +227,7 @@ std::optional<std::string> check_orders_kept(const Observations& seen, const ver
         const auto* buy = std::get_if<verify::Buy>(&operation.what);
         if (buy != nullptr && buy->outcome == verify::Buy::Outcome::bought &&
             !seen.may_be_lost(operation.call) && !exists(buy->key, buy->order))
-            return "order " + std::to_string(buy->order) + " was answered after the recovery, and is lost";
+            return "order " + std::to_string(buy->order) + " was answered, and is lost";
     }
     return std::nullopt;
 }
@@ -211,10 +237,11 @@ std::optional<std::string> check_orders_kept(const Observations& seen, const ver
 std::optional<std::string> check_history(const Observations& seen, const verify::OrderBook& orders) {
     OrdersByKey by_key;
     for (const auto& order : orders)
-        if (!by_key.try_emplace(order.key, &order).second && !seen.may_have_gap())
+        if (!by_key.try_emplace(order.key, &order).second && !seen.may_forget_keys())
             return "the key " + order.key + " has two orders";
     if (auto problem = check_totals(seen, by_key)) return problem;
-    if (seen.may_forget()) return check_orders_kept(seen, orders);
+    // The history lacks the copies of checkouts.
+    if (seen.may_forget() || seen.has_checkout) return check_orders_kept(seen, orders);
     auto history = seen.history;
     for (auto& operation : history) {
         auto* buy = std::get_if<verify::Buy>(&operation.what);

@@ -42,6 +42,12 @@ public:
     bool was_restored();
     /// All replicas have stored the same version, the journal has started, and nothing is unconfirmed.
     bool converged();
+    /// The highest number in the journal of any order replica.
+    std::uint64_t last_entry();
+    /// The journal of the first order replica.
+    Entries entries() { return read_entries(files_of("order").state); }
+    /// The catalog must count the same reserved and sold copies as the journal.
+    void compare_copies(const Ledger& ledger);
     /// Compares all replicas, both groups and the journal once they have converged.
     std::pair<verify::OrderBook, CheckedJournal> check(const Observations& seen);
 

@@ -92,6 +92,7 @@ awaitable<void> Client::random_operation() {
     const auto frontend = random_frontend();
     if (random.below(100) < context_.scenario.corrections_percent) return random_correction();
     const auto percent = random.below(110);
+    if (percent < 30 && context_.scenario.payments) return update_book(); // checkouts need the copies
     if (percent < 38) return buy();
     if (percent < 68) return look_up(frontend, random_item());
     if (percent < 75) return search_topic(frontend);
@@ -180,7 +181,7 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     const bool answered = buy.outcome != verify::Buy::Outcome::unknown;
     const bool accepted =
         buy.outcome == verify::Buy::Outcome::bought || buy.outcome == verify::Buy::Outcome::out_of_stock;
-    if (must_be_refused && accepted && !context_.seen.may_forget())
+    if (must_be_refused && accepted && !context_.seen.may_forget() && !context_.seen.short_keys)
         context_.fail("the key " + key + " was accepted for another purchase");
     record(call, answered, std::move(buy));
     co_return answered;
@@ -254,7 +255,7 @@ void Client::record_order(const http::Response& response, verify::Buy& buy, cons
     ++seen.purchases;
     seen.order_numbers.insert(buy.order);
     auto& key = seen.keys[buy.key];
-    if (key.bought && *key.bought != lines && !seen.may_forget())
+    if (key.bought && *key.bought != lines && !seen.may_forget() && !seen.short_keys)
         context_.fail("the key " + buy.key + " bought two different things");
     key.bought = lines;
     if (bought.empty()) return;
@@ -473,7 +474,10 @@ awaitable<std::uint64_t> Client::read_journal(HostId frontend, JournalRead wante
 
 // ---- Requests ----
 
-awaitable<Client::Result> Client::request(HostId frontend, http::Request request) {
+awaitable<Caller::Result> Caller::request(HostId frontend, http::Request request, bool as_staff) {
+    const auto& staff = context_.scenario.config.credentials.administrators;
+    if (as_staff && !staff.empty())
+        request.headers.emplace_back("Authorization", "Bearer " + staff.front().token);
     const std::string what = context_.trace ? describe(request) : std::string();
     const std::string who = "client " + std::to_string(number_) + " ";
     if (context_.trace) context_.trace(who + "-> frontend " + std::to_string(frontend) + ": " + what);
@@ -484,17 +488,17 @@ awaitable<Client::Result> Client::request(HostId frontend, http::Request request
     co_return response;
 }
 
-awaitable<void> Client::pause(sim::DurationRange duration) {
+awaitable<void> Caller::pause(sim::DurationRange duration) {
     Loop& loop = *context_.self->loop;
     const auto end = loop.now() + sim::random_duration(context_.random, duration);
     co_await net::sleep_until(loop, end);
 }
 
-std::int64_t Client::random_number(std::int64_t min, std::int64_t max) {
+std::int64_t Caller::random_number(std::int64_t min, std::int64_t max) {
     return min + static_cast<std::int64_t>(context_.random.below(static_cast<std::uint64_t>(max - min) + 1));
 }
 
-Client::Lines Client::random_lines() {
+Caller::Lines Caller::random_lines() {
     auto& random = context_.random;
     std::set<std::uint64_t> items{random_item()};
     while (one_in(random, 4))
@@ -505,12 +509,12 @@ Client::Lines Client::random_lines() {
     return lines;
 }
 
-HostId Client::random_frontend() {
+HostId Caller::random_frontend() {
     return context_.frontends[static_cast<std::size_t>(context_.random.below(context_.frontends.size()))];
 }
 
 /// Mostly one of three popular books; sometimes one that does not exist yet.
-std::uint64_t Client::random_item() {
+std::uint64_t Caller::random_item() {
     auto& random = context_.random;
     return one_in(random, 3) ? 1 + random.below(first_novel + 2) : 1 + random.below(3);
 }

@@ -40,9 +40,33 @@ struct ClientContext {
     std::function<void(const std::string&)> fail;  ///< a promise was broken
 };
 
-class Client {
+/// The means that all kinds of clients share.
+class Caller {
+protected:
+    using Lines = std::vector<shop::Line>;
+    using Result = base::result<http::Response>;
+    static constexpr sim::DurationRange retry_pause{base::milliseconds(1), base::milliseconds(200)};
+
+    Caller(ClientContext& context, std::uint64_t number) : context_(context), number_(number) {}
+
+    /// `as_staff`: with the administrator's token, if the shop has one.
+    boost::asio::awaitable<Result> request(HostId frontend, http::Request request, bool as_staff = true);
+    boost::asio::awaitable<void> pause(sim::DurationRange duration);
+
+    std::int64_t random_number(std::int64_t min, std::int64_t max);
+    Lines random_lines();
+    HostId random_frontend();
+    std::uint64_t random_item();
+    verify::Instant now() const { return context_.schedule.now().time_since_epoch().count(); }
+
+    ClientContext& context_;
+    std::uint64_t number_;
+    std::uint64_t keys_ = 0; ///< used by this client
+};
+
+class Client : private Caller {
 public:
-    Client(ClientContext& context, std::uint64_t number) : context_(context), number_(number) {}
+    Client(ClientContext& context, std::uint64_t number) : Caller(context, number) {}
 
     /// Performs operations until `stopped`.
     boost::asio::awaitable<void> run(const bool& stopped);
@@ -50,9 +74,6 @@ public:
     boost::asio::awaitable<void> read_everything(HostId frontend);
 
 private:
-    using Lines = std::vector<shop::Line>;
-    using Result = base::result<http::Response>;
-    static constexpr sim::DurationRange retry_pause{base::milliseconds(1), base::milliseconds(200)};
     struct ShownBook {
         verify::Read read;
         std::uint64_t version = 0; ///< change number
@@ -103,22 +124,11 @@ private:
     boost::asio::awaitable<std::vector<ShownBook>> send_change(SentChange& change);
     std::string new_change_key();
 
-    boost::asio::awaitable<Result> request(HostId frontend, http::Request request);
-    boost::asio::awaitable<void> pause(sim::DurationRange duration);
-
     const char* random_of(const auto& pool) { return pool.at(context_.random.below(pool.size())); }
-    std::int64_t random_number(std::int64_t min, std::int64_t max);
-    Lines random_lines();
-    HostId random_frontend();
-    std::uint64_t random_item();
     std::uint64_t random_order();
     std::optional<std::int64_t> random_total(const Lines& lines);
     void record(verify::Instant call, bool answered, decltype(verify::Operation::what) what);
-    verify::Instant now() const { return context_.schedule.now().time_since_epoch().count(); }
 
-    ClientContext& context_;
-    std::uint64_t number_;
-    std::uint64_t keys_ = 0;   ///< used by this client
     std::uint64_t cursor_ = 0; ///< in the journal
 };
 

@@ -59,6 +59,9 @@ void Simulation::inject(Fault fault) {
         return set_clock(random_host());
     case Fault::disk_loss:
         return lose_disk(random_host());
+    case Fault::stripe_down:
+        trace("Stripe is down");
+        return stripe_->go_down(sim::random_duration(random_, {milliseconds(300), milliseconds(3'000)}));
     }
 }
 

@@ -129,6 +129,7 @@ Process::Process(SimulationContext& context, const cluster::Config& config, cons
       config_(config),
       random_(context.random.next()),
       transport_(context.network, context.host_ids, self_),
+      outside_(context.stripe, self_),
       nodes_(roles::make_nodes(
           make_context(),
           [this, &disk](const std::string& group, std::span<const base::Table> tables) {
@@ -137,7 +138,7 @@ Process::Process(SimulationContext& context, const cluster::Config& config, cons
           [this](net::Endpoint to, base::TimePoint deadline) {
               return request_heartbeat(std::move(to), deadline);
           })),
-      router_(routes(), {}) {
+      router_(routes(), config.credentials) {
     self_->host = host;
     self_->router = &router_;
     self_->cached_responder = nodes_.back()->cached_responder();
@@ -146,9 +147,14 @@ Process::Process(SimulationContext& context, const cluster::Config& config, cons
 roles::NodeContext Process::make_context() {
     self_->loop = &loop;
     self_->transport = &transport_;
-    return {config_, loop.executor(), loop, random_, metrics_, transport_, [this](const std::string& reason) {
-                context_.fail(config_.name() + " ended itself: " + reason);
-            }};
+    return {config_,
+            loop.executor(),
+            loop,
+            random_,
+            metrics_,
+            transport_,
+            [this](const std::string& reason) { context_.fail(config_.name() + " ended itself: " + reason); },
+            &outside_};
 }
 
 std::vector<http::Route> Process::routes() {

@@ -16,7 +16,7 @@
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/roles/node.hpp>
 
-#include "sim/shop/network.hpp"
+#include "sim/shop/stripe.hpp"
 #include "support/memory_log.hpp"
 #include "support/memory_snapshots.hpp"
 #include "support/memory_state.hpp"
@@ -92,6 +92,7 @@ struct SimulationContext {
     std::function<void(const net::Endpoint& from, const cluster::Heartbeat&)> on_heartbeat;
     /// Ends the simulation with an error.
     std::function<void(const std::string& reason)> fail;
+    SimStripe* stripe = nullptr; ///< null in a shop without payments
 };
 
 /// All of bookstored except its sockets and signal handlers.
@@ -126,6 +127,7 @@ private:
     base::Metrics metrics_;
     std::shared_ptr<NetworkPeer> self_ = std::make_shared<NetworkPeer>();
     SimTransport transport_;
+    SimOutside outside_;
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last one belongs to the process's role
     http::Router router_;
     bool stopping_ = false;

@@ -72,10 +72,11 @@ private:
     }
 
     void load_entries() {
+        entries_ = read_entries(disk_);
         for (const base::Row& row : rows(OrderState::journal_table)) {
             const shop::StoredEntry stored = OrderState::entry_of(row);
             last_ = stored.cursor();
-            const Entry& entry = entries_[number(last_.number)] = stored.entry;
+            const Entry& entry = entries_.at(number(last_.number));
             if (entry.type == entry_type::order_placed && !by_order_.try_emplace(entry.order, &entry).second)
                 reject_entry(entry, "places an order again");
         }
@@ -168,7 +169,9 @@ private:
             Copies taken;
             for (const shop::SoldLine& line : order.lines)
                 taken[line.item] = -line.quantity;
-            if (started && deltas_of(entry) != taken) reject_entry(entry, "has other copies than its order");
+            // The ledger checks the copies of a reservation.
+            if (started && entry.reservation == shop::EntryNumber{} && deltas_of(entry) != taken)
+                reject_entry(entry, "has other copies than its order");
         }
         if (!unmatched.empty()) reject_entry(*unmatched.begin()->second, "has no order");
     }
@@ -181,8 +184,8 @@ private:
         std::set<const SentChange*> made;
         std::vector<Decision> decisions;
         for (const Entry& entry : entries_ | std::views::values) {
-            if (entry.type == entry_type::order_placed || entry.type == entry_type::stock_opened ||
-                entry.type == entry_type::shop_restored) {
+            if (entry.type != entry_type::book_added && entry.type != entry_type::book_changed &&
+                entry.type != entry_type::stock_changed) {
                 decisions.push_back({{entry}});
                 continue;
             }
@@ -194,7 +197,7 @@ private:
                 decisions.back().entries.push_back(entry);
                 continue;
             }
-            if (!made.insert(change).second && !seen_.may_have_gap())
+            if (!made.insert(change).second && !seen_.may_forget_keys())
                 reject_entry(entry, "makes a change again");
             decisions.push_back({{entry}, change});
         }
@@ -253,12 +256,33 @@ private:
     const shop::CatalogState& catalog_;
     test::StateDisk& disk_;
     const Observations& seen_;
-    std::map<std::uint64_t, Entry> entries_; ///< by number
+    Entries entries_;
     std::map<shop::OrderNumber, const Entry*> by_order_;
     shop::Cursor last_;
 };
 
 } // namespace
+
+Entries read_entries(test::StateDisk& orders) {
+    test::MemoryState state(orders);
+    constexpr auto all = std::numeric_limits<std::size_t>::max();
+    std::map<shop::OrderNumber, shop::Order> placed;
+    for (const base::Row& row : state.read({OrderState::orders_table, 0, all})) {
+        shop::Order order = OrderState::order_of(row);
+        placed.emplace(order.number, std::move(order));
+    }
+    Entries entries;
+    for (const base::Row& row : state.read({OrderState::journal_table, 0, all})) {
+        Entry entry = OrderState::entry_of(row).entry;
+        if (const auto order = placed.find(entry.order);
+            order != placed.end() && entry.type == entry_type::order_placed) {
+            entry.key = order->second.key;
+            entry.lines = order->second.lines;
+        }
+        entries.emplace(number(entry.number), std::move(entry));
+    }
+    return entries;
+}
 
 std::uint64_t known_before(const std::vector<KnownEntry>& known, verify::Instant time) {
     const auto later = std::ranges::lower_bound(known, time, {}, &KnownEntry::since);

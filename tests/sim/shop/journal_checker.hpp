@@ -6,7 +6,8 @@
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
-#include "sim/shop/observations.hpp"
+#include "sim/shop/catalog_model.hpp"
+#include "sim/shop/ledger.hpp"
 #include "support/memory_state.hpp"
 
 namespace bookstore::shopsim {
@@ -28,6 +29,17 @@ struct CheckedJournal {
     std::vector<KnownEntry> known; ///< both members rise
 };
 
+/// An answer that must fit the shop after one entry.
+struct Claim {
+    verify::Instant call = 0, returned = 0;
+    std::function<bool(const BookSet& books, std::uint64_t entry)> fits;
+    std::function<std::string()> describe;
+    bool is_read = false; ///< of books
+};
+
+/// The journal of an order replica.
+Entries read_entries(test::StateDisk& orders);
+
 /// The highest entry that was known before `time`; 0: none.
 std::uint64_t known_before(const std::vector<KnownEntry>& known, verify::Instant time);
 
@@ -37,9 +49,11 @@ CheckedJournal check_journal(const shop::CatalogState& catalog, test::StateDisk&
 
 /// Replays the journal. Each change must have made exactly its entries. Each answer must show the books as
 /// they were at one entry between its request and its arrival, and no earlier than any answer before it.
-/// Returns the number of reads that it compared. Throws sim::Failure. In book_checker.cpp.
+/// A shop with a checkout has a `ledger`, and further answers in `claims`. Returns the number of reads that
+/// it compared. Throws sim::Failure. In book_checker.cpp.
 std::uint64_t check_books(const CheckedJournal& journal, const Observations& seen,
-                          const cluster::Timings& timings);
+                          const cluster::Timings& timings, const Ledger* ledger = nullptr,
+                          std::vector<Claim> claims = {});
 
 /// Adds the effects of changes without SentChange::in_history to the history. In book_checker.cpp.
 void complete_history(const CheckedJournal& journal, Observations& seen);

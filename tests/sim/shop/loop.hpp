@@ -30,14 +30,17 @@ public:
 
     base::WallTime wall(base::TimePoint now) const {
         constexpr std::int64_t start_ms = 1'769'860'800'000; // 2026-01-31T12:00:00Z
-        const auto since = std::chrono::duration_cast<base::milliseconds>(now.time_since_epoch() + error_);
+        const auto since =
+            std::chrono::duration_cast<base::milliseconds>(now.time_since_epoch() + error_ + leaps_);
         return base::WallTime{start_ms + since.count()};
     }
     void set_wall_error(base::Duration error) { error_ = error; }
+    /// Time passes for the wall clock only.
+    void leap(base::Duration time) { leaps_ += time; }
 
 private:
     sim::Clock monotonic_;
-    base::Duration error_{};
+    base::Duration error_{}, leaps_{};
 };
 
 /// The event loop of one process. While it is paused, events and timers wait. Destroying it destroys all

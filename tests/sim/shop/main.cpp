@@ -20,11 +20,12 @@ struct Arguments {
     std::uint64_t first = 1;
     std::uint64_t virtual_seconds = 4;
     bool trace = false;
+    bool payments = false;
     std::string_view mutant{};
 };
 
 constexpr auto usage =
-    "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] [--trace]"
+    "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] [--payments] [--trace]"
 #ifdef BOOKSTORE_MUTANTS
     " [--mutant NAME | --list-mutants]"
 #endif
@@ -34,8 +35,8 @@ std::optional<Arguments> parse(int argc, char** argv) {
     Arguments arguments;
     for (int i = 1; i < argc; ++i) {
         const std::string_view option = argv[i];
-        if (option == "--trace") {
-            arguments.trace = true;
+        if (option == "--trace" || option == "--payments") {
+            (option == "--trace" ? arguments.trace : arguments.payments) = true;
             continue;
         }
 #ifdef BOOKSTORE_MUTANTS
@@ -71,14 +72,16 @@ int run(const Arguments& arguments) {
     for (std::uint64_t i = 0; i < arguments.seeds; ++i) {
         const auto seed = arguments.first + i;
         sim::current_seed = seed;
-        shopsim::Options setup{.seed = seed, .fault_time = std::chrono::seconds(arguments.virtual_seconds)};
+        shopsim::Options setup{.seed = seed,
+                               .fault_time = std::chrono::seconds(arguments.virtual_seconds),
+                               .payments = arguments.payments};
         if (arguments.trace) setup.trace = [](const std::string& line) { std::cout << line << '\n'; };
         try {
             total += shopsim::Simulation(setup).run();
         } catch (const std::exception& broken) {
             std::cout << "seed " << seed << ": " << broken.what() << "\nreplay: shop_simulator --seed "
-                      << seed << " --virtual-seconds " << arguments.virtual_seconds << " --trace"
-                      << std::endl;
+                      << seed << " --virtual-seconds " << arguments.virtual_seconds
+                      << (arguments.payments ? " --payments" : "") << " --trace" << std::endl;
             return 1;
         }
     }
@@ -89,7 +92,11 @@ int run(const Arguments& arguments) {
               << " corrections, stock changes and imports, " << total.journal_reads
               << " reads of the journal, " << total.unknown << " unknown outcomes, " << total.upgraded
               << " shops upgraded midway (" << total.upgraded_among_faults << " before the faults ended), "
-              << total.recovered << " recovered (" << total.gaps << " across a gap), no promise broken\n";
+              << total.recovered << " recovered (" << total.gaps << " across a gap), " << total.with_payments
+              << " with payments (" << total.checkouts << " checkouts, " << total.reservations
+              << " reservations, " << total.paid_orders << " orders paid at Stripe, " << total.late_orders
+              << " of them after their release, " << total.stray_payments << " payments without an order, "
+              << total.refunds << " refunds), no promise broken\n";
     return 0;
 }
 

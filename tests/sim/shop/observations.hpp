@@ -59,6 +59,40 @@ struct UnknownItemAnswer {
     std::vector<shop::Line> lines;
 };
 
+/// A request that concerns a checkout, with its attempts.
+struct Exchange {
+    enum class Kind : std::uint8_t {
+        quote,
+        checkout,
+        read_checkout,
+        give_up,
+        force_release,
+        reserve,
+        release,
+        buy,
+        read_order,
+        pay,
+        ship,
+        cancel,
+        take_back,
+        list_payments,
+        refund_payment,
+        settle_payment,
+    };
+
+    bool changes_order() const { return kind >= Kind::pay && kind <= Kind::take_back; }
+
+    Kind kind = Kind::quote;
+    std::uint64_t id = 0; ///< of the checkout or the order in its path
+    std::string key = {}; ///< its own, or that of its subject; the id of a stray payment
+    bool by_staff = false;
+    boost::json::object body = {};
+    verify::Instant call = 0, last_call = 0;      ///< of the first attempt with its key, and of the last
+    std::optional<verify::Instant> returned = {}; ///< none: the outcome is unknown
+    int status = 0;
+    boost::json::object answer = {};
+};
+
 struct Observations {
     /// Purchases attempted with one idempotency key.
     struct Key {
@@ -77,6 +111,11 @@ struct Observations {
     bool may_be_lost(verify::Instant call) const {
         return may_forget() && call <= std::max(catalog_recovered, orders_recovered).value_or(0);
     }
+
+    /// A repeated request may be executed again.
+    bool may_forget_keys() const { return may_have_gap() || short_keys; }
+    /// Personal data is in the order group only, and is erased by the wall clock.
+    bool may_lose_customers() const { return orders_recovered || clocks_jump || day_passed; }
 
     verify::History history;
     std::map<std::string, Key> keys;
@@ -99,6 +138,16 @@ struct Observations {
     std::uint64_t reads = 0;
     std::uint64_t corrections = 0; ///< successful corrections, stock changes and imports
     std::uint64_t unknown = 0;     ///< operations with an unknown outcome
+
+    // Shops with a checkout.
+    bool has_checkout = false;
+    std::vector<Exchange> exchanges;
+    std::set<std::uint64_t> payable; ///< checkouts whose payment page a customer has got
+    bool short_keys = false;         ///< see Payments
+    bool day_passed = false;         ///< see Payments
+    bool clocks_jump = false;
+    base::WallTime calm_since{}; ///< all processes are ready after the faults
+    bool has_quota = false;      ///< for open checkouts and unpaid orders
 };
 
 } // namespace bookstore::shopsim

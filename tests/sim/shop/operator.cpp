@@ -69,8 +69,9 @@ void Simulation::upgrade_next_host() {
 }
 
 void Simulation::note_upgrades() {
-    seen_.catalog_upgraded = std::ranges::none_of(
-        former_hosts_, [](const Host* host) { return host->config().role == Role::catalog; });
+    seen_.catalog_upgraded = std::ranges::none_of(former_hosts_, [this](const Host* host) {
+        return host->config().role == Role::catalog && scenario_.upgrade->from_level < shop::details_level;
+    });
 }
 
 // ---- Recovery ----

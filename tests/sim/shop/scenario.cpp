@@ -102,9 +102,46 @@ void set_recovery(Scenario& s, base::Random& random) {
     s.every(Fault::partition) = s.every(Fault::blackout) = {};
 }
 
+void set_checkout(cluster::Config& config, base::Random& random) {
+    config.credentials.administrators = {{"staff", "token of the staff"}};
+    config.stripe.secret_key = "sk_test_simulated";
+    config.stripe.webhook_secret = "whsec_simulated";
+    config.stripe.api_url = "http://stripe.invalid";
+    cluster::CheckoutSettings& checkout = config.checkout;
+    checkout.payments = {"later", "stripe"};
+    checkout.deliveries = {{"pickup", 0}, {"post", Payments::postage, {"DE"}}};
+    checkout.taxes = {{"books", 7'000}};
+    checkout.url = "http://shop.invalid";
+    checkout.hold = base::seconds(pick(random, {1, 1, 2}));
+    checkout.unpaid_time = base::seconds(pick(random, {1, 2}));
+    checkout.open_per_client_max = checkout.unpaid_per_client_max = one_in(random, 6) ? 2 : 0;
+}
+
+void set_payments(Scenario& s, base::Random& random) {
+    set_checkout(s.config, random);
+    Payments& payments = s.payments.emplace();
+    payments.customers = pick(random, {4u, 7u});
+    payments.staff = pick(random, {2u, 3u});
+    payments.trouble = pick<std::uint64_t>(random, {0, 20, 8, 3});
+    payments.event_loss = pick<std::uint64_t>(random, {0, 0, 3, 1});
+    payments.requests_per_second = pick(random, {25, 25, 5});
+    payments.day_passes = one_in(random, 3);
+    payments.short_keys = s.recovered.empty() && one_in(random, 3);
+    s.every(Fault::stripe_down) = one_in(random, 3) ? milliseconds(2'500) : milliseconds(0);
+    if (payments.short_keys) s.config.sale_retention = base::seconds(1);
+    if (!payments.short_keys) s.config.sale_retention = base::seconds(86'400);
+    s.short_retention = false; // nobody can tell what became of the payments in a gap of the journal
+    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7});
+    if (s.upgrade) s.upgrade->stalls = false;
+    // The other clients change prices and stock, and read the books.
+    s.clients = 3;
+    s.readers = std::min(s.readers, 1u);
+    s.think_time = {milliseconds(10), milliseconds(200)};
+}
+
 } // namespace
 
-Scenario Scenario::draw(base::Random& random) {
+Scenario Scenario::draw(base::Random& random, bool with_payments) {
     Scenario s;
     s.catalogs = pick(random, {1u, 2u, 3u, 3u, 3u});
     s.orders = pick(random, {1u, 2u, 3u, 3u});
@@ -146,17 +183,18 @@ Scenario Scenario::draw(base::Random& random) {
     s.think_time = pick<sim::DurationRange>(
         random, {{milliseconds(0), milliseconds(5)}, {milliseconds(1), milliseconds(80)}});
     s.client_timeout = pick(random, {milliseconds(300), milliseconds(900), milliseconds(1'700)});
-    if (one_in(random, 5))
+    if (one_in(random, with_payments ? 12 : 5))
         set_late_leases(s);
-    else if (one_in(random, 6))
+    else if (one_in(random, with_payments ? 12 : 6))
         set_repeated_registrations(s);
-    else if (one_in(random, 2)) // a third of all shops
+    else if (one_in(random, with_payments ? 10 : 2)) // a third of the shops without payments
         s.upgrade = draw_upgrade(random);
-    else if (!one_in(random, 3))
+    else if (with_payments ? one_in(random, 3) : !one_in(random, 3))
         set_recovery(s, random);
     s.attempts_max = pick(random, {1u, 3u, 6u});
     s.readers = pick(random, {0u, 1u, 1u, 2u});
     s.corrections_percent = pick(random, {3u, 8u, 16u});
+    if (with_payments) set_payments(s, random);
     return s;
 }
 
@@ -164,6 +202,7 @@ void Scenario::end_faults() {
     message_delay = disk_delay = {microseconds(200), milliseconds(2)};
     loss = 0;
     every_ = {};
+    if (payments) payments->trouble = 0;
 }
 
 } // namespace bookstore::shopsim

@@ -29,14 +29,27 @@ enum class Fault : std::size_t {
     misread,    ///< the next stored order is read with a wrong bit
     clock_jump,
     disk_loss, ///< at most one in each group, and only in groups of several replicas
+    stripe_down,
 };
-inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::disk_loss) + 1;
+inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::stripe_down) + 1;
 
 /// Hosts begin at an earlier feature level, and are upgraded one by one.
 struct Upgrade {
     std::uint64_t from_level = 0;
     std::set<cluster::Role> roles; ///< the hosts of other roles are upgraded already
     bool stalls = false;           ///< the last host waits until the faults have ended
+};
+
+/// The shop has a checkout with Stripe.
+struct Payments {
+    static constexpr std::int64_t postage = 390;
+
+    unsigned customers = 3, staff = 1; ///< further clients
+    std::uint64_t trouble = 0; ///< one request, answer or event in so many is lost, late or repeated; 0: none
+    std::uint64_t event_loss = 0;          ///< one event in so many never comes; 0: none
+    std::int64_t requests_per_second = 25; ///< Stripe's limit
+    bool short_keys = false;               ///< the catalog forgets keys and closed checkouts after a second
+    bool day_passes = false;               ///< in a blackout, so that Stripe forgets its keys
 };
 
 struct Scenario {
@@ -62,12 +75,13 @@ struct Scenario {
     unsigned attempts_max = 4;        ///< per purchase or change
 
     std::optional<Upgrade> upgrade;
+    std::optional<Payments> payments;
     std::set<cluster::Role> recovered; ///< groups that are recovered from one replica
     /// The catalog forgets keys and entries after a second, so a recovered order group may find a gap.
     bool short_retention = false;
 
     /// Half of the scenarios omit a given kind of fault, so that all combinations occur.
-    static Scenario draw(base::Random& random);
+    static Scenario draw(base::Random& random, bool with_payments);
     /// Ends all faults and makes network and disks fast.
     void end_faults();
 

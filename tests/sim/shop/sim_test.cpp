@@ -23,11 +23,29 @@ TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
     CHECK(total.journal_reads > 5 * seeds);
 }
 
+TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    Stats total;
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        INFO("replay: tests/sim/simulate shop --seed " << seed << " --payments --trace");
+        REQUIRE_NOTHROW(total += Simulation({.seed = seed, .payments = true}).run());
+    }
+    CHECK(total.reservations > 0);
+    CHECK(total.paid_orders > total.late_orders);
+    CHECK(total.late_orders > 0);
+    CHECK(total.stray_payments > 0);
+    CHECK(total.refunds > total.stray_payments);
+}
+
 TEST_CASE("a seed always gives the same simulation", "[sim]") {
     base::log::start("shop", base::log::Level::off);
+    const bool payments = GENERATE(false, true);
     std::string traces[2];
     for (auto& lines : traces)
-        Simulation({.seed = 7, .trace = [&lines](const std::string& line) { lines += line + '\n'; }}).run();
+        Simulation({.seed = 7,
+                    .payments = payments,
+                    .trace = [&lines](const std::string& line) { lines += line + '\n'; }})
+            .run();
     CHECK(traces[0].size() > 10'000);
     CHECK(traces[0] == traces[1]);
 }

@@ -23,7 +23,9 @@ Stats& Stats::operator+=(const Stats& other) {
     for (const auto count :
          {&Stats::events, &Stats::purchases, &Stats::reads, &Stats::operations, &Stats::unknown,
           &Stats::journal_reads, &Stats::corrections, &Stats::compared_reads, &Stats::upgraded,
-          &Stats::upgraded_among_faults, &Stats::recovered, &Stats::gaps})
+          &Stats::upgraded_among_faults, &Stats::recovered, &Stats::gaps, &Stats::with_payments,
+          &Stats::checkouts, &Stats::reservations, &Stats::paid_orders, &Stats::refunds, &Stats::late_orders,
+          &Stats::stray_payments})
         this->*count += other.*count;
     return *this;
 }
@@ -31,7 +33,7 @@ Stats& Stats::operator+=(const Stats& other) {
 Simulation::Simulation(const Options& options)
     : options_(options),
       random_(options.seed),
-      scenario_(Scenario::draw(random_)),
+      scenario_(Scenario::draw(random_, options.payments || options.seed % 5 == 0)),
       network_(schedule_, random_, scenario_),
       context_{
           schedule_,
@@ -42,6 +44,7 @@ Simulation::Simulation(const Options& options)
           [this](const net::Endpoint& from, const cluster::Heartbeat& report) { on_heartbeat(from, report); },
           [this](const std::string& reason) { fail(reason); }},
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
+    if (scenario_.payments) add_stripe();
     add_hosts();
     choose_former_hosts();
     note_upgrades();
@@ -103,26 +106,28 @@ Stats Simulation::run() {
     end_faults();
     read_everything();
     const auto [orders, journal] = replica_checker_.check(seen_);
-    const std::uint64_t compared_reads = check_books(journal, seen_, scenario_.config.timings);
+    Stats stats;
+    const std::uint64_t compared_reads =
+        stripe_ ? check_payments(journal, stats) : check_books(journal, seen_, scenario_.config.timings);
     complete_history(journal, seen_);
     const auto violations = check_history(seen_, orders);
     if (violations) fail(*violations);
     if (failure_) throw_failure();
     for (const auto& host : hosts_)
         events_ += host->steps();
-    return {.virtual_time = schedule_.now() - begin,
-            .events = events_,
-            .purchases = seen_.purchases,
-            .reads = seen_.reads,
-            .operations = seen_.history.size(),
-            .unknown = seen_.unknown,
-            .journal_reads = seen_.journal_reads.size(),
-            .corrections = seen_.corrections,
-            .compared_reads = compared_reads,
-            .upgraded = scenario_.upgrade.has_value(),
-            .upgraded_among_faults = upgraded_among_faults,
-            .recovered = seen_.catalog_recovered || seen_.orders_recovered,
-            .gaps = scenario_.short_retention && replica_checker_.was_restored()};
+    return stats += {.virtual_time = schedule_.now() - begin,
+                     .events = events_,
+                     .purchases = seen_.purchases,
+                     .reads = seen_.reads,
+                     .operations = seen_.history.size(),
+                     .unknown = seen_.unknown,
+                     .journal_reads = seen_.journal_reads.size(),
+                     .corrections = seen_.corrections,
+                     .compared_reads = compared_reads,
+                     .upgraded = scenario_.upgrade.has_value(),
+                     .upgraded_among_faults = upgraded_among_faults,
+                     .recovered = seen_.catalog_recovered || seen_.orders_recovered,
+                     .gaps = scenario_.short_retention && replica_checker_.was_restored()};
 }
 
 void Simulation::open_shop() {
@@ -138,7 +143,8 @@ void Simulation::open_shop() {
     for (const auto& host : hosts_)
         host->start();
     run_until([this] { return all_ready(); }, recovery_timeout, "the shop to open");
-    if (!scenario_.recovered.empty()) // only the journal brings back the orders that a survivor lacks
+    // Only the journal brings back the orders that a survivor lacks, and explains the copies of checkouts.
+    if (!scenario_.recovered.empty() || stripe_)
         run_until([this] { return replica_checker_.has_journal(); }, recovery_timeout,
                   "the journal to start");
     scenario_.message_delay = message_delay;
@@ -148,6 +154,7 @@ void Simulation::open_shop() {
 void Simulation::run_with_faults() {
     for (const auto& client : clients_)
         spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
+    if (stripe_) start_checkout_clients();
     watch_for_journal();
     schedule_faults();
     schedule_upgrades();
@@ -187,10 +194,11 @@ void Simulation::end_faults() {
     }
     run_until([this] { return all_ready(); }, recovery_timeout, "all processes to be ready");
     finish_upgrade();
+    seen_.calm_since = clients_clock_.wall(schedule_.now());
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout,
               "the last responses to the clients");
-    wait_until_converged();
+    stripe_ ? settle_payments() : wait_until_converged();
 }
 
 void Simulation::finish_upgrade() {
@@ -210,6 +218,7 @@ void Simulation::wait_until_converged() {
 void Simulation::read_everything() {
     for (const HostId frontend : client_context_->frontends)
         spawn_client([this, frontend] { return clients_.front()->read_everything(frontend); });
+    if (stripe_) spawn_client([this] { return read_all_checkouts(); });
     const auto unknown = seen_.unknown;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout, "the final reads");
     if (seen_.unknown > unknown) fail("a read failed although there are no faults");
@@ -218,9 +227,13 @@ void Simulation::read_everything() {
 
 void Simulation::spawn_client(std::function<boost::asio::awaitable<void>()> task) {
     ++clients_running_;
-    clients_loop_->deliver([this, task = std::move(task)] {
-        boost::asio::co_spawn(clients_loop_->executor(), task, [this](std::exception_ptr exception) {
-            --clients_running_;
+    spawn_task(std::move(task), [this] { --clients_running_; });
+}
+
+void Simulation::spawn_task(std::function<boost::asio::awaitable<void>()> task, std::function<void()> done) {
+    clients_loop_->deliver([this, task = std::move(task), done = std::move(done)] {
+        boost::asio::co_spawn(clients_loop_->executor(), task, [this, done](std::exception_ptr exception) {
+            if (done) done();
             if (!exception) return;
             try {
                 std::rethrow_exception(exception);

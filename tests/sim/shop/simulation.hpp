@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "sim/shop/checker.hpp"
-#include "sim/shop/client.hpp"
+#include "sim/shop/checkout_clients.hpp"
 #include "sim/shop/host.hpp"
 #include "sim/shop/scenario.hpp"
 
@@ -21,6 +21,7 @@ namespace bookstore::shopsim {
 struct Options {
     std::uint64_t seed = 1;
     base::Duration fault_time = base::seconds(4); ///< how long faults happen, in virtual time
+    bool payments = false; ///< the shop has a checkout; otherwise only every fifth seed has one
     /// Called for every fault, request and response, with the virtual time; may be empty.
     std::function<void(const std::string& line)> trace{};
 };
@@ -37,6 +38,11 @@ struct Stats {
     std::uint64_t upgraded_among_faults = 0; ///< it had a journal and a correction before the faults ended
     std::uint64_t recovered = 0;
     std::uint64_t gaps = 0; ///< the catalog had forgotten entries that a recovered order group lacked
+    std::uint64_t with_payments = 0;
+    // In shops with payments.
+    std::uint64_t checkouts = 0, reservations = 0, paid_orders = 0, refunds = 0;
+    std::uint64_t late_orders = 0;    ///< paid after their release
+    std::uint64_t stray_payments = 0; ///< they became no order
 
     Stats& operator+=(const Stats& other);
 };
@@ -99,6 +105,20 @@ private:
     void schedule_recovery(Role role);
     void recover(Role role, Host& survivor);
 
+    // Shops with a checkout: payments.cpp.
+    void add_stripe();
+    void start_checkout_clients();
+    boost::asio::awaitable<void> post_event(http::Request event, std::function<void(int)> done);
+    void pass_a_day();
+    void settle_payments();
+    void wait_until_settled();
+    std::optional<std::string> unsettled();
+    boost::asio::awaitable<void> read_all_checkouts();
+    /// Includes check_books(), and returns its result.
+    std::uint64_t check_payments(const CheckedJournal& journal, Stats& stats);
+
+    /// Runs `task` in the clients' loop, and then `done`, if any.
+    void spawn_task(std::function<boost::asio::awaitable<void>()> task, std::function<void()> done = {});
     void spawn_client(std::function<boost::asio::awaitable<void>()> task);
     /// Advances time until `condition` holds. Fails after `timeout`; `awaited` describes the condition.
     void run_until(const std::function<bool()>& condition, base::Duration timeout,
@@ -131,11 +151,13 @@ private:
     bool faults_ended_ = false;
     std::size_t clients_running_ = 0;
     HostClock clients_clock_{{}, 0};
+    std::unique_ptr<SimStripe> stripe_; ///< null without payments
     std::vector<std::unique_ptr<Host>> hosts_;
     std::vector<Host*> former_hosts_; ///< not upgraded yet; the last one is next
     std::unique_ptr<Loop> clients_loop_;
     std::unique_ptr<ClientContext> client_context_;
     std::vector<std::unique_ptr<Client>> clients_;
+    std::vector<std::unique_ptr<CheckoutClient>> checkout_clients_; ///< the first one is of the staff
     std::uint64_t events_ = 0;
 };
 

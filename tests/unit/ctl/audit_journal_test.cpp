@@ -50,7 +50,7 @@ struct Walk {
         };
         for (const shop::Order& order : orders) {
             read_for(order.number);
-            audit.add_order(order);
+            audit.add_order(shop::OrderView::of(order));
         }
         read_for(std::nullopt);
     }
@@ -119,7 +119,7 @@ TEST_CASE("an order.placed entry agrees with its order", "[ctl][audit]") {
     CHECK(found_in({five_opened(), sale_entry(2, 1), sale_entry(3, 1)}, orders_of({1}), 3) ==
           Found{"lasting: entry 3 places order 1 after order 1"});
     Orders dearer = orders_of({1});
-    dearer[0].total = 120;
+    dearer[0].total = dearer[0].lines[0].cost = 120;
     CHECK(found_in({five_opened(), sale_entry(2, 1, std::nullopt)}, dearer, 5) ==
           Found{"lasting: entry 2 places order 1 with the total 100, but the order has 120"});
 }

@@ -56,6 +56,17 @@ std::vector<std::string> findings(const Facts& facts) {
 
 using Texts = std::vector<std::string>;
 
+TEST_CASE("stuck work is named once, although every frontend reports it", "[ctl][doctor]") {
+    Facts facts = shop();
+    facts.processes.back().status = boost::json::parse(
+        R"({"replicas": [{"role": "order", "id": 0, "address": "shop-1:12", "leader": true,)"
+        R"( "stuck": ["mail is stuck"]}]})");
+    facts.processes.push_back(facts.processes.back());
+    CHECK(findings(facts) ==
+          Texts{"error stuck work: order-0 (shop-1:12): mail is stuck -> remove the cause; "
+                "the shop keeps trying. See Stuck work in operations.md"});
+}
+
 TEST_CASE("a healthy shop has no findings, and a summary of each check", "[ctl][doctor]") {
     Texts summaries;
     for (const Check& check : examine(shop())) {
@@ -68,7 +79,8 @@ TEST_CASE("a healthy shop has no findings, and a summary of each check", "[ctl][
                              "open files: enough for all connections; the busiest process has 7",
                              "certificates: TLS is off",
                              "votes: both groups have a leader and all their voters",
-                             "backup: the last backup was made on 2027-01-14", "proxies: none seen"});
+                             "backup: the last backup was made on 2027-01-14", "proxies: none seen",
+                             "stuck work: nothing is stuck"});
 }
 
 TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "[ctl][doctor]") {

@@ -26,7 +26,12 @@ public:
     using Handler = std::function<http::Response(const http::Request& request)>;
 
     /// `decimals`: of its currency. Requests for them are not recorded.
-    explicit FakeShop(Handler handler, int decimals = 2) : handler_(std::move(handler)), decimals_(decimals) {
+    explicit FakeShop(Handler handler, int decimals = 2)
+        : FakeShop(std::move(handler),
+                   R"({"name":"","currency":"","locale":"","decimals":)" + std::to_string(decimals) + "}") {}
+    /// `settings`: the answer to GET /v1/shop.
+    FakeShop(Handler handler, std::string settings)
+        : handler_(std::move(handler)), settings_(std::move(settings)) {
         where_ = server_.listen({"127.0.0.1", 0});
         thread_ = std::thread([this] { loop_.run(); });
     }
@@ -53,10 +58,7 @@ private:
 
     std::vector<http::Route> routes() {
         const auto handler = [this](http::Request request) { return answer(std::move(request)); };
-        const auto shop = [this](const http::Request&) {
-            return http::json_response(R"({"name":"","currency":"","locale":"","decimals":)" +
-                                       std::to_string(decimals_) + "}");
-        };
+        const auto shop = [this](const http::Request&) { return http::json_response(settings_); };
         return {{http::Verb::get, "/v1/shop", shop},
                 {http::Verb::get, "/v1/books?topic&q&limit&after&sort&in_stock&listed&isbn", handler},
                 {.verb = http::Verb::post,
@@ -69,6 +71,13 @@ private:
                 {http::Verb::patch, "/v1/books/{id}", handler},
                 {http::Verb::post, "/v1/orders", handler},
                 {http::Verb::get, "/v1/orders/{id}", handler},
+                {http::Verb::get, "/v1/orders?status&payment&email&flagged&sort&after&limit", handler},
+                {http::Verb::post, "/v1/orders/{id}/{change}", handler},
+                {http::Verb::patch, "/v1/orders/{id}/customer", handler},
+                {http::Verb::delete_, "/v1/orders/{id}/customer", handler},
+                {http::Verb::get, "/v1/reports/sales?from&to&by&format", handler},
+                {http::Verb::get, "/v1/payments?after", handler},
+                {http::Verb::post, "/v1/payments/{id}/{decision}", handler},
                 {http::Verb::get, "/v1/journal?after&limit&item&order&wait", handler},
                 {http::Verb::get, "/lookup", handler},
                 {http::Verb::get, "/v1/status", handler},
@@ -78,7 +87,7 @@ private:
     }
 
     Handler handler_;
-    int decimals_;
+    std::string settings_;
     mutable std::mutex mutex_;
     std::vector<http::Request> requests_;
     boost::asio::io_context loop_{1};

@@ -102,5 +102,24 @@ TEST_CASE("the journal shows reasons, and that a book was unlisted", "[ctl][jour
                    Catch::EndsWith(", unlisted\n"));
 }
 
+TEST_CASE("the journal shows checkouts, shipments, returns and payments", "[ctl][journal]") {
+    const std::string entries =
+        entry_json(1, R"("type":"reservation.created","total":900,"stock":[{"item":2,"delta":-1}],)"
+                      R"("expires_at":"2026-01-31T12:30:00.000Z","checkout":{"payment_method":"stripe",)"
+                      R"("delivery":"post","shipping":0,"tax":[],"currency":"EUR"})") +
+        "," + entry_json(2, R"("type":"order.shipped","order":9,"stock":[],"tracking":"1Z\u001b")") + "," +
+        entry_json(3, R"("type":"order.returned","order":9,"stock":[],"refund":450,"payment_id":"pi_1",)"
+                      R"("returned":[{"item":2,"quantity":1}])") +
+        "," + entry_json(4, R"("type":"payment.unmatched","stock":[],"total":500,"currency":"jpy")");
+    const FakeShop shop(in_turn({beyond_journal(4), entry_page(entries, 4)}));
+    const std::string out = at(shop.address(), {"journal"}).out;
+    for (const char* line :
+         {"reservation.created  total 9.00, item 2 -1, payment stripe, post, until 2026-01-31 12:30:00 UTC\n",
+          "order.shipped  order 9, tracking \"1Z?\"\n",
+          "order.returned  order 9, 1 of item 2 returned, refund 4.50, pi_1\n",
+          "payment.unmatched  total 500 JPY\n"})
+        CHECK_THAT(out, Catch::Contains(line));
+}
+
 } // namespace
 } // namespace bookstore::ctl

@@ -91,10 +91,11 @@ TEST_CASE("secrets are sent only to addresses that the user has named", "[ctl][o
 TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({}) == "no command is given; see bookstorectl --help");
     CHECK(complaint({"sell"}) ==
-          "'sell': not a command; allowed are search, lookup, buy, order, import, export, set, price, "
+          "'sell': not a command; allowed are search, lookup, buy, order, orders, paid, ship, cancel, "
+          "return, slip, receipt, customer, erase, sales, payments, import, export, set, price, "
           "unlist, restock, count, journal, init, "
           "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
-          "torture, check-history, help");
+          "torture, check-history, stripe-stand-in, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");
     CHECK(complaint({"lookup", "1", "2"}) == "'2': one argument too many; usage: bookstorectl lookup ITEM");
     CHECK(complaint({"lookup", "1", "--limit=5"}) ==

@@ -27,7 +27,9 @@ namespace bookstore::roles {
 class ShopCluster {
 public:
     ShopCluster(unsigned catalogs, unsigned orders, base::Duration retention = std::chrono::hours(24),
-                std::uint64_t feature_level = shop::feature_level) {
+                std::uint64_t feature_level = shop::feature_level, cluster::Config settings = {},
+                outside::Network* outside = nullptr)
+        : layout_(std::move(settings)), outside_(outside) {
         add(cluster::Role::catalog, catalogs);
         add(cluster::Role::order, orders);
         add(cluster::Role::frontend, 1);
@@ -48,6 +50,9 @@ public:
     test::StateDisk& stored_catalog(unsigned id) {
         return process(cluster::Role::catalog, id).disks.at("catalog").state;
     }
+    base::Metrics& metrics(cluster::Role role, unsigned id) { return process(role, id).metrics; }
+    /// For the next start of that process.
+    cluster::Config& config(cluster::Role role, unsigned id) { return process(role, id).config; }
     std::size_t nodes_of_frontend() { return process(cluster::Role::frontend, 0).nodes.size(); }
 
     bool run_until_ready(base::Duration at_most = base::seconds(10)) {
@@ -166,8 +171,8 @@ private:
     }
     void start_nodes(Process& started) {
         started.transport = std::make_unique<test::VirtualTransport>(network, started.config.self());
-        const NodeContext context{started.config, scheduler.executor(), scheduler,
-                                  started.random, started.metrics,      *started.transport};
+        const NodeContext context{started.config,  scheduler.executor(), scheduler, started.random,
+                                  started.metrics, *started.transport,   {},        outside_};
         const OpenDisk open = [this, &started](const std::string& group,
                                                std::span<const base::Table> tables) {
             Disks& disks = started.disks[group];
@@ -199,6 +204,7 @@ private:
     }
 
     cluster::Config layout_;
+    outside::Network* outside_;
     const net::Endpoint client_at_{"client", 1};
 
 public:

@@ -258,7 +258,7 @@ TEST_CASE("invalid rows are refused", "[shop][rows]") {
     CHECK(state.digest() == 0);
 
     CHECK_THROWS_WITH(state.load(books, {7, "T", "ds", 1, 1, 1, 1, 1}),
-                      "table books, row 7: received is not stock + sold");
+                      "table books, row 7: received is not stock + sold + reserved");
     state.load(books, {7, "T", "ds", 1, 1, 1, 2, 9});
     refused(books, {7, "T", "ds", 1, 1, 1, 2, 9}); // twice
     refused(shop_table, {"changes", 8});           // before the last there is

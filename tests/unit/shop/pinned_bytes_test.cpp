@@ -9,8 +9,8 @@
 namespace bookstore::shop {
 namespace {
 
-static_assert(std::variant_size_v<CatalogCommand> == 21 && std::variant_size_v<CatalogOutcome> == 19 &&
-                  std::variant_size_v<OrderCommand> == 2 && std::variant_size_v<OrderOutcome> == 2,
+static_assert(std::variant_size_v<CatalogCommand> == 26 && std::variant_size_v<CatalogOutcome> == 25 &&
+                  std::variant_size_v<OrderCommand> == 6 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
 constexpr base::WallTime pinned_time{1'800'000'000'123};
@@ -82,21 +82,12 @@ TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogCommand& command, std::string_view hex) {
         test::check_pinned(command, decode_catalog_command, hex);
     };
-    const Entry entry{{2500,
-                       "alice",
-                       {{ItemId{300}, -2}},
-                       pinned_book(),
-                       {"cost"},
-                       EntryNumber{9},
-                       "key",
-                       77,
-                       pinned_lines(),
-                       "",
-                       false},
-                      EntryNumber{12},
-                      pinned_time,
-                      "type",
-                      OrderNumber{200}};
+    Entry entry{EntryDetails(), EntryNumber{12}, pinned_time, "type", OrderNumber{200}};
+    std::tie(entry.total, entry.by, entry.book, entry.kept) =
+        std::tuple(2500, "alice", pinned_book(), EntryNumber{9});
+    std::tie(entry.key, entry.request, entry.lines) = std::tuple("key", 77u, pinned_lines());
+    entry.stock = {{ItemId{300}, -2}};
+    entry.changed = {"cost"};
     const Cursor cursor{EntryNumber{11}, 0x0102030405060708};
     pin(StartJournal{pinned_time}, "0ef6c1e285e368");
     pin(OpenStock{pinned_time}, "0ff6c1e285e368");
@@ -151,6 +142,110 @@ TEST_CASE("the details of books keep their bytes", "[shop][pinned]") {
     CHECK(
         StoredBook::of(stored).details ==
         R"({"authors":["a","b"],"variant":"v","publisher":"p","published":"y","cover":"c","tax_class":"x"})");
+}
+
+TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
+    const auto pin = [](const CatalogCommand& command, std::string_view hex) {
+        test::check_pinned(command, decode_catalog_command, hex);
+    };
+    const auto pin_outcome = [](const CatalogOutcome& outcome, std::string_view hex) {
+        test::check_pinned(outcome, decode_catalog_outcome, hex);
+    };
+    const auto pin_order = [](const OrderCommand& command, std::string_view hex) {
+        test::check_pinned(command, decode_order_command, hex);
+    };
+    const Author author{"a", base::WallTime{1}};
+    const std::vector<SoldLine> lines{{ItemId{2}, "T", 3, 4}};
+    const CheckoutTerms terms{"m", "d", 5, {{"7", 6, 8}}, "c", "u", 9};
+    const OrderView order{OrderNumber{2},
+                          "k",
+                          base::WallTime{3},
+                          {{lines[0], 1}},
+                          4,
+                          "s",
+                          "p",
+                          "m",
+                          "d",
+                          5,
+                          terms.tax,
+                          base::WallTime{6},
+                          "i",
+                          7,
+                          {{"r", 8, true}},
+                          "t",
+                          "x",
+                          9,
+                          10};
+    pin(Reserve{"k",
+                {{ItemId{2}, 3}},
+                4,
+                5,
+                NewCheckout{"m", "d", {6, {{"t", 7}}}, "c", "u", 8, 9, {10, 11, 12}},
+                author},
+        "16016b01020608010a01016d01640c0101740e0163017508120a1618016102");
+    pin(
+        ChangeReservation{
+            ChangeReservation::Action::force_release, EntryNumber{2}, {ItemId{3}}, "s", "u", author},
+        "170502010301730175016102");
+    pin(
+        ConfirmPayment{
+            EntryNumber{2}, {ItemId{3}}, "s", "p", 4, "c", EntryNumber{5}, true, base::WallTime{6}},
+        "180201030173017008016305010c");
+    pin(ChangeStrayPayment{ChangeStrayPayment::Action::refund_failed, "p", EntryNumber{3}, author},
+        "1902017003016102");
+    pin(ChangeOrder{ChangeOrder::Action::note_dispute,
+                    OrderNumber{2},
+                    "t",
+                    {std::vector<Line>{{ItemId{3}, 4}}, false, 5},
+                    Refund{"r", 6},
+                    order,
+                    EntryNumber{7},
+                    {"k", pinned_time, std::vector<std::uint64_t>{8}, author}},
+        "1a0602017401010308000a0101720c0002016b0601020154060801020801730170016d0164010a010101370c10010c01"
+        "69010e010172100101740178090a07010108016bf6c1e285e368070203016102");
+    pin_outcome(Quoted{{lines, 5, terms.tax, 9}}, "140102015406080a0101370c1012");
+    pin_outcome(Reserved{{EntryNumber{1}, "k", base::WallTime{2}, base::WallTime{3}, lines, 4, terms, "o",
+                          "s", "u", OrderNumber{5}, EntryNumber{6}, base::WallTime{7}, 8, 9}},
+                "1501016b04060102015406080801016d01640a0101370c100163017509016f0173017505060e0809");
+    pin_outcome(PaymentNoted{{EntryNumber{1}, base::WallTime{2}, "p", 3, "c", "s", "r", EntryNumber{4},
+                              EntryNumber{5}}},
+                "1601040170060163017301720405");
+    pin_outcome(OrderChanged{EntryNumber{3}}, "1703");
+    pin_outcome(Outdated{}, "18");
+    pin_outcome(Refused{Refused::Reason::address_limit}, "190b");
+    const Customer customer{"n", "e", Address{"1", "2", "c", "p", "s", "DE"}};
+    pin_order(AdvanceFollower{"f", EntryNumber{2}}, "03016602");
+    pin_order(StoreCustomer{2, customer, base::WallTime{3}, 4, true},
+              "040200000000000000016e01650101310132016301700173024445060801");
+    pin_order(ChangeCustomers{2, {{3, 4, customer}}, base::WallTime{5}},
+              "05020103040000000000000001016e0165010131013201630170017302444500000a");
+    pin_order(ForgetCustomers{base::WallTime{2}, base::WallTime{3}}, "060406");
+    test::check_pinned(OrderOutcome{CustomerStored{2}}, decode_order_outcome, "0302");
+
+    Entry entry;
+    entry.reservation = EntryNumber{1};
+    entry.checkout = terms;
+    entry.expires_at = base::WallTime{2};
+    std::tie(entry.session, entry.payment_url, entry.payment_id, entry.currency) =
+        std::tuple("s", "u", "p", "c");
+    std::tie(entry.refund, entry.refund_id, entry.tracking, entry.dispute) = std::tuple(3, "r", "t", "d");
+    entry.returned = {{ItemId{4}, 5}};
+    CHECK(test::hex_of(record::encode(entry)) ==
+          "00000000000000000000000000000f010100101001016d01640a0101370c100163017509001102010400120201730013"
+          "0201750014020170001502016300160106001702017200180301040a0019020174001a020164");
+    // Replicas of different releases store and hash these texts.
+    CHECK(record::to_json(static_cast<const EntryDetails&>(entry), record::Hidden::written) ==
+          R"({"stock":[],"reservation":1,"checkout":{"payment_method":"m","delivery":"d","shipping":5,)"
+          R"("tax":[{"rate":"7","amount":6,"gross":8}],"currency":"c","url":"u","customer":9},)"
+          R"("expires_at":"1970-01-01T00:00:00.002Z","session":"s","payment_url":"u","payment_id":"p",)"
+          R"("currency":"c","refund":3,"refund_id":"r","returned":[{"item":4,"quantity":5}],)"
+          R"("tracking":"t","dispute":"d"})");
+    CHECK(record::to_json(order, record::Hidden::written) ==
+          R"({"order":2,"key":"k","at":"1970-01-01T00:00:00.003Z","lines":[{"item":2,"title":"T",)"
+          R"("quantity":3,"cost":4,"returned":1}],"total":4,"status":"s","payment":"p",)"
+          R"("payment_method":"m","delivery":"d","shipping":5,"tax":[{"rate":"7","amount":6,"gross":8}],)"
+          R"("pay_by":"1970-01-01T00:00:00.006Z","payment_id":"i","refunded":7,"refunds":[{"id":"r",)"
+          R"("amount":8,"failed":true}],"tracking":"t","dispute":"x","version":9,"customer_id":10})");
 }
 
 } // namespace

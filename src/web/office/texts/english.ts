@@ -103,13 +103,21 @@ export const english = {
     who: 'Who',
     change: 'Change',
     customer: 'Customer',
-    sold: (order: number) => `Sold, order ${order}`,
+    order_entries: {
+        'order.placed': order => `Sold, order ${order}`,
+        'order.cancelled': order => `Cancelled, order ${order}`,
+        'order.returned': order => `Returned, order ${order}`,
+    } as Record<string, (order: number) => string>,
+    reserved: (count: string) => `${count} more reserved`,
+    reserved_hint: 'Customers are buying them right now. Copies that are not bought come back into stock.',
     changed: (fields: string) => `Changed: ${fields}`,
     entries: {
         'book.added': 'Added to the shop',
         'book.changed': 'Changed',
         'stock.changed': 'Stock changed',
         'stock.opened': 'Opening stock',
+        'reservation.created': 'Reserved for a customer',
+        'reservation.released': 'Reservation ended without a purchase',
         'shop.restored': 'Shop restored from a backup',
     } as Record<string, string>,
 

@@ -101,13 +101,21 @@ export const french: typeof english = {
     who: 'Qui',
     change: 'Variation',
     customer: 'Client',
-    sold: order => `Vendu, commande ${order}`,
+    order_entries: {
+        'order.placed': order => `Vendu, commande ${order}`,
+        'order.cancelled': order => `Annulation, commande ${order}`,
+        'order.returned': order => `Retour, commande ${order}`,
+    },
+    reserved: count => `${count} de plus en réservation`,
+    reserved_hint: 'Des clients sont en train de les acheter. Les exemplaires non achetés reviennent en stock.',
     changed: fields => `Modifié : ${fields}`,
     entries: {
         'book.added': 'Ajouté à la boutique',
         'book.changed': 'Modifié',
         'stock.changed': 'Stock modifié',
         'stock.opened': 'Stock initial',
+        'reservation.created': 'Réservé pour un client',
+        'reservation.released': 'Réservation terminée sans achat',
         'shop.restored': 'Boutique restaurée depuis une sauvegarde',
     },
 

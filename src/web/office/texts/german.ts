@@ -101,13 +101,21 @@ export const german: typeof english = {
     who: 'Wer',
     change: 'Änderung',
     customer: 'Kunde',
-    sold: order => `Verkauft, Bestellung ${order}`,
+    order_entries: {
+        'order.placed': order => `Verkauft, Bestellung ${order}`,
+        'order.cancelled': order => `Storniert, Bestellung ${order}`,
+        'order.returned': order => `Zurückgenommen, Bestellung ${order}`,
+    },
+    reserved: count => `Dazu ${count} reserviert`,
+    reserved_hint: 'Kunden kaufen sie gerade. Was nicht gekauft wird, kommt in den Bestand zurück.',
     changed: fields => `Geändert: ${fields}`,
     entries: {
         'book.added': 'Angelegt',
         'book.changed': 'Geändert',
         'stock.changed': 'Bestand geändert',
         'stock.opened': 'Anfangsbestand',
+        'reservation.created': 'Für einen Kunden reserviert',
+        'reservation.released': 'Reservierung ohne Kauf beendet',
         'shop.restored': 'Shop aus einer Sicherung wiederhergestellt',
     },
 

@@ -1,0 +1,60 @@
+#pragma once
+
+/// \file
+/// The way to servers outside the cluster: Stripe, the mail server and the receivers of webhooks. It is
+/// libcurl in production; simulations and tests replace it.
+
+#include <memory>
+#include <string>
+
+#include <boost/asio/awaitable.hpp>
+
+#include <bookstore/base/scheduler.hpp>
+#include <bookstore/cluster/checkout_settings.hpp>
+#include <bookstore/http/message.hpp>
+
+namespace bookstore::outside {
+
+struct HttpCall {
+    http::Verb verb = http::Verb::post; ///< get or post
+    std::string url;
+    http::Headers headers = {};
+    std::string body = {};
+};
+
+struct Mail {
+    std::string to;      ///< one mailbox
+    std::string message; ///< headers and body, as RFC 5322 has them
+};
+
+struct Reply {
+    /// Of HTTP or SMTP. 0: there was no answer, and the server may have acted all the same.
+    int status = 0;
+    /// Of HTTP, or the line with which a mail server has refused the recipient. Not for the log.
+    std::string body = {};
+    std::string problem = {};        ///< for the log, when there was no answer or a mail was refused
+    base::Duration retry_after = {}; ///< of HTTP
+};
+
+/// Thread: the loop. Calls end by their deadline. Redirects are not followed.
+class Network {
+public:
+    static constexpr std::size_t body_bytes_max = 4u << 20; ///< a longer answer counts as none
+
+    virtual ~Network() = default;
+    virtual boost::asio::awaitable<Reply> call(HttpCall request, base::TimePoint deadline) = 0;
+    /// Status 250: the server has taken the mail.
+    virtual boost::asio::awaitable<Reply> send(cluster::MailSettings server, Mail mail,
+                                               base::TimePoint deadline) = 0;
+};
+
+/// Whether mail must be encrypted: always, except on loopback without a `ca_file`.
+bool requires_tls(const cluster::MailSettings& settings);
+
+/// Further calls of make_curl_network() fail at once. HTTP and mail are counted apart.
+inline constexpr std::size_t calls_max = 256;
+
+/// Works on one thread for HTTP and one for mail; each starts with its first call. `scheduler` outlives it.
+std::unique_ptr<Network> make_curl_network(base::Scheduler& scheduler);
+
+} // namespace bookstore::outside

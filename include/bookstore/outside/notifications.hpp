@@ -1,0 +1,52 @@
+#pragma once
+
+/// \file
+/// The mails and webhooks for an entry of the journal (docs/notifications.md). Pure: the same arguments give
+/// the same bytes.
+
+#include <optional>
+
+#include <bookstore/cluster/config.hpp>
+#include <bookstore/outside/network.hpp>
+#include <bookstore/shop/customer.hpp>
+#include <bookstore/shop/journal.hpp>
+
+namespace bookstore::outside {
+
+/// Plain text in UTF-8. Lines end with '\n'.
+struct Letter {
+    std::string subject, body;
+};
+
+/// Whether the entry is a confirmation, shipment, cancellation or refund. Only the order can tell whether a
+/// later entry belongs to a plain purchase.
+bool may_concern_customer(const shop::Entry& entry);
+/// Whether the entry is a new order of a checkout, a stray payment, a failed refund or a dispute.
+bool concerns_staff(const shop::Entry& entry);
+
+/// For an entry that may_concern_customer(). `order` is as that entry has left it.
+Letter letter_to_customer(const cluster::Config& config, const shop::Entry& entry,
+                          const shop::OrderView& order, const shop::Customer& customer);
+/// For an entry that concerns_staff(); it has no personal data. A new order needs `order`.
+Letter letter_to_staff(const cluster::Config& config, const shop::Entry& entry,
+                       const std::optional<shop::OrderView>& order);
+
+/// Addresses the letter to the customer, or else to the staff. Date and Message-ID come from the entry.
+Mail make_mail(const cluster::Config& config, const shop::Entry& entry, const Letter& letter,
+               const std::optional<shop::Customer>& customer);
+
+enum class MailResult {
+    sent,
+    refused,  ///< the recipient, for good
+    deferred, ///< the recipient's address, for now; some servers say this of a misspelt domain
+    failed,   ///< for a reason that other mails may share: no connection, a wrong password, no relaying
+};
+MailResult result_of_mail(const Reply& reply);
+
+/// One attempt to deliver the entry, signed as Standard Webhooks 1.0 specifies. Throws std::invalid_argument
+/// when the secret is not "whsec_" and base64.
+HttpCall make_webhook(const cluster::WebhookEndpoint& endpoint, const shop::Entry& entry, base::WallTime now);
+/// "webhook HOST HASH": names the endpoint without the rest of its URL, which may be secret.
+std::string name_of(const cluster::WebhookEndpoint& endpoint);
+
+} // namespace bookstore::outside

@@ -1,0 +1,92 @@
+#pragma once
+
+/// \file
+/// The messages between roles for checkouts and orders. They need shop::checkout_level.
+
+#include <bookstore/roles/protocol.hpp>
+
+namespace bookstore::roles {
+
+namespace method {
+// any process → catalog leader: FindReservations → FoundReservations
+inline constexpr rpc::Method find_reservations{0x1007};
+// frontend → catalog leader: QuoteRequest → shop::CatalogOutcome with Quoted or a refusal
+inline constexpr rpc::Method quote{0x1008};
+// any process → catalog leader: FindStrayPayments → FoundStrayPayments
+inline constexpr rpc::Method find_stray_payments{0x1009};
+// any process → any order replica: ReadOrder → ReadOrderAnswer
+inline constexpr rpc::Method read_order{0x2003};
+// frontend → any order replica: shop::OrderCommand with StoreCustomer → shop::OrderOutcome
+inline constexpr rpc::Method store_customer{0x2004};
+// 0x2010 to 0x201f are in src/roles/order/order_queries.hpp, 0x2020 to 0x202f in customer_service.hpp.
+} // namespace method
+
+/// One reservation by `id` or by `key`. With neither: the open ones that have a session, by id.
+struct FindReservations {
+    static constexpr std::size_t count_max = 100;
+
+    shop::EntryNumber id{};
+    std::string key = {};
+    shop::EntryNumber after{};
+    static constexpr auto fields() {
+        return list(&FindReservations::id, &FindReservations::key, &FindReservations::after);
+    }
+};
+struct FoundReservations {
+    std::vector<shop::Reservation> reservations;
+    static constexpr auto fields() { return list(&FoundReservations::reservations); }
+};
+
+struct QuoteRequest {
+    std::vector<shop::Line> lines;
+    shop::Tariff tariff;
+    static constexpr auto fields() { return list(&QuoteRequest::lines, &QuoteRequest::tariff); }
+};
+
+/// By id.
+struct FindStrayPayments {
+    static constexpr std::size_t count_max = 1'000;
+
+    shop::EntryNumber after{};
+    static constexpr auto fields() { return list(&FindStrayPayments::after); }
+};
+struct FoundStrayPayments {
+    std::vector<shop::StrayPayment> payments;
+    static constexpr auto fields() { return list(field("payments", &FoundStrayPayments::payments)); }
+};
+
+/// An order by its number, or else by its payment. Linearizable.
+struct ReadOrder {
+    shop::OrderNumber number{};
+    std::string payment_id = {};
+    shop::EntryNumber until{}; ///< leaves out later entries; 0: none
+    bool with_customer = false;
+    static constexpr auto fields() {
+        using R = ReadOrder;
+        return list(&R::number, &R::payment_id, &R::until, &R::with_customer);
+    }
+};
+struct ReadOrderAnswer {
+    std::optional<shop::OrderView> order = {};
+    std::optional<shop::Customer> customer = {}; ///< nothing when it is erased, or was not asked for
+    bool payment_known = false; ///< an entry has the payment; without `order` it is a stray one
+    shop::EntryNumber seen{};   ///< the answer has all entries up to here
+    static constexpr auto fields() {
+        using A = ReadOrderAnswer;
+        return list(&A::order, &A::customer, &A::payment_known, &A::seen);
+    }
+};
+
+/// An order as the API shows it.
+struct ShownOrder : shop::OrderView {
+    std::optional<shop::Customer> person = {};
+    /// For a receipt with several rates: the part of the total for each element of `tax`.
+    std::vector<std::int64_t> gross_by_rate = {};
+    static constexpr auto fields() {
+        return std::tuple_cat(OrderView::fields(),
+                              list(field("customer", &ShownOrder::person, {.optional = true}),
+                                   field("gross_by_rate", &ShownOrder::gross_by_rate, {.optional = true})));
+    }
+};
+
+} // namespace bookstore::roles

@@ -1,0 +1,39 @@
+#pragma once
+
+/// \file
+/// The parts of a command that tell its author, its key and its precondition.
+
+#include <bookstore/shop/journal.hpp>
+
+namespace bookstore::shop {
+
+/// The administrator and the time of a change, for its entry in the journal.
+struct Author {
+    std::string name; ///< empty: no administrator is configured
+    base::WallTime at{};
+    static constexpr auto fields() { return list(&Author::name, &Author::at); }
+    bool operator==(const Author&) const = default;
+};
+
+/// Idempotency key and precondition of a change to a book or an order.
+struct ChangeTerms {
+    /// The change is made once per key. Empty: no key.
+    std::string key = {};
+    base::WallTime at{}; ///< when the change was requested, for operators; only with a key
+    /// If set, the change is made only when the version is in this list. Commands that use it encode it.
+    std::optional<std::vector<std::uint64_t>> expected = {};
+    Author author = {};
+    static constexpr auto fields() {
+        return list(&ChangeTerms::key, &ChangeTerms::at,
+                    field(&ChangeTerms::author, {.since = journal_level}));
+    }
+
+    bool operator==(const ChangeTerms&) const = default;
+
+    static void code(auto& codec, auto& self) {
+        codec(self.key);
+        if (!self.key.empty()) codec(self.at);
+    }
+};
+
+} // namespace bookstore::shop

@@ -1,0 +1,199 @@
+#pragma once
+
+/// \file
+/// Reservations, orders with their state, and payments without an order (docs/architecture/checkout.md).
+/// None of them has personal data.
+
+#include <bookstore/shop/pricing.hpp>
+
+namespace bookstore::shop {
+
+/// 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever used.
+enum class EntryNumber : std::uint64_t {};
+constexpr std::uint64_t number(EntryNumber n) {
+    return static_cast<std::uint64_t>(n);
+}
+
+constexpr base::WallTime later_by(base::WallTime time, std::int64_t seconds) {
+    return base::WallTime{static_cast<std::int64_t>(static_cast<std::uint64_t>(time) +
+                                                    static_cast<std::uint64_t>(seconds) * 1'000)};
+}
+
+namespace payment_method {
+inline constexpr std::string_view later = "later";
+inline constexpr std::string_view stripe = "stripe";
+} // namespace payment_method
+
+/// Ids that Stripe gives.
+inline constexpr record::Rules stripe_id_rules{.max = 255, .optional = true};
+
+/// The additions of a checkout to a reservation or an order. They never change.
+struct CheckoutTerms {
+    std::string method;   ///< a payment_method
+    std::string delivery; ///< its name in the configuration
+    std::int64_t shipping = 0;
+    std::vector<TaxPart> tax = {};
+    std::string currency = {};  ///< ISO 4217
+    std::string url = {};       ///< of the shop; Stripe sends the customer back there
+    std::uint64_t customer = 0; ///< the id of the personal data in the order group
+    static constexpr auto fields() {
+        using T = CheckoutTerms;
+        constexpr record::Rules hidden{.optional = true, .hidden = true};
+        return list(field("payment_method", &T::method), field("delivery", &T::delivery),
+                    field("shipping", &T::shipping, amount_rules), field("tax", &T::tax),
+                    field("currency", &T::currency), field("url", &T::url, hidden),
+                    field("customer", &T::customer, hidden));
+    }
+    bool operator==(const CheckoutTerms&) const = default;
+};
+
+namespace reservation_status {
+inline constexpr std::string_view open = "open";
+inline constexpr std::string_view ordered = "ordered";
+inline constexpr std::string_view expired = "expired"; ///< or released
+} // namespace reservation_status
+
+/// Copies that are held at fixed prices. A checkout is a reservation with CheckoutTerms.
+struct Reservation {
+    EntryNumber id{}; ///< of the entry that made it
+    std::string key;
+    base::WallTime at{}, expires_at{};
+    std::vector<SoldLine> lines;
+    std::int64_t total = 0; ///< with shipping
+    std::optional<CheckoutTerms> checkout = {};
+    std::string status = {};      ///< a reservation_status
+    std::string session = {};     ///< Stripe's Checkout Session. Once it is set, the customer can pay.
+    std::string payment_url = {}; ///< of that session
+    OrderNumber order{};
+    EntryNumber closed{}; ///< the entry that ordered or released it
+    base::WallTime closed_at{};
+    std::uint64_t request = 0; ///< hash of the request
+    std::uint32_t client = 0;  ///< Quota::client, while it is open
+
+    static constexpr auto fields() {
+        using R = Reservation;
+        return list(field("id", &R::id, {.min = 1}), field("key", &R::key), field("at", &R::at),
+                    field("expires_at", &R::expires_at), field("lines", &R::lines, lines_rules),
+                    field("total", &R::total, {.min = 0}), field("checkout", &R::checkout),
+                    field("status", &R::status), field("session", &R::session),
+                    field("payment_url", &R::payment_url), field("order_number", &R::order),
+                    field("closed", &R::closed), field("closed_at", &R::closed_at),
+                    field("request", &R::request), field("client", &R::client));
+    }
+    bool operator==(const Reservation&) const = default;
+    bool is_open() const { return status == reservation_status::open; }
+};
+
+namespace order_status {
+inline constexpr std::string_view open = "open";
+inline constexpr std::string_view completed = "completed";
+inline constexpr std::string_view cancelled = "cancelled";
+} // namespace order_status
+
+namespace payment_status {
+inline constexpr std::string_view unpaid = "unpaid";
+inline constexpr std::string_view paid = "paid";
+} // namespace payment_status
+
+struct OrderLine : SoldLine {
+    std::optional<std::int64_t> returned = {}; ///< absent in a plain purchase without returns
+    static constexpr auto fields() {
+        return std::tuple_cat(SoldLine::fields(),
+                              list(field("returned", &OrderLine::returned,
+                                         {.min = 0, .max = base::limits::quantity_max, .optional = true})));
+    }
+    bool operator==(const OrderLine&) const = default;
+};
+
+struct Refund {
+    static constexpr std::int64_t count_max = 100; ///< of one order
+
+    /// The number of the entry that decided it, or Stripe's id for one that was made there.
+    std::string id;
+    std::int64_t amount = 0;
+    bool failed = false; ///< the money did not reach the customer
+    static constexpr auto fields() {
+        return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
+                    field("failed", &Refund::failed, {.optional = true}));
+    }
+    bool operator==(const Refund&) const = default;
+};
+
+/// An order after its entries: see advance(). Its JSON is that of the API, without the customer.
+struct OrderView {
+    OrderNumber number{};
+    std::string key;
+    base::WallTime at{};
+    std::vector<OrderLine> lines;
+    std::int64_t total = 0;
+    std::string status = {};  ///< an order_status
+    std::string payment = {}; ///< a payment_status; empty for a plain purchase, as are the next six
+    std::string method = {};
+    std::string delivery = {};
+    std::optional<std::int64_t> shipping = {};
+    std::optional<std::vector<TaxPart>> tax = {};
+    std::optional<base::WallTime> pay_by = {}; ///< an order that is open and unpaid then is cancelled
+    std::string payment_id = {};               ///< Stripe's PaymentIntent
+    std::optional<std::int64_t> refunded = {}; ///< the sum of the refunds that have not failed
+    std::vector<Refund> refunds = {};
+    std::string tracking = {};
+    std::string dispute = {};  ///< the status of a dispute, as Stripe names it
+    std::uint64_t version = 1; ///< one more with each entry; the entity tag
+    std::uint64_t customer = 0;
+
+    static constexpr auto fields() {
+        using O = OrderView;
+        constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
+        return list(field("order", &O::number, {.min = 1, .max = order_number_max}), field("key", &O::key),
+                    field("at", &O::at), field("lines", &O::lines, lines_rules),
+                    field("total", &O::total, {.min = 0}), field("status", &O::status),
+                    field("payment", &O::payment, optional), field("payment_method", &O::method, optional),
+                    field("delivery", &O::delivery, optional), field("shipping", &O::shipping, optional),
+                    field("tax", &O::tax, optional), field("pay_by", &O::pay_by, optional),
+                    field("payment_id", &O::payment_id, optional),
+                    field("refunded", &O::refunded, {.min = 0, .optional = true}),
+                    field("refunds", &O::refunds, {.max = Refund::count_max, .optional = true}),
+                    field("tracking", &O::tracking, optional), field("dispute", &O::dispute, optional),
+                    field("version", &O::version, hidden), field("customer_id", &O::customer, hidden));
+    }
+    bool operator==(const OrderView&) const = default;
+
+    bool is_open() const { return status == order_status::open; }
+    bool is_unpaid() const { return payment == payment_status::unpaid; }
+    /// The money that the shop has received and not refunded.
+    std::int64_t refundable() const { return is_unpaid() ? 0 : total - refunded.value_or(0); }
+
+    /// A plain purchase, or any order before its entry order.placed.
+    static OrderView of(const Order& order);
+};
+
+namespace stray_status {
+inline constexpr std::string_view unmatched = "unmatched"; ///< waits for the staff
+inline constexpr std::string_view refunded = "refunded";
+inline constexpr std::string_view settled = "settled"; ///< the staff has dealt with it
+} // namespace stray_status
+
+/// Money that became no order: it came too late, with another amount, or for a checkout that a restore lost.
+struct StrayPayment {
+    EntryNumber id{}; ///< of its first entry
+    base::WallTime at{};
+    std::string payment_id;
+    std::int64_t amount = 0;
+    std::string currency;
+    std::string status;   ///< a stray_status
+    std::string reason;   ///< late, other_amount, unknown_checkout or refund_failed
+    EntryNumber refund{}; ///< the entry that decided its last refund
+    EntryNumber entry{};  ///< its last one
+
+    static constexpr auto fields() {
+        using P = StrayPayment;
+        constexpr record::Rules hidden{.optional = true, .hidden = true};
+        return list(field("id", &P::id, {.min = 1}), field("at", &P::at), field("payment_id", &P::payment_id),
+                    field("amount", &P::amount, {.min = 0}), field("currency", &P::currency),
+                    field("status", &P::status), field("reason", &P::reason),
+                    field("refund", &P::refund, hidden), field("entry", &P::entry, hidden));
+    }
+    bool operator==(const StrayPayment&) const = default;
+};
+
+} // namespace bookstore::shop

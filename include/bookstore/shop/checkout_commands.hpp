@@ -1,0 +1,197 @@
+#pragma once
+
+/// \file
+/// The catalog's commands for reservations, payments and orders. Each can be repeated without harm. A command
+/// that may move copies lists their books, so that caches are told before it is applied.
+
+#include <bookstore/shop/change_terms.hpp>
+
+namespace bookstore::shop {
+
+/// Limits for strangers. 0: none.
+struct Quota {
+    std::uint32_t client = 0;                 ///< a keyed hash of the address; 0: the staff
+    std::int64_t client_max = 0, all_max = 0; ///< open checkouts, or unpaid orders for the method `later`
+    static constexpr auto fields() { return list(&Quota::client, &Quota::client_max, &Quota::all_max); }
+    bool operator==(const Quota&) const = default;
+};
+
+/// Read-only members follow from the configuration, so they may differ when a request is repeated.
+struct NewCheckout {
+    std::string method, delivery;
+    Tariff tariff = {};
+    std::string currency = {}, url = {};
+    /// 0: the checkout is not made yet. The outcome is Outdated if it could be, so that personal data is
+    /// stored only then.
+    std::uint64_t customer = 0;
+    std::int64_t seconds = 0; ///< the time to pay
+    Quota quota = {};
+    static constexpr auto fields() {
+        using C = NewCheckout;
+        constexpr record::Rules own{.read_only = true};
+        return list(
+            field("payment", &C::method), field("delivery", &C::delivery, {.min = 1, .max = 100}),
+            field("tariff", &C::tariff, own), field("currency", &C::currency, own),
+            field("url", &C::url, own), field(&C::customer, own),
+            field("seconds", &C::seconds, {.min = 1, .max = std::int64_t{366} * 86'400, .read_only = true}),
+            field(&C::quota, own));
+    }
+    bool operator==(const NewCheckout&) const = default;
+};
+
+/// Holds all lines, or none. A checkout with the method `later` becomes an order at once. Outcome: Reserved.
+struct Reserve {
+    static constexpr std::uint64_t feature_level = checkout_level;
+
+    std::string key;
+    std::vector<Line> lines;
+    std::int64_t expires_in = 900; ///< seconds; a checkout has its own
+    std::optional<std::int64_t> expected_total = {};
+    std::optional<NewCheckout> checkout = {};
+    Author author = {};
+    static constexpr auto fields() {
+        using R = Reserve;
+        return list(field(&R::key, {.read_only = true}), field("lines", &R::lines, lines_rules),
+                    field("expires_in", &R::expires_in, {.min = 1, .max = 86'400, .optional = true}),
+                    field("expected_total", &R::expected_total, {.min = 0, .optional = true}), &R::checkout,
+                    field(&R::author, {.read_only = true}));
+    }
+    bool operator==(const Reserve&) const = default;
+    record::Problem problem() const { return problem_with(lines); }
+};
+
+/// Outcome: Reserved, with the reservation as it is afterwards. An action that its state does not allow
+/// changes nothing.
+struct ChangeReservation {
+    static constexpr std::uint64_t feature_level = checkout_level;
+
+    enum class Action : std::uint8_t {
+        buy,            ///< not a checkout; releases it instead when its time is over
+        open_session,   ///< sets `session` and `payment_url`, once
+        release,        ///< only while nobody can pay
+        expire,         ///< the same, and only when its time is over
+        session_closed, ///< Stripe says that `session` has expired, or that its payment has failed
+        force_release,  ///< by the staff; a later payment takes free copies or is refunded
+    };
+
+    Action action = Action::release;
+    EntryNumber id{};
+    std::vector<ItemId> items = {}; ///< of its lines, unless the action is open_session
+    std::string session = {}, payment_url = {};
+    Author author = {};
+    static constexpr auto fields() {
+        using C = ChangeReservation;
+        return list(field(&C::action, {.max = static_cast<int>(Action::force_release)}), &C::id, &C::items,
+                    field("session", &C::session, stripe_id_rules),
+                    field("payment_url", &C::payment_url, {.max = 4'096}), &C::author);
+    }
+    bool operator==(const ChangeReservation&) const = default;
+
+    static ChangeReservation of(Action action, const Reservation& reservation, Author author);
+};
+
+/// Stripe has the money of a Checkout Session. Outcome: Reserved when it is an order, now or earlier, and
+/// otherwise PaymentNoted.
+struct ConfirmPayment {
+    static constexpr std::uint64_t feature_level = checkout_level;
+    /// A payment takes free copies up to this long after the release. The customer's data is kept longer.
+    static constexpr std::int64_t late_seconds_max = std::int64_t{12} * 3'600;
+
+    EntryNumber reservation{};
+    std::vector<ItemId> items = {}; ///< of its lines, if the catalog has the reservation
+    std::string session = {}, payment_id = {};
+    std::int64_t amount = 0;
+    std::string currency = {}; ///< in capital letters
+    /// The order group's journal up to here does not know the payment. The outcome is Outdated when the
+    /// reservation is not open and the catalog has forgotten later entries.
+    EntryNumber seen{};
+    /// Without its reservation, the payment waits for the staff instead of being refunded: its order may have
+    /// been delivered before a restore.
+    bool hold = false;
+    base::WallTime at{};
+    static constexpr auto fields() {
+        using C = ConfirmPayment;
+        constexpr record::Rules id{.min = 1, .max = stripe_id_rules.max};
+        return list(&C::reservation, &C::items, field("session", &C::session, id),
+                    field("payment_id", &C::payment_id, id), field("amount", &C::amount, {.min = 1}),
+                    field("currency", &C::currency, {.max = 3}), &C::seen, &C::hold, &C::at);
+    }
+    bool operator==(const ConfirmPayment&) const = default;
+};
+
+/// Outcome: PaymentNoted, with the payment as it is afterwards.
+struct ChangeStrayPayment {
+    static constexpr std::uint64_t feature_level = checkout_level;
+
+    enum class Action : std::uint8_t {
+        refund,        ///< an unmatched one
+        settle,        ///< an unmatched one
+        refund_failed, ///< the refund of the entry `refund`; the payment is unmatched again
+    };
+
+    Action action = Action::refund;
+    std::string payment_id = {};
+    EntryNumber refund{};
+    Author author = {};
+    static constexpr auto fields() {
+        using C = ChangeStrayPayment;
+        return list(field(&C::action, {.max = static_cast<int>(Action::refund_failed)}), &C::payment_id,
+                    &C::refund, &C::author);
+    }
+    bool operator==(const ChangeStrayPayment&) const = default;
+};
+
+/// The body of POST /v1/orders/{number}/returns.
+struct Return {
+    std::optional<std::vector<Line>> lines = {}; ///< nothing: all that are left
+    bool restock = true;
+    std::int64_t refund = 0;
+    static constexpr auto fields() {
+        return list(field("lines", &Return::lines, {.max = lines_rules.max, .optional = true}),
+                    field("restock", &Return::restock, {.optional = true}),
+                    field("refund", &Return::refund, {.min = 0, .optional = true}));
+    }
+    bool operator==(const Return&) const = default;
+    record::Problem problem() const { return lines && !lines->empty() ? problem_with(*lines) : std::nullopt; }
+};
+
+/// Outcome: OrderChanged or Refused. The catalog holds only open and recently changed orders, so the proposer
+/// reads the order first. The outcome is Outdated when the catalog has forgotten entries after `seen`.
+struct ChangeOrder {
+    static constexpr std::uint64_t feature_level = checkout_level;
+
+    enum class Action : std::uint8_t {
+        pay,
+        ship,
+        cancel,
+        take_back,
+        expire,       ///< cancels it if it is still open and unpaid after OrderView::pay_by
+        note_refund,  ///< Stripe has `refund`, or has refused it
+        note_dispute, ///< `text` is its status
+    };
+
+    Action action = Action::pay;
+    OrderNumber order{};
+    std::string text = {}; ///< the tracking number, the reason of a cancellation, or the dispute's status
+    Return returned = {};
+    std::optional<Refund> refund = {};
+    OrderView known = {};
+    EntryNumber seen{};
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using C = ChangeOrder;
+        constexpr record::Rules read{.read_only = true};
+        return list(&C::action, &C::order, field("text", &C::text, {.max = 200}),
+                    field("returned", &C::returned), field("refund", &C::refund),
+                    field("known", &C::known, read), field(&C::seen, read), &C::terms);
+    }
+    bool operator==(const ChangeOrder&) const = default;
+
+    static void code(auto& codec, auto& self) {
+        codec.value(self.action, {.max = static_cast<int>(Action::note_dispute)});
+        codec(self.order, self.text, self.returned, self.refund, self.known, self.seen, self.terms.expected,
+              self.terms);
+    }
+};
+
+} // namespace bookstore::shop

@@ -1,0 +1,94 @@
+#pragma once
+
+/// \file
+/// Personal data, and the order group's commands for it. The catalog, the journal and logs never see it.
+
+#include <bookstore/shop/checkout.hpp>
+
+namespace bookstore::shop {
+
+struct Address {
+    std::string line1, line2, city, postal_code, state;
+    std::string country; ///< ISO 3166-1, two capital letters
+    static constexpr auto fields() {
+        constexpr record::Rules needed{.min = 1, .max = 200}, optional{.max = 200, .optional = true};
+        return list(field("line1", &Address::line1, needed), field("line2", &Address::line2, optional),
+                    field("city", &Address::city, needed),
+                    field("postal_code", &Address::postal_code, {.max = 20, .optional = true}),
+                    field("state", &Address::state, optional),
+                    field("country", &Address::country, {.min = 2, .max = 2}));
+    }
+    bool operator==(const Address&) const = default;
+    void tidy(); ///< capital letters for the country
+    record::Problem problem() const;
+};
+
+struct Customer {
+    std::string name, email;
+    std::optional<Address> address = {};
+    static constexpr auto fields() {
+        return list(field("name", &Customer::name, {.min = 1, .max = 200}),
+                    field("email", &Customer::email, {.min = 3, .max = 254}),
+                    field("address", &Customer::address, {.optional = true}));
+    }
+    bool operator==(const Customer&) const = default;
+    /// The e-mail address is one plain mailbox, which is safe in a mail's header and envelope.
+    record::Problem problem() const;
+};
+
+/// Precedes a checkout. Outcomes: CustomerStored, with the same id for a repetition, also after an erasure;
+/// KeyReused for other data under the key; Refused; MemoryFull.
+struct StoreCustomer {
+    static constexpr std::uint64_t feature_level = checkout_level;
+
+    std::uint64_t key_hash = 0; ///< of the checkout's key without quotes
+    Customer customer;
+    base::WallTime at{};
+    std::int64_t per_address_max = 0; ///< checkouts with one e-mail address in a day; 0: no limit
+    bool compare_only = false; ///< the checkout exists: store nothing, and answer id 0 for an unknown key
+    static constexpr auto fields() {
+        using S = StoreCustomer;
+        return list(field(&S::key_hash, {.fixed = true}), field("customer", &S::customer), &S::at,
+                    &S::per_address_max, &S::compare_only);
+    }
+    bool operator==(const StoreCustomer&) const = default;
+};
+
+struct CustomerChange {
+    std::uint64_t id = 0;
+    std::uint64_t row_hash = 0;               ///< of the row as the proposer has read it, for the digest
+    std::optional<Customer> replacement = {}; ///< nothing: erases it
+    std::uint64_t row = 0;                    ///< the key of that row; rises within a command
+    base::WallTime stored_at{};               ///< of that row
+    static constexpr auto fields() {
+        using C = CustomerChange;
+        return list(&C::id, field(&C::row_hash, {.fixed = true}), field("customer", &C::replacement), &C::row,
+                    &C::stored_at);
+    }
+    bool operator==(const CustomerChange&) const = default;
+};
+
+/// Corrects or erases rows that are on disk only. Outdated unless `seen` is Customers::changes().
+struct ChangeCustomers {
+    static constexpr std::uint64_t feature_level = checkout_level;
+
+    std::uint64_t seen = 0;
+    std::vector<CustomerChange> changes = {};
+    base::WallTime at{};
+    static constexpr auto fields() {
+        using C = ChangeCustomers;
+        return list(&C::seen, field("changes", &C::changes, {.max = 1'000}), &C::at);
+    }
+    bool operator==(const ChangeCustomers&) const = default;
+};
+
+/// Forgets the keys from before `before`, and erases their data unless an order or an open checkout has it.
+struct ForgetCustomers {
+    static constexpr std::uint64_t feature_level = checkout_level;
+
+    base::WallTime before{}, at{};
+    static constexpr auto fields() { return list(&ForgetCustomers::before, &ForgetCustomers::at); }
+    bool operator==(const ForgetCustomers&) const = default;
+};
+
+} // namespace bookstore::shop

@@ -1,0 +1,68 @@
+#pragma once
+
+/// \file
+/// Shipping and tax. Prices include tax, so tax never changes a total.
+
+#include <bookstore/shop/order.hpp>
+
+namespace bookstore::shop {
+
+struct TaxRate {
+    static constexpr std::int64_t per_percent = 1'000;
+
+    std::string tax_class;
+    std::int64_t rate = 0; ///< 7 % is 7'000
+    static constexpr auto fields() {
+        return list(field("class", &TaxRate::tax_class),
+                    field("rate", &TaxRate::rate, {.min = 0, .max = 100 * per_percent}));
+    }
+    bool operator==(const TaxRate&) const = default;
+};
+
+/// The shop's settings for one kind of delivery to one country.
+struct Tariff {
+    std::int64_t shipping = 0;
+    /// The first one also applies to books without a class, or with one that is not listed. Empty: no tax.
+    std::vector<TaxRate> rates = {};
+    static constexpr auto fields() {
+        return list(field("shipping", &Tariff::shipping, amount_rules),
+                    field("rates", &Tariff::rates, {.max = 100}));
+    }
+    bool operator==(const Tariff&) const = default;
+};
+
+/// The part of a total that has one rate.
+struct TaxPart {
+    std::string rate;        ///< in percent: "7", "5.5"
+    std::int64_t amount = 0; ///< of tax, rounded half up
+    std::int64_t gross = 0;  ///< books and their share of the shipping, with the tax
+    static constexpr auto fields() {
+        return list(field("rate", &TaxPart::rate), field("amount", &TaxPart::amount, {.min = 0}),
+                    field("gross", &TaxPart::gross, {.min = 0, .optional = true, .hidden = true}));
+    }
+    bool operator==(const TaxPart&) const = default;
+};
+
+struct Quote {
+    std::vector<SoldLine> lines;
+    std::int64_t shipping = 0;
+    std::vector<TaxPart> tax = {}; ///< by rising rate; their `gross` adds up to `total`
+    std::int64_t total = 0;
+    static constexpr auto fields() {
+        return list(field("lines", &Quote::lines, lines_rules), field("shipping", &Quote::shipping),
+                    field("tax", &Quote::tax), field("total", &Quote::total));
+    }
+    bool operator==(const Quote&) const = default;
+};
+
+/// `classes` has the tax class of each line. Shipping is divided among the rates in proportion to the books.
+Quote make_quote(std::vector<SoldLine> lines, const std::vector<std::string>& classes, const Tariff& tariff);
+
+/// Divides `amount` in proportion to `weights`, which are not negative, by largest remainders. The parts add
+/// up to `amount`. When all weights are 0, the first part gets all.
+std::vector<std::int64_t> apportion(std::int64_t amount, const std::vector<std::int64_t>& weights);
+
+/// The tax in `amount`, such as a refund, of a total that has `parts`.
+std::vector<TaxPart> tax_in(std::int64_t amount, const std::vector<TaxPart>& parts);
+
+} // namespace bookstore::shop

@@ -1,0 +1,56 @@
+#pragma once
+
+/// \file
+/// The part of `audit` that compares the journal's payments and refunds with Stripe's.
+
+#include <map>
+
+#include <bookstore/outside/stripe.hpp>
+#include <bookstore/shop/journal.hpp>
+
+#include "ctl/command.hpp"
+
+namespace bookstore::ctl {
+
+/// Both sides of each payment. Pure.
+class PaymentComparison {
+public:
+    /// `url`: the shop's. Sessions of others count only when the journal has their payment.
+    explicit PaymentComparison(std::string url) : url_(std::move(url)) {}
+
+    // All entries come first, then the sessions, then the refunds.
+    void add(const shop::Entry& entry);
+    void add(const outside::stripe::Session& session);
+    void add(const outside::stripe::Refund& refund);
+
+    std::vector<std::string> differences() const;
+    std::size_t size() const { return payments_.size(); }
+
+private:
+    struct Side {
+        std::int64_t amount = 0; ///< 0: this side does not have the payment
+        std::string currency;
+        std::int64_t refunded = 0;
+    };
+    struct Payment {
+        Side shop, stripe;
+        std::vector<std::string> uses; ///< "order 12", "a stray payment"
+        bool is_with_staff = false;    ///< a stray payment that is unmatched or settled
+    };
+
+    std::string url_;
+    std::map<std::string, Payment> payments_;
+};
+
+/// All members are empty for a shop without Stripe.
+struct PaymentAudit {
+    std::vector<std::string> differences;
+    std::string failure; ///< the reason why the comparison could not be made
+    std::string summary; ///< ", 12 payments at Stripe"
+};
+
+/// Payments and refunds take a moment to reach the other side, so a difference counts only when it lasts
+/// until `deadline`.
+boost::asio::awaitable<PaymentAudit> audit_payments(Context& context, base::TimePoint deadline);
+
+} // namespace bookstore::ctl

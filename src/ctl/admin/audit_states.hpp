@@ -1,0 +1,60 @@
+#pragma once
+
+/// \file
+/// Checks the states of orders and reservations against the journal, while both are read page by page. No
+/// I/O.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <bookstore/shop/journal.hpp>
+
+namespace bookstore::ctl {
+
+/// The first texts of one kind, and the number of all.
+struct FirstTexts {
+    static constexpr std::size_t kept_max = 10;
+
+    std::vector<std::string> kept;
+    std::uint64_t count = 0;
+
+    void add(std::string text);
+};
+
+/// Entries and orders each come by number. An order comes after its order.placed, and before or after its
+/// other entries. It is kept only until its entries explain the state that the replica has shown.
+class StateAudit {
+public:
+    using Copies = std::map<std::uint64_t, std::int64_t>; ///< by item
+
+    /// Returns the deltas that took the copies of an order.placed: its own, or those of its reservation.
+    std::vector<shop::StockDelta> add_entry(const shop::Entry& entry);
+    void add_order(const shop::OrderView& shown);
+
+    /// After the last entry and order: the entries that break a rule, and the orders with another state.
+    FirstTexts faults() const;
+    Copies reserved() const;
+    /// By cancellations and returns.
+    const Copies& put_back() const { return put_back_; }
+    std::size_t waiting_orders() const { return unexplained_.size() + early_.size(); }
+
+private:
+    struct Unexplained {
+        shop::OrderView shown, explained;
+    };
+
+    std::vector<shop::StockDelta> close_reservation(const shop::Entry& entry);
+    void add_change(const shop::Entry& entry);
+    void apply(shop::OrderView& order, const shop::Entry& entry);
+
+    shop::EntryNumber restored_{};
+    shop::OrderNumber last_order_{};
+    std::map<shop::EntryNumber, std::vector<shop::StockDelta>> reservations_; ///< the open ones
+    std::map<shop::OrderNumber, std::vector<shop::Entry>> early_; ///< entries whose order has not come yet
+    std::map<shop::OrderNumber, Unexplained> unexplained_;
+    Copies put_back_;
+    FirstTexts faults_;
+};
+
+} // namespace bookstore::ctl

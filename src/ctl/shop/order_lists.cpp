@@ -1,0 +1,284 @@
+// The commands that list: orders, sales and payments.
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <boost/algorithm/string/erase.hpp>
+
+#include <bookstore/base/limits.hpp>
+#include <bookstore/base/money.hpp>
+
+#include "ctl/shop/orders.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+
+/// The value of an option that has one of three. Throws UsageError.
+std::optional<std::string> one_of(const Options& options, const std::string& name, const std::string& first,
+                                  const std::string& second, const std::string& third) {
+    auto value = options.setting(name);
+    if (!value || value == first || value == second || value == third) return value;
+    throw UsageError("--" + name + "=" + *value + ": allowed is " + first + ", " + second + " or " + third);
+}
+
+// ---- Orders ----
+
+struct ListedOrders {
+    std::vector<roles::ShownOrder> orders;
+    std::optional<shop::OrderNumber> next = {};
+    static constexpr auto fields() {
+        return list(field("orders", &ListedOrders::orders), field("next", &ListedOrders::next));
+    }
+};
+
+std::string order_filters(const Options& options) {
+    std::string query;
+    if (const auto status = one_of(options, "status", "open", "completed", "cancelled"))
+        query += "&status=" + *status;
+    if (const auto email = options.setting("email")) query += "&email=" + http::percent_encode(*email);
+    if (options.has("unpaid")) query += "&payment=unpaid";
+    if (options.has("flagged")) query += "&flagged=true";
+    return query;
+}
+
+std::string show_orders(const std::vector<roles::ShownOrder>& orders, int decimals, const Style& style) {
+    if (orders.empty()) return "no such orders\n";
+    TextTable table({{"ORDER", Align::right},
+                     {"PLACED", Align::left},
+                     {"STATE", Align::left},
+                     {"DELIVERY", Align::left},
+                     {"TOTAL", Align::right},
+                     {"CUSTOMER", Align::left}});
+    for (const roles::ShownOrder& order : orders)
+        table.add({decimal(order.number), utc_text(order.at), order_state_text(order),
+                   printable(order.delivery), amount(order.total, decimals),
+                   order.person ? printable(order.person->name) : ""});
+    return table.text(style);
+}
+
+/// A page may be short although more follow.
+awaitable<int> list_orders(Context& context) {
+    const Options& options = context.options;
+    const std::string filters = order_filters(options);
+    const auto limit = static_cast<std::size_t>(options.number("limit", 100, 1, 100'000));
+    const bool skips_cancelled = options.has("unpaid") && !options.has("status"); // nobody owes their money
+    ListedOrders all;
+    if (options.has("after"))
+        all.next = static_cast<shop::OrderNumber>(options.number("after", 0, 1, shop::order_number_max));
+    const int decimals = co_await shown_decimals(context);
+    for (bool more = true; more; more = all.next && all.orders.size() < limit) {
+        const std::size_t wanted =
+            std::min<std::size_t>(limit - all.orders.size(), base::limits::page_orders_max);
+        std::string target = "/v1/orders?sort=newest&limit=" + std::to_string(wanted) + filters;
+        if (all.next) target += "&after=" + decimal(*all.next);
+        const http::Response response = co_await fetch(context.shop, std::move(target));
+        auto page = parse<ListedOrders>(response);
+        if (page.next && all.next && *page.next >= *all.next) fail_shape("the pages do not advance");
+        for (roles::ShownOrder& order : page.orders)
+            if (!skips_cancelled || order.status != shop::order_status::cancelled)
+                all.orders.push_back(std::move(order));
+        all.next = page.next;
+    }
+    context.out << (context.json() ? record::to_json(all) + "\n"
+                                   : show_orders(all.orders, decimals, context.style));
+    if (all.next && !context.json())
+        context.err << "There may be older ones: --after=" << decimal(*all.next) << " shows them.\n";
+    co_return 0;
+}
+
+// ---- Sales ----
+
+struct SalesRow {
+    std::string day = {}, title = {}, rate = {};
+    ItemId item{};
+    std::int64_t copies = 0, takings = 0, refunds = 0, tax = 0;
+    static constexpr auto fields() {
+        using R = SalesRow;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("day", &R::day, optional), field("title", &R::title, optional),
+                    field("rate", &R::rate, optional), field("item", &R::item, optional),
+                    field("copies", &R::copies), field("takings", &R::takings), field("refunds", &R::refunds),
+                    field("tax", &R::tax));
+    }
+    bool operator==(const SalesRow&) const = default;
+};
+
+struct Sales {
+    std::string from, to, by, currency;
+    std::vector<SalesRow> rows;
+    std::optional<SalesRow> shipping;
+    SalesRow total;
+    static constexpr auto fields() {
+        return list(field("from", &Sales::from), field("to", &Sales::to), field("by", &Sales::by),
+                    field("currency", &Sales::currency), field("rows", &Sales::rows),
+                    field("shipping", &Sales::shipping), field("total", &Sales::total));
+    }
+};
+
+std::string label_of(const SalesRow& row) {
+    if (!row.day.empty()) return row.day;
+    if (row.item != ItemId{}) return row.title + " (" + decimal(row.item) + ")";
+    return row.rate == "none" ? row.rate : row.rate + " %";
+}
+
+std::string show_sales(const Sales& sales, int decimals, const Style& style) {
+    TextTable table({{sales.by == "tax" ? "RATE" : printable(boost::to_upper_copy(sales.by)), Align::left},
+                     {"COPIES", Align::right},
+                     {"TAKINGS", Align::right},
+                     {"REFUNDS", Align::right},
+                     {"TAX", Align::right}});
+    const auto add = [&](const std::string& label, const SalesRow& row) {
+        table.add({printable(label), std::to_string(row.copies), amount(row.takings, decimals),
+                   amount(row.refunds, decimals), amount(row.tax, decimals)});
+    };
+    for (const SalesRow& row : sales.rows)
+        add(label_of(row), row);
+    if (sales.shipping) add("shipping", *sales.shipping);
+    table.rule();
+    add("total", sales.total);
+    return printable("Sales from " + sales.from + " to " + sales.to + ", in " + sales.currency) + "\n" +
+           table.text(style);
+}
+
+awaitable<int> report_sales(Context& context) {
+    const Options& options = context.options;
+    const std::string by = one_of(options, "by", "day", "book", "tax").value_or("day");
+    if (const auto format = options.setting("format"); format && (format != "csv" || context.json()))
+        throw UsageError("--format=" + *format + ": allowed is csv, and not with --output=json");
+    const roles::json::Shop settings = co_await fetch_settings(context.shop);
+    const std::string to = options.setting("to").value_or(shop_day(context.scheduler.wall_now(), settings));
+    const std::string from = options.setting("from").value_or(to.substr(0, to.rfind('-')) + "-01");
+    std::string target = "/v1/reports/sales?from=" + http::percent_encode(from) +
+                         "&to=" + http::percent_encode(to) + "&by=" + by;
+    if (options.has("format")) target += "&format=csv";
+    const http::Response response = co_await fetch(context.shop, std::move(target));
+    if (context.json()) {
+        context.out << response.body << "\n";
+    } else if (!options.has("format")) {
+        context.out << show_sales(parse<Sales>(response), static_cast<int>(settings.decimals), context.style);
+    } else if (context.interactive) {
+        const std::string plain = boost::erase_first_copy(response.body, "\xef\xbb\xbf");
+        context.out << printable_lines(boost::erase_all_copy(plain, "\r"));
+    } else {
+        context.out << response.body;
+    }
+    co_return 0;
+}
+
+// ---- Payments without an order ----
+
+/// Each has its own currency: it may not be the shop's.
+std::string show_payments(const std::vector<shop::StrayPayment>& payments, const Style& style) {
+    if (payments.empty()) return "every payment has its order\n";
+    TextTable table({{"PAYMENT", Align::left},
+                     {"NOTICED", Align::left},
+                     {"AMOUNT", Align::right},
+                     {"STATUS", Align::left},
+                     {"REASON", Align::left}});
+    for (const shop::StrayPayment& payment : payments) {
+        const std::string currency = boost::to_upper_copy(payment.currency);
+        const std::string status = printable(payment.status);
+        table.add({printable(payment.payment_id), utc_text(payment.at),
+                   amount(payment.amount, base::decimals_of(currency)) + " " + printable(currency),
+                   status == shop::stray_status::unmatched ? style.red(status) : status,
+                   printable(payment.reason)});
+    }
+    return table.text(style);
+}
+
+awaitable<int> list_payments(Context& context) {
+    roles::FoundStrayPayments all;
+    shop::EntryNumber after{};
+    for (bool more = true; more;) {
+        const http::Response response = co_await fetch(context.shop, "/v1/payments?after=" + decimal(after));
+        const auto page = parse<roles::FoundStrayPayments>(response).payments;
+        all.payments.insert(all.payments.end(), page.begin(), page.end());
+        more = page.size() == roles::FindStrayPayments::count_max && page.back().id > after;
+        if (more) after = page.back().id;
+    }
+    context.out << (context.json() ? record::to_json(all) + "\n"
+                                   : show_payments(all.payments, context.style));
+    co_return 0;
+}
+
+awaitable<int> decide_payment(Context& context, std::string target) {
+    http::ClientRequest request;
+    request.verb = http::Verb::post;
+    request.target = std::move(target);
+    const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+    require_success(response);
+    context.out << (context.json() ? response.body + "\n"
+                                   : show_payments({parse<shop::StrayPayment>(response)}, context.style));
+    co_return 0;
+}
+
+awaitable<int> handle_payments(Context& context) {
+    const std::vector<std::string>& words = context.options.arguments;
+    if (words.empty() || (words.size() == 1 && words[0] == "list")) return list_payments(context);
+    if (words.size() != 2 || words[1].empty() || (words[0] != "refund" && words[0] != "settle"))
+        throw UsageError("payments: allowed is list, refund PAYMENT or settle PAYMENT");
+    return decide_payment(context, "/v1/payments/" + http::percent_encode(words[1]) +
+                                       (words[0] == "refund" ? "/refund" : "/settlement"));
+}
+
+constexpr CommandOption orders_options[] = {
+    {"status", "STATUS", "Only open, completed or cancelled orders."},
+    {"email", "ADDRESS", "Only the orders of this customer."},
+    {"unpaid", "", "Only orders that wait for their money."},
+    {"flagged", "", "Only orders with a dispute or a failed refund."},
+    {"limit", "N", "Shows at most N orders: 100."},
+    {"after", "N", "Begins below this order."},
+};
+
+constexpr CommandOption sales_options[] = {
+    {"from", "YYYY-MM-DD", "The first day: the first of the month of --to."},
+    {"to", "YYYY-MM-DD", "The last day: today."},
+    {"by", "day|book|tax", "A row for each day, book or tax rate: day."},
+    {"format", "csv",
+     "For a spreadsheet. By day it has a line for each day\nand tax rate, for the accountant."},
+};
+
+} // namespace
+
+const Command orders_command{
+    .name = "orders",
+    .synopsis = "[--status=open]",
+    .summary = "Lists orders, the newest first.",
+    .details = "Open orders wait to be shipped or collected. `order NUMBER` shows one of them.\n"
+               "Needs the admin credential when the shop has one.\n",
+    .options = orders_options,
+    .arguments_min = 0,
+    .arguments_max = 0,
+    .run = &list_orders,
+};
+
+const Command sales_command{
+    .name = "sales",
+    .synopsis = "[--from=DAY] [--to=DAY]",
+    .summary = "Shows takings, refunds and tax.",
+    .details =
+        "Money counts on the day on which it is received or refunded, in the shop's time zone. The tax\n"
+        "is that in the takings, less that in the refunds. A long period may need a longer --timeout.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = sales_options,
+    .arguments_min = 0,
+    .arguments_max = 0,
+    .run = &report_sales,
+};
+
+const Command payments_command{
+    .name = "payments",
+    .synopsis = "[refund|settle ID]",
+    .summary = "Lists and resolves payments without an order.",
+    .details =
+        "Lists the payments at Stripe that became no order. An unmatched one waits for you, e.g. after\n"
+        "a restore: `payments refund pi_...` gives the money back, and `payments settle pi_...` notes\n"
+        "that you have dealt with it otherwise. Both are safe to repeat.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = {},
+    .arguments_min = 0,
+    .arguments_max = 2,
+    .run = &handle_payments,
+};
+
+} // namespace bookstore::ctl

@@ -1,0 +1,25 @@
+#pragma once
+/// \file
+/// Shared by the commands for orders, payments and sales. Text from the shop is made safe for a terminal.
+#include <bookstore/roles/checkout_protocol.hpp>
+
+#include "ctl/shop_api.hpp"
+
+namespace bookstore::ctl {
+
+extern const Command orders_command, paid_command, ship_command, cancel_command, return_command,
+    customer_command, erase_command, slip_command, receipt_command, sales_command, payments_command;
+
+/// "/v1/orders/N" for the command's first argument. Throws UsageError.
+std::string order_path(const Context& context);
+
+/// GET /v1/shop. Throws CommandFailed.
+boost::asio::awaitable<roles::json::Shop> fetch_settings(ShopClient& shop);
+
+/// "2026-01-31" in the shop's time zone.
+std::string shop_day(base::WallTime time, const roles::json::Shop& settings);
+
+/// "open, unpaid, disputed"
+std::string order_state_text(const shop::OrderView& order);
+
+} // namespace bookstore::ctl

@@ -1,0 +1,20 @@
+#pragma once
+
+/// \file
+/// The cells of the CSV files that the shop writes.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace bookstore::shop {
+
+/// Excel reads a file as UTF-8 only if it begins with this.
+inline constexpr std::string_view csv_byte_order_mark = "\xef\xbb\xbf";
+
+/// A cell that a spreadsheet shows as text and does not evaluate.
+std::string csv_text(std::string text);
+/// 1250 with two `decimals` is 12.50.
+std::string csv_price(std::int64_t amount, int decimals);
+
+} // namespace bookstore::shop

@@ -1,0 +1,314 @@
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <thread>
+
+#include <boost/algorithm/string/trim.hpp>
+#include <curl/curl.h>
+
+#include <bookstore/base/text.hpp>
+#include <bookstore/net/endpoint.hpp>
+#include <bookstore/net/promise.hpp>
+#include <bookstore/outside/network.hpp>
+
+namespace bookstore::outside {
+namespace {
+
+template <auto Free>
+struct CurlDeleter {
+    void operator()(auto* pointer) const { Free(pointer); }
+};
+using CurlList = std::unique_ptr<curl_slist, CurlDeleter<curl_slist_free_all>>;
+
+/// Asks libcurl's own parser, so that the answer is about the host that it will connect to.
+bool names_loopback(const std::string& url) {
+    const std::unique_ptr<CURLU, CurlDeleter<curl_url_cleanup>> parsed(curl_url());
+    char* host = nullptr;
+    if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
+        curl_url_get(parsed.get(), CURLUPART_HOST, &host, 0) != CURLUE_OK)
+        return false;
+    const std::unique_ptr<char, CurlDeleter<curl_free>> owner(host);
+    const auto endpoint = net::parse_endpoint(base::lower_ascii(host), 1);
+    return endpoint && net::is_loopback(*endpoint);
+}
+
+/// One call. The loop prepares it; from then on it belongs to the thread of a TransferThread.
+class CurlTransfer {
+public:
+    CurlTransfer(const std::string& url, const char* protocols, base::Duration time)
+        : end_(std::chrono::steady_clock::now() + time) {
+        if (!easy_) throw std::bad_alloc();
+        set(CURLOPT_ERRORBUFFER, error_.data());
+        set(CURLOPT_URL, url.c_str());
+        set(CURLOPT_PROTOCOLS_STR, protocols);
+        set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+        set(CURLOPT_TIMEOUT_MS, std::max<long>(1, std::chrono::ceil<base::milliseconds>(time).count()));
+        set(CURLOPT_NOSIGNAL, 1L);
+        set(CURLOPT_QUICK_EXIT, 1L); // a name look-up that has timed out must not block the thread
+        if (names_loopback(url)) set(CURLOPT_PROXY, ""); // whatever the environment says
+        set(CURLOPT_WRITEFUNCTION, &CurlTransfer::on_body);
+        set(CURLOPT_WRITEDATA, this);
+        set(CURLOPT_NOPROGRESS, 0L);
+        set(CURLOPT_XFERINFOFUNCTION, &CurlTransfer::on_progress);
+        set(CURLOPT_XFERINFODATA, this);
+    }
+    CurlTransfer(const CurlTransfer&) = delete;
+    CurlTransfer& operator=(const CurlTransfer&) = delete;
+
+    void prepare(HttpCall request) {
+        append("Expect:");
+        for (const auto& [name, value] : request.headers) {
+            const std::string line = std::string(name).append(": ").append(value);
+            if (line.find_first_of("\r\n") != std::string::npos) problem_ = "a header has a line break";
+            append(line);
+        }
+        set(CURLOPT_HTTPHEADER, list_.get());
+        set(CURLOPT_USERAGENT, "bookstored");
+        if (request.verb != http::Verb::post) return;
+        upload_ = std::move(request.body);
+        set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(upload_.size()));
+        set(CURLOPT_POSTFIELDS, upload_.data());
+    }
+
+    void prepare(const cluster::MailSettings& server, Mail mail) {
+        is_mail_ = true;
+        if ((server.from + mail.to).find_first_of("\r\n<>") != std::string::npos)
+            problem_ = "an address is not one mailbox";
+        set(CURLOPT_USE_SSL, static_cast<long>(requires_tls(server) ? CURLUSESSL_ALL : CURLUSESSL_NONE));
+        if (!server.ca_file.empty()) {
+            set(CURLOPT_CAINFO, server.ca_file.c_str());
+            set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+        }
+        if (!server.user.empty()) {
+            set(CURLOPT_USERNAME, server.user.c_str());
+            set(CURLOPT_PASSWORD, server.password.c_str());
+        }
+        set(CURLOPT_MAIL_FROM, ("<" + server.from + ">").c_str());
+        append("<" + mail.to + ">");
+        set(CURLOPT_MAIL_RCPT, list_.get());
+        upload_ = std::move(mail.message);
+        set(CURLOPT_UPLOAD, 1L);
+        set(CURLOPT_READFUNCTION, &CurlTransfer::on_upload);
+        set(CURLOPT_READDATA, this);
+        set(CURLOPT_HEADERFUNCTION, &CurlTransfer::on_smtp_line);
+        set(CURLOPT_HEADERDATA, this);
+        set(CURLOPT_FORBID_REUSE, 1L); // closing a cached connection could not be interrupted
+    }
+
+    CURL* handle() const { return easy_.get(); }
+    /// Why it must not be started; empty: it may.
+    const std::string& problem() const { return problem_; }
+    void abort_when(const std::atomic<bool>& stopping) { stopping_ = &stopping; }
+
+    Reply finish(CURLcode code) {
+        long status = 0;
+        curl_easy_getinfo(handle(), CURLINFO_RESPONSE_CODE, &status);
+        const std::string error = error_.front() != '\0' ? error_.data() : curl_easy_strerror(code);
+        if (is_mail_) return finish_mail(code, static_cast<int>(status), error);
+        if (code != CURLE_OK) return {.problem = problem_.empty() ? error : problem_};
+        curl_off_t wait_s = 0;
+        curl_easy_getinfo(handle(), CURLINFO_RETRY_AFTER, &wait_s);
+        return {.status = static_cast<int>(status),
+                .body = std::move(body_),
+                .retry_after = base::seconds(std::clamp<curl_off_t>(wait_s, 0, 86'400))};
+    }
+
+private:
+    static constexpr std::size_t smtp_line_bytes_max = 512;
+
+    /// The server's own words stay out of `problem`, because they may name the customer.
+    Reply finish_mail(CURLcode code, int status, const std::string& error) {
+        if (code == CURLE_OK) return {.status = 250};
+        if (status < 400) return {.problem = error};
+        return {.status = status,
+                .body = error.starts_with("RCPT failed") ? boost::trim_copy(smtp_refusal_) : "",
+                .problem = "the mail server answers " + std::to_string(status) + " (" + error + ")"};
+    }
+
+    void set(CURLoption option, auto value) {
+        if (const CURLcode code = curl_easy_setopt(handle(), option, value); code != CURLE_OK)
+            problem_ = curl_easy_strerror(code);
+    }
+    void append(const std::string& line) {
+        curl_slist* longer = curl_slist_append(list_.get(), line.c_str());
+        if (longer == nullptr) throw std::bad_alloc();
+        if (!list_) list_.reset(longer);
+    }
+
+    static std::size_t on_body(char* data, std::size_t /*one*/, std::size_t size, void* transfer) {
+        auto& self = *static_cast<CurlTransfer*>(transfer);
+        if (self.body_.size() + size > Network::body_bytes_max) {
+            self.problem_ = "the answer is too long";
+            return 0;
+        }
+        self.body_.append(data, size);
+        return size;
+    }
+    static std::size_t on_upload(char* into, std::size_t size, std::size_t count, void* transfer) {
+        auto& self = *static_cast<CurlTransfer*>(transfer);
+        const std::size_t copied = self.upload_.copy(into, size * count, self.uploaded_);
+        self.uploaded_ += copied;
+        return copied;
+    }
+    static std::size_t on_smtp_line(char* data, std::size_t /*one*/, std::size_t size, void* transfer) {
+        if (size > 0 && (*data == '4' || *data == '5'))
+            static_cast<CurlTransfer*>(transfer)->smtp_refusal_.assign(data,
+                                                                       std::min(size, smtp_line_bytes_max));
+        return size;
+    }
+    /// Also called every second while libcurl blocks at the end of a mail, where its time-out does not apply.
+    static int on_progress(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+        const auto& self = *static_cast<CurlTransfer*>(transfer);
+        return *self.stopping_ || std::chrono::steady_clock::now() > self.end_ + base::seconds(1) ? 1 : 0;
+    }
+
+    std::chrono::steady_clock::time_point end_;
+    const std::atomic<bool>* stopping_ = nullptr;
+    bool is_mail_ = false;
+    std::string upload_, body_, smtp_refusal_, problem_;
+    std::size_t uploaded_ = 0;
+    std::array<char, CURL_ERROR_SIZE> error_{};
+    CurlList list_;                                                                ///< headers or recipients
+    std::unique_ptr<CURL, CurlDeleter<curl_easy_cleanup>> easy_{curl_easy_init()}; ///< refers to the others
+};
+
+/// Runs transfers side by side on a thread of its own. Its public members are for the loop.
+class TransferThread {
+public:
+    explicit TransferThread(base::Scheduler& scheduler) : scheduler_(scheduler) {
+        static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
+        if (initialised == CURLE_OK) multi_.reset(curl_multi_init());
+        if (!multi_) throw std::runtime_error("cannot initialise libcurl");
+        curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS, idle_connections_max);
+        thread_ = std::thread([this] { work(); });
+    }
+    TransferThread(const TransferThread&) = delete;
+    TransferThread& operator=(const TransferThread&) = delete;
+    /// Pending callers are destroyed without being resumed.
+    ~TransferThread() {
+        stopping_ = true;
+        curl_multi_wakeup(multi_.get());
+        thread_.join();
+    }
+
+    boost::asio::awaitable<Reply> run(std::unique_ptr<CurlTransfer> transfer, base::TimePoint deadline) {
+        net::Promise<Reply> reply;
+        if (!transfer->problem().empty())
+            reply.set({.problem = transfer->problem()});
+        else if (scheduler_.now() >= deadline)
+            reply.set({.problem = "no time is left for the call"});
+        else if (callers_->size() >= calls_max)
+            reply.set({.problem = "too many calls are pending"});
+        else
+            submit(std::move(transfer), reply, deadline);
+        co_return co_await std::move(reply).wait();
+    }
+
+private:
+    static constexpr long idle_connections_max = 32;
+
+    struct Job {
+        std::uint64_t id = 0;
+        std::unique_ptr<CurlTransfer> transfer;
+    };
+    struct Caller {
+        net::Promise<Reply> reply;
+        std::unique_ptr<base::Timer> deadline;
+    };
+    using Callers = std::map<std::uint64_t, Caller>;
+
+    void submit(std::unique_ptr<CurlTransfer> transfer, const net::Promise<Reply>& reply,
+                base::TimePoint deadline) {
+        auto timer = scheduler_.at(deadline, [reply] { reply.set({.problem = "no answer in time"}); });
+        callers_->emplace(++last_id_, Caller{reply, std::move(timer)});
+        transfer->abort_when(stopping_);
+        const std::scoped_lock lock(mutex_);
+        submitted_.push_back({last_id_, std::move(transfer)});
+        curl_multi_wakeup(multi_.get());
+    }
+
+    // The rest runs on the thread.
+
+    void work() {
+        std::map<CURL*, Job> running;
+        while (!stopping_) {
+            for (Job& job : take_submitted()) {
+                CURL* handle = job.transfer->handle();
+                if (const CURLMcode code = curl_multi_add_handle(multi_.get(), handle); code != CURLM_OK)
+                    answer(job.id, {.problem = curl_multi_strerror(code)});
+                else
+                    running.emplace(handle, std::move(job));
+            }
+            int count = 0;
+            curl_multi_perform(multi_.get(), &count);
+            while (const CURLMsg* message = curl_multi_info_read(multi_.get(), &count)) {
+                const CURLcode code = message->data.result;
+                const auto done = running.extract(message->easy_handle);
+                curl_multi_remove_handle(multi_.get(), done.key());
+                answer(done.mapped().id, done.mapped().transfer->finish(code));
+            }
+            if (!stopping_) curl_multi_poll(multi_.get(), nullptr, 0, 60'000, nullptr);
+        }
+        for (const auto& [handle, job] : running)
+            curl_multi_remove_handle(multi_.get(), handle);
+    }
+
+    std::vector<Job> take_submitted() {
+        const std::scoped_lock lock(mutex_);
+        return std::exchange(submitted_, {});
+    }
+
+    void answer(std::uint64_t id, Reply reply) {
+        scheduler_.post([weak = std::weak_ptr(callers_), id, reply = std::move(reply)]() mutable {
+            if (const auto callers = weak.lock()) callers->extract(id).mapped().reply.set(std::move(reply));
+        });
+    }
+
+    base::Scheduler& scheduler_;
+    const std::shared_ptr<Callers> callers_ = std::make_shared<Callers>(); ///< only the loop looks inside
+    std::uint64_t last_id_ = 0;
+    std::unique_ptr<CURLM, CurlDeleter<curl_multi_cleanup>> multi_;
+    std::mutex mutex_; ///< for `submitted_`
+    std::vector<Job> submitted_;
+    std::atomic<bool> stopping_ = false;
+    std::thread thread_;
+};
+
+/// libcurl blocks until the server has confirmed a mail. That must not delay payments, hence two threads.
+class CurlNetwork final : public Network {
+public:
+    explicit CurlNetwork(base::Scheduler& scheduler) : scheduler_(scheduler) {}
+
+    boost::asio::awaitable<Reply> call(HttpCall request, base::TimePoint deadline) override {
+        if (!http_) http_.emplace(scheduler_);
+        auto transfer =
+            std::make_unique<CurlTransfer>(request.url, "http,https", deadline - scheduler_.now());
+        transfer->prepare(std::move(request));
+        return http_->run(std::move(transfer), deadline);
+    }
+
+    boost::asio::awaitable<Reply> send(cluster::MailSettings server, Mail mail,
+                                       base::TimePoint deadline) override {
+        if (!smtp_) smtp_.emplace(scheduler_);
+        auto transfer =
+            std::make_unique<CurlTransfer>(server.server, "smtp,smtps", deadline - scheduler_.now());
+        transfer->prepare(server, std::move(mail));
+        return smtp_->run(std::move(transfer), deadline);
+    }
+
+private:
+    base::Scheduler& scheduler_;
+    std::optional<TransferThread> http_, smtp_;
+};
+
+} // namespace
+
+bool requires_tls(const cluster::MailSettings& settings) {
+    return !settings.ca_file.empty() || !names_loopback(settings.server);
+}
+
+std::unique_ptr<Network> make_curl_network(base::Scheduler& scheduler) {
+    return std::make_unique<CurlNetwork>(scheduler);
+}
+
+} // namespace bookstore::outside

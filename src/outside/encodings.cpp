@@ -1,0 +1,90 @@
+#include "outside/encodings.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include <openssl/evp.h>
+
+#include <bookstore/base/text.hpp>
+
+namespace bookstore::outside {
+
+std::string to_base64(std::string_view bytes) {
+    const std::vector<unsigned char> in(bytes.begin(), bytes.end());
+    std::vector<unsigned char> out((in.size() + 2) / 3 * 4 + 1);
+    return {out.begin(), out.begin() + EVP_EncodeBlock(out.data(), in.data(), static_cast<int>(in.size()))};
+}
+
+std::optional<std::string> from_base64(std::string_view text) {
+    text = text.substr(0, text.find_last_not_of('=') + 1);
+    std::vector<unsigned char> in(text.begin(), text.end());
+    in.resize((in.size() + 3) / 4 * 4, '=');
+    std::vector<unsigned char> out(in.size());
+    const auto size = static_cast<int>(text.size() * 3 / 4);
+    if (size == 0 || EVP_DecodeBlock(out.data(), in.data(), static_cast<int>(in.size())) < size)
+        return std::nullopt;
+    return std::string(out.begin(), out.begin() + size);
+}
+
+std::string to_one_line(std::string_view text) {
+    const auto is_control = [](char32_t c) {
+        return c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0x2028 && c <= 0x202e) ||
+               (c >= 0x2066 && c <= 0x2069);
+    };
+    std::string line;
+    while (!text.empty()) {
+        const std::string_view before = text;
+        const auto c = base::take_code_point(text);
+        if (!c) text.remove_prefix(1);
+        line += !c || is_control(*c) ? " " : before.substr(0, before.size() - text.size());
+    }
+    return line;
+}
+
+std::string to_header_text(std::string_view text) {
+    constexpr std::size_t plain_bytes_max = 68;
+    constexpr std::size_t word_bytes_max = 39; // "Subject: " and one word fit into 76 columns
+    const auto is_plain = [](char c) {
+        return c == ' ' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    };
+    std::string line = to_one_line(text);
+    if (line.size() <= plain_bytes_max && std::ranges::all_of(line, is_plain)) return line;
+    std::string words;
+    for (std::string_view rest = line; !rest.empty();) {
+        std::size_t size = std::min(word_bytes_max, rest.size());
+        while (size < rest.size() && (rest[size] & 0xc0) == 0x80) // a word holds whole characters
+            --size;
+        words.append(words.empty() ? "" : "\r\n ").append("=?utf-8?B?");
+        words.append(to_base64(rest.substr(0, size))).append("?=");
+        rest.remove_prefix(size);
+    }
+    return words;
+}
+
+std::string to_quoted_printable(std::string_view text) {
+    constexpr std::size_t columns_max = 75; // and the "=" of a soft line break
+    constexpr std::string_view digits = "0123456789ABCDEF";
+    std::string out;
+    std::size_t column = 0;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (text[i] == '\n') {
+            out += "\r\n";
+            column = 0;
+            continue;
+        }
+        const std::size_t byte = static_cast<unsigned char>(text[i]);
+        const bool ends_line = i + 1 == text.size() || text[i + 1] == '\n';
+        const bool literal = byte == ' ' ? !ends_line : byte > ' ' && byte <= '~' && byte != '=';
+        const std::string piece =
+            literal ? std::string{text[i]} : std::string{'=', digits[byte / 16], digits[byte % 16]};
+        if (column + piece.size() > columns_max) {
+            out += "=\r\n";
+            column = 0;
+        }
+        out += piece;
+        column += piece.size();
+    }
+    return out;
+}
+
+} // namespace bookstore::outside

@@ -1,0 +1,36 @@
+#pragma once
+/// \file
+/// Removes old commands and erased rows from a replica's files (docs/architecture/personal-data.md).
+#include <cstdint>
+#include <memory>
+
+#include <bookstore/base/scheduler.hpp>
+
+namespace bookstore::replication {
+
+struct Node;
+
+/// Loop thread only. Each round makes a checkpoint, which empties SQLite's write-ahead log, compacts the log
+/// up to where it ended in the round before, and begins a new segment. Two rounds remove an entry, so of the
+/// four in the allowed time two may fail.
+class Purger {
+public:
+    explicit Purger(Node& node) : node_(node) {}
+
+    /// See RaftNode::purge_within().
+    void start(base::Duration time);
+    void halt() { timer_.reset(); }
+
+private:
+    void schedule(base::Duration delay);
+    bool may_purge() const;
+    void purge_files();
+    std::uint64_t log_end() const;
+
+    Node& node_;
+    base::Duration period_{};
+    std::uint64_t mark_ = 0; ///< the end of the log in the last round, or at the start
+    std::unique_ptr<base::Timer> timer_;
+};
+
+} // namespace bookstore::replication

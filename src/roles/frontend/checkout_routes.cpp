@@ -1,0 +1,279 @@
+// Quotes and checkouts.
+
+#include "roles/frontend/checkout_routes.hpp"
+
+#include <numeric>
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <boost/algorithm/string/join.hpp>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/http/client_network.hpp>
+#include <bookstore/http/problem.hpp>
+#include <bookstore/record/json_reader.hpp>
+#include <bookstore/roles/http_api.hpp>
+#include <bookstore/shop/quoted_key.hpp>
+
+#include "roles/frontend/checkout_json.hpp"
+#include "roles/frontend/tariff.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+using boost::asio::awaitable;
+
+/// The key opens personal data.
+constexpr std::size_t checkout_key_bytes_min = 20;
+
+/// `checkout` has its terms.
+json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
+    json::ShownCheckout shown{checkout.checkout.value_or(shop::CheckoutTerms()),
+                              checkout.id,
+                              checkout.key,
+                              checkout.status,
+                              checkout.order,
+                              {},
+                              {},
+                              checkout.lines,
+                              checkout.total};
+    if (checkout.is_open()) {
+        shown.payment_url = checkout.payment_url;
+        shown.expires_at = checkout.expires_at;
+    }
+    return shown;
+}
+
+awaitable<http::Response> answer_quote(const RouteContext& context, http::Request request) {
+    auto body = record::parse_json<json::NewQuote>(request.body);
+    if (!body.value) co_return http::problem(400, body.problem);
+    const auto tariff = tariff_for(context.link.context().config.checkout, body.value->delivery,
+                                   boost::to_upper_copy(body.value->country, std::locale::classic()));
+    if (!tariff.value) co_return http::problem(400, tariff.problem);
+    const QuoteRequest wanted{body.value->lines, *tariff.value};
+    const auto bytes = co_await context.link.ask_catalog(method::quote, encode(wanted), request.deadline);
+    if (!bytes) co_return http::problem_from(bytes.error());
+    const auto outcome = shop::decode_catalog_outcome(*bytes);
+    if (!outcome) co_return http::problem_from(outcome.error());
+    const auto* quoted = std::get_if<shop::Quoted>(&*outcome);
+    co_return quoted != nullptr ? http::json_response(record::to_json(quoted->quote))
+                                : change_response(*outcome, 0);
+}
+
+// ---- A new checkout ----
+
+/// Thousands of addresses have each number, so the catalog does not learn the address.
+std::uint32_t client_number(const cluster::Config& config, const http::Request& request) {
+    constexpr std::uint64_t numbers = 1u << 20;
+    return static_cast<std::uint32_t>(
+        1 + base::hash64(config.credentials.cluster + http::network_of(request.client)) % numbers);
+}
+
+/// The command, without its key and its customer.
+record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, json::NewCheckout wanted,
+                                               std::uint32_t client) {
+    const cluster::CheckoutSettings& settings = config.checkout;
+    if (wanted.payment.empty() && settings.payments.size() == 1) wanted.payment = settings.payments.front();
+    if (std::ranges::count(settings.payments, wanted.payment) == 0)
+        return {std::nullopt, "payment must be one of " + boost::join(settings.payments, ", ")};
+    if (wanted.delivery.empty() && settings.deliveries.size() == 1)
+        wanted.delivery = settings.deliveries.front().name;
+    if (wanted.delivery.empty()) return {std::nullopt, "delivery is missing"};
+    const auto& address = wanted.customer.address;
+    const auto tariff = tariff_for(settings, wanted.delivery, address ? address->country : "");
+    if (!tariff.value) return {std::nullopt, tariff.problem};
+
+    const bool later = wanted.payment == shop::payment_method::later;
+    shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency, settings.url};
+    checkout.seconds = (later ? settings.unpaid_time : settings.hold) / base::seconds(1);
+    if (client != 0)
+        checkout.quota = later ? shop::Quota{client, settings.unpaid_per_client_max, settings.unpaid_max}
+                               : shop::Quota{client, settings.open_per_client_max, settings.open_max};
+    shop::Reserve command{"", std::move(wanted.lines)};
+    command.expected_total = wanted.expected_total;
+    command.checkout = std::move(checkout);
+    return {std::move(command), {}};
+}
+
+/// Returns the id of the data, or the refusal.
+awaitable<std::variant<std::uint64_t, http::Response>>
+store_customer(ShopLink& link, shop::StoreCustomer command, base::TimePoint deadline) {
+    const auto bytes = co_await link.ask_orders(method::store_customer, shop::encode(command), deadline);
+    if (!bytes) co_return http::problem_from(bytes.error());
+    const auto outcome = shop::decode_order_outcome(*bytes);
+    if (!outcome) co_return http::problem_from(outcome.error());
+    if (const auto* stored = std::get_if<shop::CustomerStored>(&*outcome)) co_return stored->id;
+    if (const auto* refused = std::get_if<shop::Refused>(&*outcome))
+        co_return refusal_response(refused->refusal());
+    if (std::holds_alternative<shop::KeyReused>(*outcome))
+        co_return refusal_response(shop::KeyReused().refusal());
+    co_return http::problem_from(base::Errc::overloaded);
+}
+
+/// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
+awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reserve command,
+                                        shop::StoreCustomer customer, base::TimePoint deadline) {
+    shop::NewCheckout& terms = command.checkout.value();
+    shop::CatalogCommand proposed = command;
+    auto outcome = co_await context.link.propose(proposed, deadline);
+    customer.compare_only = outcome && std::holds_alternative<shop::Reserved>(*outcome);
+    if (customer.compare_only || (outcome && std::holds_alternative<shop::Outdated>(*outcome))) {
+        auto stored = co_await store_customer(context.link, customer, deadline);
+        if (auto* refusal = std::get_if<http::Response>(&stored)) co_return std::move(*refusal);
+        terms.customer = std::get<std::uint64_t>(stored);
+        proposed = command;
+        if (!customer.compare_only) outcome = co_await context.link.propose(proposed, deadline);
+    }
+    if (!outcome) co_return keyed_failure(outcome.error());
+    const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
+    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff.shipping);
+
+    base::result<shop::Reservation> checkout = reserved->reservation;
+    if (checkout->is_open() && checkout->session.empty())
+        checkout = co_await context.cashier.open(*checkout, customer.customer.email, deadline);
+    if (!checkout && checkout.error() == base::Errc::invalid_argument)
+        co_return http::problem(
+            422,
+            "Stripe does not take this payment; perhaps the amount is too small or too large. "
+            "Nothing is reserved. Choose another payment, with a new Idempotency-Key.",
+            "payment-refused");
+    if (!checkout)
+        co_return http::problem_from(base::Errc::not_ready,
+                                     "The copies are reserved, but Stripe has not answered yet. "
+                                     "Repeat the request with the same Idempotency-Key.");
+    co_return http::json_response(record::to_json(shown_checkout(*checkout)), 201)
+        .with("Location", "/v1/checkouts/" + std::to_string(number(checkout->id)));
+}
+
+awaitable<http::Response> create_checkout(const RouteContext& context, http::Request request) {
+    const NodeContext& node = context.link.context();
+    const cluster::CheckoutSettings& settings = node.config.checkout;
+    if (!settings.enabled())
+        co_return http::problem(404,
+                                "This shop has no checkout: its configuration has no [checkout] payment.");
+    const std::string key(request.header("Idempotency-Key").value_or(node.random.uuid()));
+    if (!shop::is_idempotency_key(key) || shop::unquoted_key(key).size() < checkout_key_bytes_min)
+        co_return http::problem(
+            400,
+            "The Idempotency-Key of a checkout opens personal data, so it must be 20 to 255 "
+            "random, visible ASCII characters.",
+            "bad-idempotency-key");
+    const auto body = record::parse_json<json::NewCheckout>(request.body);
+    if (!body.value) co_return http::problem(400, body.problem);
+    const bool trusted = !node.config.credentials.administrators.empty() && is_staff(node.config, request);
+    auto command =
+        checkout_command(node.config, *body.value, trusted ? 0 : client_number(node.config, request));
+    if (!command.value) co_return http::problem(400, command.problem);
+    const auto add = [](std::int64_t sum, const shop::Line& line) { return sum + line.quantity; };
+    const std::int64_t copies =
+        std::accumulate(body.value->lines.begin(), body.value->lines.end(), std::int64_t{0}, add);
+    if (!trusted && settings.copies_max > 0 && copies > settings.copies_max)
+        co_return http::problem(
+            429, "One checkout can have at most " + std::to_string(settings.copies_max) + " copies.",
+            "too-many");
+
+    command.value->key = key;
+    command.value->author.at = node.scheduler.wall_now();
+    shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)), body.value->customer,
+                                 command.value->author.at, trusted ? 0 : settings.mails_per_address_max};
+    auto response =
+        co_await make_checkout(context, std::move(*command.value), std::move(customer), request.deadline);
+    co_return std::move(response).with("Idempotency-Key", key);
+}
+
+// ---- An existing checkout ----
+
+/// The checkout in the path, if the client may read it.
+awaitable<std::variant<shop::Reservation, http::Response>> find_checkout(const RouteContext& context,
+                                                                         const http::Request& request) {
+    const FindReservations wanted{
+        shop::EntryNumber{json::parse_positive(request.captures.at(0)).value_or(0)}};
+    if (number(wanted.id) == 0) co_return http::problem(400, "A checkout's id is a positive integer.");
+    auto found = co_await context.link.find(wanted, request.deadline);
+    if (!found) co_return http::problem_from(found.error());
+    if (!found->empty() && found->front().checkout &&
+        may_read(context.link.context().config, request, found->front().key))
+        co_return std::move(found->front());
+    co_return http::problem(
+        404,
+        "There is no such checkout, it is somebody else's, or it ended more than a day ago. "
+        "Send its Idempotency-Key or an administrator's credential.",
+        "unknown-checkout");
+}
+
+awaitable<http::Response> read_checkout(const RouteContext& context, http::Request request) {
+    auto found = co_await find_checkout(context, request);
+    if (auto* refusal = std::get_if<http::Response>(&found)) co_return std::move(*refusal);
+    auto& checkout = std::get<shop::Reservation>(found);
+    if (checkout.is_open() && !checkout.session.empty()) {
+        // Without Stripe's answer, the checkout is shown as it is.
+        const auto now = context.link.context().scheduler.now();
+        auto checked = co_await context.cashier.check(checkout, false, now + (request.deadline - now) / 2);
+        if (checked) checkout = std::move(*checked);
+    }
+    co_return http::json_response(record::to_json(shown_checkout(checkout)));
+}
+
+awaitable<http::Response> give_up_checkout(const RouteContext& context, http::Request request) {
+    using Action = shop::ChangeReservation::Action;
+    const NodeContext& node = context.link.context();
+    const std::string force(request.parameter("force").value_or("false"));
+    if (force != "true" && force != "false")
+        co_return http::problem(400, "The parameter \"force\" must be true or false.");
+    const bool staff = is_staff(node.config, request);
+    if (force == "true" && !staff) co_return http::credential_missing();
+    auto found = co_await find_checkout(context, request);
+    if (auto* refusal = std::get_if<http::Response>(&found)) co_return std::move(*refusal);
+
+    base::result<shop::Reservation> checkout = std::get<shop::Reservation>(std::move(found));
+    const shop::Author author =
+        staff ? author_of(node, request) : shop::Author{"", node.scheduler.wall_now()};
+    if (checkout->is_open() && (force == "true" || checkout->session.empty())) {
+        auto release = shop::ChangeReservation::of(force == "true" ? Action::force_release : Action::release,
+                                                   *checkout, author);
+        checkout = co_await context.link.change(std::move(release), request.deadline);
+    }
+    if (checkout && checkout->is_open())
+        checkout = co_await context.cashier.check(*checkout, true, request.deadline);
+    if (!checkout)
+        co_return http::problem_from(base::Errc::not_ready,
+                                     "The checkout may still be open. Repeat the request.");
+    if (checkout->status == shop::reservation_status::expired) co_return no_content();
+    co_return http::problem(409,
+                            checkout->is_open()
+                                ? "The payment is under way, so the copies stay reserved."
+                                : "The checkout is an order already; the staff can cancel that.",
+                            "checkout-state");
+}
+
+awaitable<http::Response> list_checkouts(const RouteContext& context, http::Request request) {
+    const auto parsed = parse_page(request, "the id of a checkout", FindReservations::count_max);
+    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
+    const FindReservations wanted{{}, "", shop::EntryNumber{std::get<PageRequest>(parsed).after}};
+    const auto found = co_await context.link.find(wanted, request.deadline);
+    if (!found) co_return http::problem_from(found.error());
+    json::CheckoutPage page;
+    std::ranges::transform(*found, std::back_inserter(page.checkouts), &shown_checkout);
+    if (found->size() == FindReservations::count_max) page.next = found->back().id;
+    co_return http::json_response(record::to_json(page));
+}
+
+awaitable<http::Response> receive_event(const RouteContext& context, http::Request request) {
+    return context.cashier.receive(std::move(request));
+}
+
+} // namespace
+
+std::vector<http::Route> checkout_routes(const RouteContext& context) {
+    using enum http::Verb;
+    constexpr auto open = http::Access::open;
+    return {
+        checkout_route(context, post, "/v1/quotes", &answer_quote, open),
+        checkout_route(context, post, "/v1/checkouts", &create_checkout, open),
+        checkout_route(context, get, "/v1/checkouts?after", &list_checkouts),
+        checkout_route(context, get, "/v1/checkouts/{id}", &read_checkout, open),
+        checkout_route(context, delete_, "/v1/checkouts/{id}?force", &give_up_checkout, open),
+        checkout_route(context, post, "/v1/stripe/events", &receive_event, open),
+    };
+}
+
+} // namespace bookstore::roles::frontend

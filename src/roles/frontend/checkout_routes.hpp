@@ -1,0 +1,52 @@
+#pragma once
+
+/// \file
+/// A frontend's routes for reservations, checkouts and orders, and the helpers that they share.
+
+#include "roles/payments/cashier.hpp"
+
+namespace bookstore::roles::frontend {
+
+/// The references outlive the routes.
+struct RouteContext {
+    ShopLink& link;
+    payments::Cashier& cashier;
+    /// Completes with false when the shop does not reach shop::checkout_level soon.
+    std::function<boost::asio::awaitable<bool>(base::TimePoint deadline)> has_level;
+};
+
+/// Quotes, checkouts and Stripe's events.
+std::vector<http::Route> checkout_routes(const RouteContext& context);
+std::vector<http::Route> reservation_routes(const RouteContext& context);
+/// POST /v1/orders for a body that names a reservation.
+http::Route reserved_order_route(const RouteContext& context);
+/// Payment, shipment, cancellation and returns; stray payments.
+std::vector<http::Route> order_change_routes(const RouteContext& context);
+/// GET /v1/orders and the reports.
+std::vector<http::Route> order_list_routes(const RouteContext& context);
+/// PATCH and DELETE /v1/orders/{number}/customer.
+std::vector<http::Route> customer_routes(const RouteContext& context);
+
+using CheckoutHandler = boost::asio::awaitable<http::Response> (*)(const RouteContext&, http::Request);
+/// A route that answers 503 below shop::checkout_level, and 415 to a body that is not JSON.
+http::Route checkout_route(const RouteContext& context, http::Verb verb, std::string pattern,
+                           CheckoutHandler handler, http::Access access = http::Access::administrator);
+
+/// Of the routes that take copies without payment: a shop with a checkout keeps them for the staff.
+http::Access purchase_access(const cluster::Config& config);
+/// Whether the request has an administrator's credential, on a listener where that counts.
+bool is_staff(const cluster::Config& config, const http::Request& request);
+/// Whether it is from the staff, or has `key` as its Idempotency-Key. Numbers are easy to guess; keys are
+/// not.
+bool may_read(const cluster::Config& config, const http::Request& request, std::string_view key);
+shop::Author author_of(const NodeContext& context, const http::Request& request);
+
+http::Response no_content();
+/// The answer to a failed proposal that can be repeated with its key.
+http::Response keyed_failure(boost::system::error_code failure);
+/// The answer to any outcome of shop::Reserve but Reserved.
+http::Response reservation_refusal(const shop::CatalogOutcome& outcome, std::int64_t shipping);
+/// The order that `found` has, with its entity tag.
+http::Response shown_order(ReadOrderAnswer found, int status = 200);
+
+} // namespace bookstore::roles::frontend

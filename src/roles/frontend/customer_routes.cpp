@@ -1,0 +1,58 @@
+// PATCH and DELETE /v1/orders/{number}/customer.
+#include <bookstore/http/problem.hpp>
+#include <bookstore/roles/http_api.hpp>
+
+#include "roles/frontend/checkout_routes.hpp"
+#include "roles/order/customer_service.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+using boost::asio::awaitable;
+
+/// Without a patch it erases the data.
+awaitable<http::Response> edit_customer_of_order(const RouteContext& context, http::Request request,
+                                                 std::optional<std::string> patch) {
+    auto parsed = parse_find_order(request);
+    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
+    const ReadOrder wanted{shop::OrderNumber{std::get<FindOrderRequest>(parsed).number}};
+    auto found = co_await context.link.read(wanted, request.deadline);
+    if (!found) co_return http::problem_from(found.error());
+    if (!found->order) co_return http::problem(404, "There is no order with this number.", "unknown-order");
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
+    if (fails_if_match(request, entity_tag(found->order->version)))
+        co_return http::problem(412, "The order has changed; read it again.");
+
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
+    const EditCustomer edit{found->order->customer, std::move(patch)};
+    auto answer = decode_answer<EditCustomerAnswer>(
+        co_await context.link.ask_orders(method::edit_customer, encode(edit), request.deadline));
+    if (!answer) co_return http::problem_from(answer.error());
+    if (!edit.patch) co_return no_content();
+    if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
+    if (!answer->customer)
+        co_return http::problem(409,
+                                "The order has no personal data to correct: it is erased, or there was none.",
+                                "order-state");
+    found->customer = std::move(answer->customer);
+    co_return shown_order(std::move(*found));
+}
+
+awaitable<http::Response> correct_customer(const RouteContext& context, http::Request request) {
+    std::string patch = std::move(request.body);
+    return edit_customer_of_order(context, std::move(request), std::move(patch));
+}
+
+awaitable<http::Response> erase_customer(const RouteContext& context, http::Request request) {
+    return edit_customer_of_order(context, std::move(request), std::nullopt);
+}
+
+} // namespace
+
+std::vector<http::Route> customer_routes(const RouteContext& context) {
+    const std::string pattern = "/v1/orders/{number}/customer";
+    return {checkout_route(context, http::Verb::patch, pattern, &correct_customer),
+            checkout_route(context, http::Verb::delete_, pattern, &erase_customer)};
+}
+
+} // namespace bookstore::roles::frontend

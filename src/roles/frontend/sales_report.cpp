@@ -1,0 +1,174 @@
+#include "roles/frontend/sales_report.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include <unicode/gregocal.h>
+
+#include <bookstore/base/money.hpp>
+#include <bookstore/base/text.hpp>
+#include <bookstore/base/time.hpp>
+#include <bookstore/http/problem.hpp>
+
+#include "import/book_csv.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+// ---- Days ----
+
+/// "2026-12-01", from 1970 on.
+std::optional<std::chrono::sys_days> parse_report_day(std::string_view text) {
+    if (text.size() != 10 || text[4] != '-' || text[7] != '-') return std::nullopt;
+    const auto year = base::parse_unsigned(text.substr(0, 4));
+    const auto month = base::parse_unsigned(text.substr(5, 2));
+    const auto day = base::parse_unsigned(text.substr(8, 2));
+    if (!year || !month || !day || *year < 1970) return std::nullopt;
+    const std::chrono::year_month_day date{std::chrono::year(static_cast<int>(*year)),
+                                           std::chrono::month(static_cast<unsigned>(*month)),
+                                           std::chrono::day(static_cast<unsigned>(*day))};
+    return date.ok() ? std::optional<std::chrono::sys_days>(date) : std::nullopt;
+}
+
+std::string report_day_name(std::chrono::sys_days day) {
+    const std::chrono::milliseconds since_1970 = day.time_since_epoch();
+    return base::to_iso8601(base::WallTime{since_1970.count()}).substr(0, 10);
+}
+
+/// The first moment of each day from `first` to `last`. Daylight saving may skip a midnight, or repeat it.
+std::vector<base::WallTime> starts_of_days(std::chrono::sys_days first, std::chrono::sys_days last,
+                                           const std::string& time_zone) {
+    UErrorCode status = U_ZERO_ERROR;
+    icu::GregorianCalendar calendar(icu::TimeZone::createTimeZone(icu::UnicodeString::fromUTF8(time_zone)),
+                                    status);
+    calendar.setSkippedWallTimeOption(UCAL_WALLTIME_NEXT_VALID);
+    calendar.setRepeatedWallTimeOption(UCAL_WALLTIME_FIRST);
+    std::vector<base::WallTime> starts;
+    for (auto day = first; day <= last; day += std::chrono::days(1)) {
+        const std::chrono::year_month_day date(day);
+        calendar.clear();
+        calendar.set(static_cast<int>(date.year()), static_cast<int>(static_cast<unsigned>(date.month())) - 1,
+                     static_cast<int>(static_cast<unsigned>(date.day())));
+        starts.push_back(base::WallTime{static_cast<std::int64_t>(calendar.getTime(status))});
+    }
+    if (U_FAILURE(status) != 0)
+        throw std::runtime_error("cannot compute the days of " + time_zone + ": " + u_errorName(status));
+    return starts;
+}
+
+// ---- Rows ----
+
+/// "5.5" is below "19", and SalesPart::no_rate below all.
+bool is_lower_rate(const SalesPart& a, const SalesPart& b) {
+    const auto rank = [](std::string_view rate) {
+        return std::tuple(rate != SalesPart::no_rate, std::min(rate.find('.'), rate.size()), rate);
+    };
+    return rank(a.rate) < rank(b.rate);
+}
+
+void add_day_rows(SalesReport& report, const std::vector<std::string>& days, std::vector<SalesPart> parts) {
+    for (const std::string& day : days) {
+        ReportRow& row = report.rows.emplace_back();
+        row.day = day;
+        row.orders = 0;
+        row.by_rate.emplace();
+    }
+    std::ranges::sort(parts, is_lower_rate);
+    for (const SalesPart& part : parts) {
+        ReportRow& row = report.rows.at(part.day);
+        row.add(part.figures);
+        row.orders = row.orders.value_or(0) + part.orders;
+        if (row.by_rate)
+            row.by_rate->push_back({part.rate, part.figures.takings, part.figures.refunds, part.figures.tax});
+    }
+}
+
+void add_rate_rows(SalesReport& report, std::vector<SalesPart> parts) {
+    std::ranges::sort(parts, is_lower_rate);
+    for (const SalesPart& part : parts) {
+        if (report.rows.empty() || report.rows.back().rate != part.rate)
+            report.rows.emplace_back().rate = part.rate;
+        report.rows.back().add(part.figures);
+    }
+}
+
+void add_book_rows(SalesReport& report, std::vector<SalesPart> parts) {
+    std::ranges::sort(parts, [](const SalesPart& a, const SalesPart& b) {
+        return std::tie(b.figures.copies, a.item) < std::tie(a.figures.copies, b.item);
+    });
+    SalesFigures& shipping = report.shipping.emplace();
+    for (SalesPart& part : parts) {
+        if (part.item == shop::ItemId{})
+            shipping = part.figures;
+        else
+            report.rows.push_back({part.figures, {}, part.item, std::move(part.title)});
+    }
+}
+
+} // namespace
+
+std::variant<ReportRequest, http::Response> parse_report(const http::Request& request,
+                                                         const std::string& time_zone) {
+    const auto from = parse_report_day(request.parameter("from").value_or(""));
+    const auto to = parse_report_day(request.parameter("to").value_or(""));
+    if (!from || !to)
+        return http::problem(400, R"(The parameters "from" and "to" must be days such as 2026-12-31.)");
+    if (*to < *from) return http::problem(400, R"(The day "to" must not be before the day "from".)");
+    if (std::cmp_greater_equal((*to - *from).count(), SalesScope::days_max))
+        return http::problem(400, "A report has at most " + std::to_string(SalesScope::days_max) +
+                                      " days; ask for several reports.");
+    const std::string_view by = request.parameter("by").value_or("day");
+    if (by != "day" && by != "book" && by != "tax")
+        return http::problem(400, R"(The parameter "by" must be day, book or tax.)");
+    const std::string_view format = request.parameter("format").value_or("json");
+    if (format != "json" && format != "csv")
+        return http::problem(400, R"(The parameter "format" must be json or csv.)");
+
+    ReportRequest parsed{{}, std::string(by), format == "csv"};
+    for (auto day = *from; day <= *to; day += std::chrono::days(1))
+        parsed.days.push_back(report_day_name(day));
+    parsed.scope = {starts_of_days(*from, *to + std::chrono::days(1), time_zone), by == "book"};
+    return parsed;
+}
+
+SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts, std::string currency) {
+    SalesReport report{request.days.front(), request.days.back(), request.by, std::move(currency)};
+    if (request.by == "day")
+        add_day_rows(report, request.days, std::move(parts));
+    else if (request.by == "tax")
+        add_rate_rows(report, std::move(parts));
+    else
+        add_book_rows(report, std::move(parts));
+    report.total = report.shipping.value_or(SalesFigures{});
+    for (const ReportRow& row : report.rows)
+        report.total.add(row);
+    return report;
+}
+
+std::string to_csv(const SalesReport& report) {
+    const int decimals = base::decimals_of(report.currency);
+    std::string csv(shop::csv_byte_order_mark);
+    csv += report.by == "day" ? "day,rate" : report.by == "tax" ? "rate,copies" : "item,title,copies";
+    csv += ",takings,refunds,tax,currency\r\n";
+    const auto add_line = [&](const std::string& first_cells, const auto& amounts) {
+        csv += first_cells;
+        for (const std::int64_t amount : {amounts.takings, amounts.refunds, amounts.tax})
+            (csv += ',') += shop::csv_price(amount, decimals);
+        ((csv += ',') += report.currency) += "\r\n";
+    };
+    for (const ReportRow& row : report.rows) {
+        const std::string copies = ',' + std::to_string(row.copies);
+        if (row.by_rate) {
+            for (const ReportRate& rate : *row.by_rate)
+                add_line(row.day + ',' + rate.rate, rate);
+        } else if (row.rate.empty()) {
+            add_line(std::to_string(number(row.item)) + ',' + shop::csv_text(row.title) + copies, row);
+        } else {
+            add_line(row.rate + copies, row);
+        }
+    }
+    if (report.shipping && *report.shipping != SalesFigures{}) add_line(",shipping,0", *report.shipping);
+    return csv;
+}
+
+} // namespace bookstore::roles::frontend

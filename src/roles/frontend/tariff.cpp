@@ -1,0 +1,70 @@
+#include "roles/frontend/tariff.hpp"
+
+#include <set>
+
+#include <boost/algorithm/string/join.hpp>
+
+#include <bookstore/base/money.hpp>
+
+namespace bookstore::roles::frontend {
+namespace {
+
+/// A line for the country wins over the line without countries.
+std::vector<shop::TaxRate> rates_in(const std::vector<cluster::TaxOption>& taxes,
+                                    const std::string& country) {
+    std::vector<shop::TaxRate> rates;
+    for (const cluster::TaxOption& tax : taxes)
+        if (std::ranges::count(rates, tax.tax_class, &shop::TaxRate::tax_class) == 0)
+            rates.push_back({tax.tax_class, 0});
+    for (const bool named : {false, true})
+        for (const cluster::TaxOption& tax : taxes)
+            if (named ? std::ranges::count(tax.countries, country) > 0 : tax.countries.empty())
+                std::ranges::find(rates, tax.tax_class, &shop::TaxRate::tax_class)->rate = tax.rate;
+    return rates;
+}
+
+} // namespace
+
+record::Parsed<shop::Tariff> tariff_for(const cluster::CheckoutSettings& settings,
+                                        const std::string& delivery, std::string country) {
+    if (delivery.empty()) return {shop::Tariff{0, rates_in(settings.taxes, country)}, {}};
+    std::set<std::string> names, countries;
+    for (const cluster::DeliveryOption& option : settings.deliveries) {
+        names.insert(option.name);
+        if (option.name != delivery) continue;
+        if (option.countries.empty()) country.clear();
+        if (option.countries.empty() || std::ranges::count(option.countries, country) > 0)
+            return {shop::Tariff{option.price, rates_in(settings.taxes, country)}, {}};
+        countries.insert(option.countries.begin(), option.countries.end());
+    }
+    if (countries.empty())
+        return {std::nullopt, names.empty() ? "this shop has no deliveries"
+                                            : "delivery must be one of " + boost::join(names, ", ")};
+    return {std::nullopt, "the delivery " + delivery +
+                              " needs an address in one of these countries: " + boost::join(countries, ", ")};
+}
+
+json::Shop describe_shop(const cluster::Config& config) {
+    json::Shop shop{config.shop_name, config.currency, base::decimals_of(config.currency), config.locale,
+                    config.cover_origins};
+    if (config.time_zone != "UTC") shop.time_zone = config.time_zone;
+    const cluster::CheckoutSettings& settings = config.checkout;
+    if (!settings.enabled()) return shop;
+    const bool test_mode = config.stripe.secret_key.find("_test_") == 2;
+    json::CheckoutChoices& choices = shop.checkout.emplace(json::CheckoutChoices{settings.payments,
+                                                                                 {},
+                                                                                 settings.copies_max,
+                                                                                 test_mode,
+                                                                                 settings.seller,
+                                                                                 settings.bank_details,
+                                                                                 settings.pickup,
+                                                                                 settings.tax_number,
+                                                                                 settings.terms_url,
+                                                                                 settings.privacy_url,
+                                                                                 settings.url});
+    for (const cluster::DeliveryOption& option : settings.deliveries)
+        choices.deliveries.push_back({option.name, option.price, option.countries});
+    return shop;
+}
+
+} // namespace bookstore::roles::frontend

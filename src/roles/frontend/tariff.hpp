@@ -1,0 +1,20 @@
+#pragma once
+
+/// \file
+/// From the settings of [checkout] to the prices of one delivery, and to the choices that customers see.
+/// Pure.
+
+#include <bookstore/cluster/config.hpp>
+#include <bookstore/roles/json.hpp>
+
+namespace bookstore::roles::frontend {
+
+/// `country`: capital letters, or empty. It counts only for a delivery that has countries. Without a
+/// `delivery` there is no shipping.
+record::Parsed<shop::Tariff> tariff_for(const cluster::CheckoutSettings& settings,
+                                        const std::string& delivery, std::string country);
+
+/// GET /v1/shop.
+json::Shop describe_shop(const cluster::Config& config);
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,329 @@
+#include "roles/order/customer_service.hpp"
+
+#include <algorithm>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include <bookstore/base/log.hpp>
+#include <bookstore/base/text.hpp>
+#include <bookstore/net/loop.hpp>
+#include <bookstore/record/json_reader.hpp>
+#include <bookstore/shop/customers.hpp>
+
+#include "roles/order/services.hpp"
+
+namespace bookstore::roles::order {
+namespace {
+
+using base::Errc;
+using boost::asio::awaitable;
+using shop::Customers;
+
+constexpr std::size_t customer_rows_at_once = 500;
+constexpr base::Duration erasure_interval_max = base::seconds(60);
+constexpr base::Duration erasure_step_time = base::seconds(10);
+/// A wall clock that jumps ahead by more may be wrong, and an erasure cannot be undone.
+constexpr base::Duration trusted_clock_step = std::chrono::hours(1);
+
+struct StoredCustomer : shop::CustomerRow {
+    std::uint64_t hash = 0;
+
+    shop::CustomerChange change(std::optional<shop::Customer> replacement) const {
+        return {customer, hash, std::move(replacement), row, at};
+    }
+};
+
+base::WallTime time_before(base::WallTime time, base::Duration span) {
+    return base::WallTime{static_cast<std::int64_t>(time) -
+                          std::chrono::duration_cast<base::milliseconds>(span).count()};
+}
+
+awaitable<base::result<std::vector<StoredCustomer>>>
+read_customer_rows(OrderReplica& replica, base::Selection selection, base::TimePoint deadline) {
+    const std::vector<std::uint64_t> emptied = replica.state().customers().emptied_rows();
+    const auto rows = co_await read_archive(replica, replica.state(), selection, deadline);
+    if (!rows) co_return rows.error();
+    std::vector<StoredCustomer> found;
+    for (const base::Row& row : *rows) {
+        found.push_back({shop::CustomerRow::of(row), base::row_hash(selection.table, row)});
+        if (std::ranges::binary_search(emptied, found.back().row)) found.back().data.reset();
+    }
+    co_return found;
+}
+
+/// The row that has the customer's data, or a row without data.
+awaitable<base::result<StoredCustomer>> read_current_row(OrderReplica& replica, std::uint64_t id,
+                                                         base::TimePoint deadline) {
+    StoredCustomer current;
+    if (id == 0) co_return current;
+    const base::Selection selection = Customers::select_customer(id);
+    auto rows = co_await read_customer_rows(replica, selection, deadline);
+    if (!rows) co_return rows.error();
+    if (!rows->empty()) current = std::move(rows->back());
+    co_return current;
+}
+
+/// RFC 7396. The JSON reader limits the depth.
+void merge_patch(boost::json::value& target, const boost::json::value& patch) { // NOLINT(misc-no-recursion)
+    if (!patch.is_object()) {
+        target = patch;
+        return;
+    }
+    if (!target.is_object()) target.emplace_object();
+    for (const auto& member : patch.get_object()) {
+        if (member.value().is_null())
+            target.get_object().erase(member.key());
+        else
+            merge_patch(target.get_object()[member.key()], member.value());
+    }
+}
+
+record::Parsed<shop::Customer> patched_customer(const shop::Customer& customer, const std::string& patch) {
+    boost::json::value merged = boost::json::parse(record::to_json(customer));
+    record::JsonReader reader(record::Source::request);
+    reader.parse(patch, [&](const boost::json::value& json) { merge_patch(merged, json); });
+    if (const record::Problem& problem = reader.problem()) return {std::nullopt, *problem};
+    return record::parse_json<shop::Customer>(boost::json::serialize(merged));
+}
+
+class CustomerService final : public Service {
+public:
+    explicit CustomerService(const ServiceContext& context)
+        : node_(context.node),
+          replica_(context.replica),
+          journal_(context.journal),
+          settings_(context.node.config.checkout) {}
+
+    void start() override;
+    void stop() override {
+        stopped_ = true;
+        timer_.reset();
+    }
+
+private:
+    const Customers& customers() const { return replica_.state().customers(); }
+    base::TimePoint step_deadline() const { return node_.scheduler.now() + erasure_step_time; }
+
+    awaitable<base::result<std::string>> store(std::string command, base::TimePoint deadline);
+    awaitable<base::result<EditCustomerAnswer>> edit(EditCustomer request, base::TimePoint deadline);
+    /// Returns Done or Outdated.
+    awaitable<base::result<shop::OrderOutcome>> propose(shop::OrderCommand command, base::TimePoint deadline);
+
+    void schedule(base::Duration delay);
+    bool trusts_clock();
+    awaitable<void> erase_when_due();
+    awaitable<base::result<void>> forget_keys();
+    awaitable<base::result<void>> erase_old_rows();
+    /// Adds the erasures for a page of rows to `command`. Returns the last row; 0: no later one is old.
+    awaitable<base::result<std::uint64_t>> find_old_rows(std::uint64_t after, shop::ChangeCustomers& command);
+
+    NodeContext node_;
+    OrderReplica& replica_;
+    JournalReader& journal_;
+    const cluster::CheckoutSettings& settings_;
+
+    std::unique_ptr<base::Timer> timer_;
+    bool stopped_ = false;
+    bool purging_ = false;
+    std::optional<base::milliseconds> clock_offset_; ///< of the wall clock from the monotonic one
+    base::TimePoint clock_trusted_from_{}, next_search_{};
+    std::uint64_t erased_until_ = 0; ///< no row up to here has data
+};
+
+void CustomerService::start() {
+    node_.transport.on_call(method::store_customer, std::bind_front(&CustomerService::store, this));
+    serve<EditCustomer>(node_.transport, method::edit_customer,
+                        std::bind_front(&CustomerService::edit, this));
+    schedule({});
+}
+
+awaitable<base::result<std::string>> CustomerService::store(std::string command, base::TimePoint deadline) {
+    const auto decoded = shop::decode_order_command(command);
+    if (!decoded || !std::holds_alternative<shop::StoreCustomer>(*decoded)) co_return Errc::protocol_error;
+    auto applied = co_await replica_.propose_anywhere(std::move(command), deadline);
+    if (!applied) co_return applied.error();
+    co_return std::move(applied->outcome);
+}
+
+awaitable<base::result<shop::OrderOutcome>> CustomerService::propose(shop::OrderCommand command,
+                                                                     base::TimePoint deadline) {
+    const auto applied = co_await replica_.propose_anywhere(shop::encode(command), deadline);
+    if (!applied) co_return applied.error();
+    const auto outcome = shop::decode_order_outcome(applied->outcome);
+    if (!outcome || std::holds_alternative<shop::InvalidCommand>(*outcome)) co_return Errc::protocol_error;
+    co_return outcome;
+}
+
+awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer request,
+                                                                  base::TimePoint deadline) {
+    while (node_.scheduler.now() < deadline) {
+        const auto reached = co_await replica_.read_barrier(deadline);
+        if (!reached) co_return reached.error();
+        shop::ChangeCustomers command{customers().changes(), {}, node_.scheduler.wall_now()};
+        const auto current = co_await read_current_row(replica_, request.id, deadline);
+        if (!current) co_return current.error();
+        EditCustomerAnswer answer;
+        if (current->data && request.patch) {
+            // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
+            auto patched = patched_customer(*current->data, *request.patch);
+            answer = {std::move(patched.value), std::move(patched.problem)};
+        }
+        if (!answer.problem.empty() || answer.customer == current->data) co_return answer;
+        command.changes.push_back(current->change(answer.customer));
+        const auto done = co_await propose(std::move(command), deadline);
+        if (!done) co_return done.error();
+        if (std::holds_alternative<shop::Done>(*done)) co_return answer;
+    }
+    co_return Errc::timed_out;
+}
+
+void CustomerService::schedule(base::Duration delay) {
+    if (stopped_) return;
+    timer_ = node_.scheduler.after(
+        delay, [this] { net::spawn(node_.executor, "erasure", [this] { return erase_when_due(); }); });
+}
+
+/// After the wall clock has jumped ahead, an operator has `erase_within` to set it right.
+bool CustomerService::trusts_clock() {
+    const base::TimePoint now = node_.scheduler.now();
+    const auto offset = base::milliseconds(static_cast<std::int64_t>(node_.scheduler.wall_now())) -
+                        std::chrono::duration_cast<base::milliseconds>(now.time_since_epoch());
+    const auto step = offset - std::exchange(clock_offset_, offset).value_or(offset);
+    if (step > std::chrono::duration_cast<base::milliseconds>(trusted_clock_step) && !customers().empty()) {
+        clock_trusted_from_ = now + settings_.erase_within;
+        base::log::warning("the clock has jumped ahead: this server erases no personal data by age for "
+                           "checkout.erase-within-seconds",
+                           {{"seconds", std::chrono::duration_cast<base::seconds>(step).count()}});
+    }
+    return now >= clock_trusted_from_;
+}
+
+awaitable<void> CustomerService::erase_when_due() {
+    // A shop that has given up its checkout may still have personal data.
+    if ((settings_.enabled() || !customers().empty()) && !std::exchange(purging_, true))
+        replica_.purge_within(settings_.erase_within);
+    std::string failure;
+    try {
+        if (trusts_clock() && replica_.leading() && !customers().empty()) {
+            auto done = co_await forget_keys();
+            if (done) done = co_await erase_old_rows();
+            if (!done) failure = done.error().message();
+        }
+    } catch (const std::runtime_error& invalid_row) {
+        failure = invalid_row.what();
+    }
+    if (!failure.empty() && replica_.leading() && !stopped_)
+        base::log::warning("cannot erase old personal data; will try again", {{"cause", failure}});
+    schedule(std::min(settings_.erase_within / 4, erasure_interval_max));
+}
+
+awaitable<base::result<void>> CustomerService::forget_keys() {
+    // A checkout that is being made has stored its data, but has no entry yet.
+    const base::Duration kept = std::max(settings_.erase_within, 2 * node_.config.http.request_time);
+    const base::WallTime now = node_.scheduler.wall_now();
+    const shop::ForgetCustomers command{time_before(now, kept), now};
+    const base::result<void> done;
+    if (!customers().has_keys_before(command.before)) co_return done;
+    // The entries say which data is in use.
+    const auto reached = co_await journal_.catch_up(step_deadline());
+    if (!reached) co_return reached.error();
+    while (!stopped_ && replica_.leading() && customers().has_keys_before(command.before)) {
+        const auto applied = co_await propose(command, step_deadline());
+        if (!applied) co_return applied.error();
+    }
+    co_return done;
+}
+
+awaitable<base::result<void>> CustomerService::erase_old_rows() {
+    const base::result<void> done;
+    if (settings_.keep_customers == base::Duration{} || node_.scheduler.now() < next_search_) co_return done;
+    const auto reached = co_await journal_.catch_up(step_deadline());
+    if (!reached) co_return reached.error();
+    for (std::uint64_t after = erased_until_; !stopped_ && replica_.leading();) {
+        shop::ChangeCustomers command{customers().changes(), {}, node_.scheduler.wall_now()};
+        const auto last = co_await find_old_rows(after, command);
+        if (!last) co_return last.error();
+        if (const std::size_t count = command.changes.size(); count > 0) {
+            const auto applied = co_await propose(std::move(command), step_deadline());
+            if (!applied) co_return applied.error();
+            if (std::holds_alternative<shop::Outdated>(*applied)) continue;
+            base::log::info("erased personal data after checkout.keep-customers-days",
+                            {{"customers", count}});
+        }
+        after = *last;
+        if (after != 0) continue;
+        next_search_ = node_.scheduler.now() + settings_.erase_within / 4;
+        break;
+    }
+    co_return done;
+}
+
+awaitable<base::result<std::uint64_t>> CustomerService::find_old_rows(std::uint64_t after,
+                                                                      shop::ChangeCustomers& command) {
+    const base::WallTime before = time_before(command.at, settings_.keep_customers);
+    const base::Selection page = Customers::select_rows(after, customer_rows_at_once);
+    const auto rows = co_await read_customer_rows(replica_, page, step_deadline());
+    if (!rows) co_return rows.error();
+    std::map<std::uint64_t, StoredCustomer> old; // by row
+    std::uint64_t last = rows->size() < page.limit ? 0 : rows->back().row;
+    for (const StoredCustomer& row : *rows) {
+        // A row from the future was stored with a wrong clock, and does not end the search.
+        if (row.at >= before && row.at <= command.at) {
+            last = 0;
+            break;
+        }
+        base::result<StoredCustomer> current = row;
+        if (!row.data) current = co_await read_current_row(replica_, row.customer, step_deadline());
+        if (!current) co_return current.error();
+        if (!current->data && after == erased_until_) erased_until_ = row.row;
+        after = row.row;
+        if (current->data && row.at < before) old.emplace(current->row, *current);
+    }
+    if (old.empty()) co_return last;
+    const std::vector<std::uint64_t> open = replica_.state().open_customers();
+    for (const auto& [key, row] : old)
+        if (!std::ranges::binary_search(open, row.customer) && !customers().has_open_checkout(row.customer))
+            command.changes.push_back(row.change(std::nullopt));
+    co_return last;
+}
+
+} // namespace
+
+std::unique_ptr<Service> make_customer_service(const ServiceContext& context) {
+    return std::make_unique<CustomerService>(context);
+}
+
+awaitable<base::result<std::optional<shop::Customer>>> read_customer(OrderReplica& replica, std::uint64_t id,
+                                                                     base::TimePoint deadline) {
+    auto current = co_await read_current_row(replica, id, deadline);
+    if (!current) co_return current.error();
+    co_return std::move(current->data);
+}
+
+awaitable<base::result<std::vector<shop::OrderNumber>>>
+orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber after, std::size_t limit,
+                   base::TimePoint deadline) {
+    email = base::lower_ascii(email);
+    std::set<shop::OrderNumber> orders;
+    for (base::Selection page = Customers::select_email(email, 0, customer_rows_at_once);;) {
+        const auto rows = co_await read_customer_rows(replica, page, deadline);
+        if (!rows) co_return rows.error();
+        for (const StoredCustomer& row : *rows) {
+            if (!row.data || base::lower_ascii(row.data->email) != email) continue;
+            const base::Selection selection = Customers::select_orders(row.customer, after, limit);
+            const auto found = co_await read_archive(replica, replica.state(), selection, deadline);
+            if (!found) co_return found.error();
+            for (const base::Row& order : *found)
+                orders.insert(
+                    shop::OrderNumber{static_cast<std::uint64_t>(std::get<std::int64_t>(order.front()))});
+            while (orders.size() > limit)
+                orders.erase(std::prev(orders.end()));
+        }
+        if (rows->size() < page.limit) break;
+        page.after = static_cast<std::int64_t>(rows->back().row);
+    }
+    co_return std::vector(orders.begin(), orders.end());
+}
+
+} // namespace bookstore::roles::order

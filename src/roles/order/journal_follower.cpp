@@ -1,0 +1,208 @@
+#include "roles/order/journal_follower.hpp"
+
+#include <algorithm>
+
+#include <prometheus/gauge.h>
+
+#include <bookstore/base/log.hpp>
+#include <bookstore/net/loop.hpp>
+
+namespace bookstore::roles::order {
+
+using boost::asio::awaitable;
+
+prometheus::Gauge& stuck_gauge(base::Metrics& metrics, const std::string& work) {
+    return metrics.gauge("bookstored_stuck_seconds",
+                         "For how long work of the order group's leader has been failing.", {{"work", work}});
+}
+
+struct JournalFollower::Impl {
+    /// The reason why a step has to be repeated; nothing: it has succeeded.
+    using Failure = std::optional<std::string>;
+
+    static constexpr base::Duration poll_interval = base::milliseconds(100);
+    static constexpr base::Duration group_call_time = base::seconds(5);
+    static constexpr std::size_t page_entries = 256;
+
+    Impl(const ServiceContext& context, Options given)
+        : node(context.node),
+          replica(context.replica),
+          options(std::move(given)),
+          stuck_seconds(stuck_gauge(node.metrics, options.name)) {}
+
+    bool leads() const {
+        return !stopped && replica.leading() && replica.feature_level() >= shop::checkout_level;
+    }
+    /// This replica leads in the term in which the run began.
+    bool active() const { return leads() && replica.term() == term; }
+    shop::EntryNumber head() const { return replica.state().cursor().number; }
+    base::TimePoint deadline() const { return node.scheduler.now() + group_call_time; }
+
+    void tick() {
+        timer = node.scheduler.after(poll_interval, [this] { tick(); });
+        const base::TimePoint now = node.scheduler.now();
+        if (!running && !active()) { // another leader may have continued meanwhile
+            term = replica.term();
+            has_position = false;
+            failures = 0;
+        }
+        stuck_seconds.Set(failures == 0 ? 0 : std::chrono::duration<double>(now - failing_since).count());
+        if (running || !leads()) return;
+        if (failures > 0 ? now < next_attempt : has_position && position >= head()) return;
+        running = true;
+        net::spawn(node.executor, "journal follower", [this] { return run(); });
+    }
+
+    awaitable<void> run() {
+        Failure failure;
+        try {
+            if (!has_position) failure = co_await find_position();
+            if (!failure) failure = co_await store_if_due();
+            // Entries that arrive meanwhile wait for the next tick, so that they are read in pages.
+            for (const shop::EntryNumber end = head(); !failure && active() && position < end;)
+                failure = co_await follow_page();
+        } catch (const std::exception& error) {
+            failure = error.what();
+        }
+        running = false;
+        if (!active()) co_return;
+        failure ? failed(std::move(*failure)) : succeeded();
+    }
+
+    awaitable<Failure> find_position() {
+        const auto current = co_await replica.read_barrier(deadline()); // a new leader may still be applying
+        if (!current) co_return "the order group does not answer: " + current.error().message();
+        const auto stored = replica.state().follower(options.name);
+        base::result<shop::EntryNumber> found = stored.value_or(shop::EntryNumber{});
+        if (!stored) found = co_await first_position();
+        if (!found) co_return unreadable(found.error());
+        position = *found;
+        has_position = true;
+        store_due = !stored;
+        co_return std::nullopt;
+    }
+
+    /// Finds the last entry before `options.since` by bisection.
+    awaitable<base::result<shop::EntryNumber>> first_position() {
+        std::uint64_t high = number(head());
+        std::uint64_t low = std::min(high, number(options.first_cursor()));
+        while (options.since != base::WallTime{} && low < high) {
+            const shop::EntryNumber middle{low + (high - low) / 2};
+            const base::Selection next = shop::OrderState::select_entries(middle, 1);
+            const auto found = co_await read_entries(replica, next, deadline());
+            if (!found) co_return found.error();
+            if (found->entries.empty()) co_return base::Errc::storage_failed;
+            const shop::Entry& entry = found->entries.front().entry;
+            if (entry.at < options.since)
+                low = number(entry.number);
+            else
+                high = number(middle);
+        }
+        co_return shop::EntryNumber{low};
+    }
+
+    awaitable<Failure> follow_page() {
+        const base::Selection page = shop::OrderState::select_entries(position, page_entries);
+        const auto found = co_await read_entries(replica, page, deadline());
+        if (!found) co_return unreadable(found.error());
+        if (found->entries.empty()) co_return unreadable(base::Errc::storage_failed);
+        for (const shop::StoredEntry& stored : found->entries) {
+            const shop::Entry& entry = stored.entry;
+            if (!active()) break;
+            // The cursor may be at any of the numbers that a shop.restored skips. Any other gap means that
+            // the disk has lost rows, which scrubbing will repair.
+            if (entry.kept ? *entry.kept > position : !is_next(entry, position))
+                co_return unreadable(base::Errc::storage_failed);
+            const bool wanted = options.wants(entry);
+            if (wanted) {
+                Failure failure = co_await options.handle(entry, node.scheduler.now() + handle_time);
+                if (failure) co_return failure;
+            }
+            position = entry.number;
+            store_due = wanted || ++passed_entries >= passed_entries_max;
+            if (!store_due) continue;
+            Failure failure = co_await store_if_due();
+            if (failure) co_return failure;
+        }
+        co_await net::sleep_until(node.scheduler, node.scheduler.now()); // pages in memory never suspend
+        co_return std::nullopt;
+    }
+
+    awaitable<Failure> store_if_due() {
+        if (!store_due) co_return std::nullopt;
+        std::string command = shop::encode(shop::OrderCommand{shop::AdvanceFollower{options.name, position}});
+        const auto applied = co_await replica.propose(std::move(command), deadline());
+        if (!applied) co_return "cannot store the cursor: " + applied.error().message();
+        if (applied->outcome != shop::encode(shop::OrderOutcome{shop::Done{}}))
+            co_return "the order group refuses the cursor";
+        store_due = false;
+        passed_entries = 0;
+        succeeded();
+        co_return std::nullopt;
+    }
+
+    static std::string unreadable(const boost::system::error_code& error) {
+        return "cannot read the journal: " + error.message();
+    }
+
+    void failed(std::string why) {
+        const base::TimePoint now = node.scheduler.now();
+        if (failures++ == 0) {
+            failing_since = now;
+            pause = pause_min;
+        }
+        const auto jitter = node.random.below(static_cast<std::uint64_t>(pause.count()) / 4);
+        next_attempt = now + pause - base::Duration(static_cast<base::Duration::rep>(jitter));
+        pause = std::min(2 * pause, pause_max);
+        reason = std::move(why);
+        if (log_limit.pass(now))
+            base::log::warning("cannot handle an entry of the journal; will try again",
+                               {{"work", options.name}, {"after", number(position)}, {"reason", reason}});
+    }
+
+    void succeeded() {
+        if (std::exchange(failures, 0) >= stuck_failures)
+            base::log::info("stuck work continues", {{"work", options.name}});
+    }
+
+    NodeContext node;
+    OrderReplica& replica;
+    Options options;
+    prometheus::Gauge& stuck_seconds;
+    std::unique_ptr<base::Timer> timer;
+    bool running = false, stopped = false;
+    std::uint64_t term = 0;
+
+    bool has_position = false;
+    shop::EntryNumber position{}; ///< the last entry that was handled or passed; the cursor may be behind it
+    bool store_due = false;
+    std::uint64_t passed_entries = 0; ///< since the cursor was stored
+
+    unsigned failures = 0; ///< in a row; the next four count only while there are some
+    std::string reason;
+    base::TimePoint failing_since{}, next_attempt{};
+    base::Duration pause{};
+    base::LogLimit log_limit{base::seconds(60)};
+};
+
+JournalFollower::JournalFollower(const ServiceContext& context, Options options)
+    : impl_(std::make_unique<Impl>(context, std::move(options))) {}
+
+JournalFollower::~JournalFollower() = default;
+
+void JournalFollower::start() {
+    impl_->timer = impl_->node.scheduler.after(Impl::poll_interval, [this] { impl_->tick(); });
+}
+
+void JournalFollower::stop() {
+    impl_->stopped = true;
+    impl_->timer.reset();
+}
+
+std::vector<std::string> JournalFollower::stuck() const {
+    if (impl_->failures < stuck_failures || !impl_->active()) return {};
+    return {impl_->options.name + " is stuck after entry " + std::to_string(number(impl_->position)) + ": " +
+            impl_->reason};
+}
+
+} // namespace bookstore::roles::order

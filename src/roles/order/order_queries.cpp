@@ -1,0 +1,140 @@
+#include "roles/order/order_queries.hpp"
+
+#include <algorithm>
+
+#include "roles/order/order_reader.hpp"
+#include "roles/order/sales_reader.hpp"
+#include "roles/order/services.hpp"
+
+namespace bookstore::roles::order {
+namespace {
+
+bool passes_filters(const shop::OrderView& order, const ListOrders& wanted) {
+    const bool flagged = !order.dispute.empty() || std::ranges::any_of(order.refunds, &shop::Refund::failed);
+    return (wanted.status.empty() || order.status == wanted.status) &&
+           (wanted.payment.empty() || order.payment == wanted.payment) && (flagged || !wanted.flagged);
+}
+
+class OrderQueries final : public Service {
+public:
+    explicit OrderQueries(const ServiceContext& context)
+        : context_(context), orders_(context.replica, context.journal), sales_(context, orders_) {}
+
+    void start() override {
+        rpc::Transport& transport = context_.node.transport;
+        serve<ReadOrder>(transport, method::read_order, std::bind_front(&OrderReader::read, &orders_));
+        serve<ListOrders>(transport, method::list_orders, std::bind_front(&OrderQueries::page, this));
+        serve<ReadSales>(transport, method::read_sales, std::bind_front(&SalesReader::read, &sales_));
+    }
+
+private:
+    template <typename T>
+    using Call = OrderReader::Call<T>;
+    using Numbers = std::vector<shop::OrderNumber>;
+
+    Call<OrderList> page(ListOrders wanted, base::TimePoint deadline);
+    Call<Numbers> candidates(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
+    Call<Numbers> newest_of_customer(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
+    /// Nothing when the filters leave the order out.
+    Call<std::optional<ShownOrder>> select(const ListOrders& wanted, shop::Order row,
+                                           base::TimePoint deadline);
+
+    ServiceContext context_;
+    OrderReader orders_;
+    SalesReader sales_;
+};
+
+OrderQueries::Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) {
+    constexpr std::size_t rows_at_once = 100;
+    if (wanted.limit == 0 || wanted.limit > base::limits::page_orders_max)
+        co_return base::Errc::invalid_argument;
+    const base::Scheduler& clock = context_.node.scheduler;
+    const base::TimePoint stop = deadline - (deadline - clock.now()) / 2;
+    const auto reached = co_await context_.journal.catch_up(deadline);
+    if (!reached) co_return reached.error();
+
+    constexpr shop::OrderNumber beyond_all{shop::order_number_max + 1};
+    wanted.after = std::min(wanted.after, beyond_all);
+    if (wanted.newest && wanted.after == shop::OrderNumber{}) wanted.after = beyond_all;
+    const auto numbers = co_await candidates(wanted, ListOrders::examined_max + 1, deadline);
+    if (!numbers) co_return numbers.error();
+
+    OrderList found;
+    std::vector<shop::Order> rows;
+    std::size_t bytes = 0;
+    for (std::size_t at = 0; at < numbers->size(); ++at) {
+        if (found.orders.size() == wanted.limit || at == ListOrders::examined_max ||
+            bytes > ListOrders::page_bytes_max || (at > 0 && clock.now() >= stop)) {
+            found.next = (*numbers)[at - 1];
+            break;
+        }
+        if (at % rows_at_once == 0) {
+            const auto some = std::span(*numbers).subspan(at, std::min(rows_at_once, numbers->size() - at));
+            const Numbers batch(some.begin(), some.end());
+            auto read = co_await orders_.rows(batch, deadline);
+            if (!read) co_return read.error();
+            rows = std::move(*read);
+        }
+        auto selected = co_await select(wanted, std::move(rows[at % rows_at_once]), deadline);
+        if (!selected) co_return selected.error();
+        if (std::optional<ShownOrder>& order = *selected) {
+            bytes += record::encode(*order).size();
+            found.orders.push_back(std::move(*order));
+        }
+    }
+    co_return found;
+}
+
+OrderQueries::Call<OrderQueries::Numbers> OrderQueries::candidates(ListOrders wanted, std::size_t limit,
+                                                                   base::TimePoint deadline) {
+    if (!wanted.email.empty() && wanted.newest)
+        co_return co_await newest_of_customer(wanted, limit, deadline);
+    if (!wanted.email.empty())
+        co_return co_await orders_of_customer(context_.replica, wanted.email, wanted.after, limit, deadline);
+    if (wanted.status == shop::order_status::open)
+        co_return context_.replica.state().open_orders(wanted.after, limit, wanted.newest);
+    co_return orders_.numbers(wanted.after, limit, wanted.newest);
+}
+
+/// A customer's orders can only be read in rising order, so this reads all that are below `wanted.after`.
+OrderQueries::Call<OrderQueries::Numbers>
+OrderQueries::newest_of_customer(ListOrders wanted, std::size_t limit, base::TimePoint deadline) {
+    Numbers newest;
+    for (shop::OrderNumber after{}; after < wanted.after;) {
+        const auto some = co_await orders_of_customer(context_.replica, wanted.email, after, limit, deadline);
+        if (!some) co_return some.error();
+        newest.insert(newest.begin(),
+                      std::make_reverse_iterator(std::ranges::lower_bound(*some, wanted.after)),
+                      some->rend());
+        newest.resize(std::min(newest.size(), limit));
+        if (some->size() < limit) break;
+        after = some->back();
+    }
+    co_return newest;
+}
+
+OrderQueries::Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, shop::Order row,
+                                                                   base::TimePoint deadline) {
+    auto order = co_await orders_.state(std::move(row), deadline);
+    if (!order) co_return order.error();
+    std::optional<ShownOrder> shown;
+    if (!passes_filters(*order, wanted)) co_return shown;
+    std::optional<shop::Customer> person;
+    if (order->customer != 0) {
+        auto customer = co_await read_customer(context_.replica, order->customer, deadline);
+        if (!customer) co_return customer.error();
+        person = std::move(*customer);
+    }
+    shown = ShownOrder{std::move(*order), std::move(person)};
+    if (shown->tax && shown->tax->size() > 1)
+        std::ranges::transform(*shown->tax, std::back_inserter(shown->gross_by_rate), &shop::TaxPart::gross);
+    co_return shown;
+}
+
+} // namespace
+
+std::unique_ptr<Service> make_order_queries(const ServiceContext& context) {
+    return std::make_unique<OrderQueries>(context);
+}
+
+} // namespace bookstore::roles::order

@@ -1,0 +1,183 @@
+#include "roles/order/order_reader.hpp"
+
+#include <algorithm>
+#include <ranges>
+
+#include "roles/order/services.hpp"
+
+namespace bookstore::roles::order {
+
+using base::Errc;
+using shop::Entry;
+using shop::EntryNumber;
+using shop::OrderNumber;
+using shop::OrderState;
+
+namespace {
+
+bool is_placement(const Entry& entry) {
+    return entry.type == shop::entry_type::order_placed;
+}
+
+/// False when the other entries, or the tables `open_orders` and `order_changes`, show that an entry is
+/// missing. `history` ends at `last`.
+bool is_whole_history(const shop::Order& row, const std::vector<Entry>& history, bool open,
+                      const std::vector<base::Row>& changes, EntryNumber last) {
+    for (const base::Row& change : changes)
+        if (const auto entry = static_cast<EntryNumber>(std::get<std::int64_t>(change.front()));
+            entry <= last && !std::ranges::binary_search(history, entry, {}, &Entry::number))
+            return false;
+    const auto needs_checkout = [](const Entry& entry) {
+        return entry.type != shop::entry_type::order_returned;
+    };
+    const bool has_checkout = !history.empty() && is_placement(history.front());
+    if (!has_checkout && (row.shipping > 0 || std::ranges::any_of(history, needs_checkout))) return false;
+    return state_after(row, history).is_open() == open;
+}
+
+} // namespace
+
+shop::OrderView state_after(const shop::Order& row, const std::vector<Entry>& history, EntryNumber last) {
+    shop::OrderView order = shop::OrderView::of(row);
+    for (const Entry& entry : history)
+        if (entry.number <= last) shop::advance(order, entry);
+    return order;
+}
+
+OrderReader::Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadline) {
+    const auto reached = co_await catch_up(wanted.number, deadline);
+    if (!reached) co_return reached.error();
+    ReadOrderAnswer answer;
+    answer.seen = replica_.state().cursor().number;
+    if (wanted.until != EntryNumber{}) answer.seen = std::min(answer.seen, wanted.until);
+
+    if (wanted.number == OrderNumber{} && !wanted.payment_id.empty()) {
+        const auto entries = co_await entries_of_payment(wanted.payment_id, answer.seen, deadline);
+        if (!entries) co_return entries.error();
+        answer.payment_known = !entries->empty();
+        for (const Entry& entry : *entries)
+            wanted.number = std::max(wanted.number, entry.order);
+    }
+    if (!replica_.state().is_recorded(wanted.number)) co_return answer;
+
+    const std::vector<OrderNumber> one(1, wanted.number);
+    const auto row = co_await rows(one, deadline);
+    if (!row) co_return row.error();
+    const auto entries = co_await history(row->front(), deadline);
+    if (!entries) co_return entries.error();
+    if (!entries->empty() && is_placement(entries->front()) && entries->front().number > answer.seen)
+        co_return answer;
+    answer.order = state_after(row->front(), *entries, answer.seen);
+
+    if (wanted.with_customer && answer.order->customer != 0) {
+        auto customer = co_await read_customer(replica_, answer.order->customer, deadline);
+        if (!customer) co_return customer.error();
+        answer.customer = std::move(*customer);
+    }
+    co_return answer;
+}
+
+/// Below shop::checkout_level an order never changes, so one that is here can be read without the catalog.
+OrderReader::Call<void> OrderReader::catch_up(OrderNumber order, base::TimePoint deadline) {
+    const auto never_changes = [this] { return replica_.feature_level() < shop::checkout_level; };
+    base::result<std::uint64_t> reached = 0;
+    if (never_changes()) reached = co_await replica_.read_barrier(deadline);
+    if (reached && !(never_changes() && replica_.state().is_recorded(order)))
+        reached = co_await journal_.catch_up(deadline);
+    if (!reached) co_return reached.error();
+    if (replica_.phase() != replication::Phase::serving) co_return Errc::not_ready;
+    const base::result<void> done;
+    co_return done;
+}
+
+OrderReader::Call<std::vector<Entry>>
+OrderReader::entries_of_payment(std::string payment_id, EntryNumber last, base::TimePoint deadline) {
+    const auto with_hash =
+        co_await read_archive(replica_, replica_.state(), OrderState::select_payment(payment_id), deadline);
+    if (!with_hash) co_return with_hash.error();
+    std::vector<Entry> entries;
+    if (with_hash->empty()) co_return entries;
+    base::Selection selection = OrderState::select_entries({}, with_hash->size());
+    for (const base::Row& row : *with_hash)
+        selection.keys.push_back(std::get<std::int64_t>(row.front()));
+    const auto found = co_await read_archive(replica_, replica_.state(), selection, deadline);
+    if (!found) co_return found.error();
+    if (found->size() != with_hash->size()) co_return Errc::storage_failed;
+    for (const base::Row& row : *found)
+        if (Entry entry = OrderState::entry_of(row).entry;
+            entry.payment_id == payment_id && entry.number <= last)
+            entries.push_back(std::move(entry));
+    co_return entries;
+}
+
+std::vector<OrderNumber> OrderReader::numbers(OrderNumber after, std::size_t limit, bool falling) const {
+    std::vector<OrderNumber> found;
+    if (!falling) {
+        const std::uint64_t least = number(after) + 1;
+        for (const auto& [first, last] : replica_.state().recorded(OrderNumber{least}, limit))
+            for (auto n = std::max(number(first), least); n <= number(last) && found.size() < limit; ++n)
+                found.push_back(OrderNumber{n});
+        return found;
+    }
+    const auto ranges = replica_.state().recorded({}, SIZE_MAX); // one more with each restore
+    for (const auto& [first, last] : std::ranges::subrange(ranges.rbegin(), ranges.rend()))
+        for (auto n = std::min(number(last) + 1, number(after)); n > number(first) && found.size() < limit;)
+            found.push_back(OrderNumber{--n});
+    return found;
+}
+
+OrderReader::Call<std::vector<shop::Order>> OrderReader::rows(std::vector<OrderNumber> numbers,
+                                                              base::TimePoint deadline) {
+    std::vector<shop::Order> orders;
+    if (numbers.empty()) co_return orders;
+    const bool falling = numbers.front() > numbers.back();
+    if (falling) std::ranges::reverse(numbers);
+    base::Selection selection{OrderState::orders_table, static_cast<std::int64_t>(numbers.front()) - 1,
+                              numbers.size()};
+    for (const OrderNumber order : numbers)
+        selection.keys.push_back(static_cast<std::int64_t>(order));
+    const auto found = co_await read_archive(replica_, replica_.state(), std::move(selection), deadline);
+    if (!found) co_return found.error();
+    if (found->size() != numbers.size()) co_return Errc::storage_failed;
+    for (const base::Row& row : *found)
+        orders.push_back(OrderState::order_of(row));
+    if (falling) std::ranges::reverse(orders);
+    co_return orders;
+}
+
+OrderReader::Call<std::vector<Entry>> OrderReader::history(shop::Order row, base::TimePoint deadline) {
+    constexpr std::size_t entries_at_once = 256;
+    // Both belong to one moment. Entries that are applied during the read are left out.
+    const EntryNumber last = replica_.state().cursor().number;
+    const bool open = replica_.state().is_open(row.number);
+
+    std::vector<Entry> entries;
+    const EntryNumber first = replica_.state().first_checkout();
+    if (first == EntryNumber{}) co_return entries;
+    EntryNumber after{number(first) - 1};
+    for (bool more = true; more;) {
+        const auto selection = OrderState::select_entries(after, entries_at_once, row.number);
+        const auto found = co_await read_archive(replica_, replica_.state(), selection, deadline);
+        if (!found) co_return found.error();
+        for (const base::Row& stored : *found) {
+            Entry entry = OrderState::entry_of(stored).entry;
+            after = entry.number;
+            if (after <= last && (!is_placement(entry) || entry.checkout))
+                entries.push_back(std::move(entry));
+        }
+        more = found->size() == entries_at_once && after < last;
+    }
+    const auto changes = co_await read_archive(
+        replica_, replica_.state(), OrderState::select_changes({}, entries.size() + 1, row.number), deadline);
+    if (!changes) co_return changes.error();
+    if (!is_whole_history(row, entries, open, *changes, last)) co_return Errc::storage_failed;
+    co_return entries;
+}
+
+OrderReader::Call<shop::OrderView> OrderReader::state(shop::Order row, base::TimePoint deadline) {
+    const auto entries = co_await history(row, deadline);
+    if (!entries) co_return entries.error();
+    co_return state_after(row, *entries);
+}
+
+} // namespace bookstore::roles::order

@@ -1,0 +1,49 @@
+#pragma once
+
+/// \file
+/// Reads orders with their state at an order replica. An order is its row, advanced by its entries.
+
+#include <bookstore/roles/checkout_protocol.hpp>
+
+#include "roles/order/journal_reader.hpp"
+
+namespace bookstore::roles::order {
+
+/// Thread: the loop. References outlive this, and this its calls. A call fails with storage_failed when it
+/// notices that the disk has lost a row. Scrubbing repairs that; until then another replica must answer.
+class OrderReader {
+public:
+    template <typename T>
+    using Call = boost::asio::awaitable<base::result<T>>;
+
+    OrderReader(OrderReplica& replica, JournalReader& journal) : replica_(replica), journal_(journal) {}
+
+    /// Answers method::read_order. Linearizable.
+    Call<ReadOrderAnswer> read(ReadOrder wanted, base::TimePoint deadline);
+
+    // These read as far as this replica has applied.
+
+    /// At most `limit` numbers of orders: above `after` in rising order, or below it in falling order.
+    std::vector<shop::OrderNumber> numbers(shop::OrderNumber after, std::size_t limit,
+                                           bool falling = false) const;
+    /// The rows of recorded orders, in the order of `numbers`, which rise or fall.
+    Call<std::vector<shop::Order>> rows(std::vector<shop::OrderNumber> numbers, base::TimePoint deadline);
+    /// The entries of an order, without the order.placed of a plain purchase: that changes nothing.
+    Call<std::vector<shop::Entry>> history(shop::Order row, base::TimePoint deadline);
+    Call<shop::OrderView> state(shop::Order row, base::TimePoint deadline);
+
+private:
+    Call<void> catch_up(shop::OrderNumber order, base::TimePoint deadline);
+    /// The entries up to `last` that made the payment an order or a stray payment.
+    Call<std::vector<shop::Entry>> entries_of_payment(std::string payment_id, shop::EntryNumber last,
+                                                      base::TimePoint deadline);
+
+    OrderReplica& replica_;
+    JournalReader& journal_;
+};
+
+/// The order after those of its entries that are numbered up to `last`.
+shop::OrderView state_after(const shop::Order& row, const std::vector<shop::Entry>& history,
+                            shop::EntryNumber last = shop::EntryNumber{shop::entry_number_max});
+
+} // namespace bookstore::roles::order

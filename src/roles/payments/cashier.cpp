@@ -1,0 +1,131 @@
+#include "roles/payments/cashier.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <bookstore/base/mutant.hpp>
+#include <bookstore/http/problem.hpp>
+
+#include "roles/payments/stripe_link.hpp"
+
+namespace bookstore::roles::payments {
+
+using base::Errc;
+
+struct Cashier::Impl {
+    /// All frontends together. Stripe allows about 25 for each endpoint, and the order leader needs a part
+    /// of all but the first.
+    static constexpr int new_sessions_per_second = 20, others_per_second = 10;
+    static constexpr int idempotency_keys_max = 3; ///< for the session of one checkout
+    /// A frontend asks Stripe about a checkout once in this time, however often browsers ask.
+    static constexpr base::Duration poll_period = base::seconds(1);
+
+    explicit Impl(ShopLink& link) : shop(link), context(link.context()) {
+        if (!StripeLink::is_configured(context)) return;
+        const auto frontends =
+            std::max<std::int64_t>(std::ssize(context.config.of(cluster::Role::frontend)), 1);
+        const base::Duration share = base::seconds(frontends);
+        const stripe::Client::Pace pace{share / new_sessions_per_second, share / others_per_second};
+        stripe_link = std::make_unique<StripeLink>(link, pace);
+    }
+
+    bool may_poll(shop::EntryNumber checkout) {
+        if (context.scheduler.now() >= period_end) {
+            polled.clear();
+            period_end = context.scheduler.now() + poll_period;
+        }
+        return polled.insert(checkout).second;
+    }
+
+    /// Stripe replays a failure for the same key. Another key is safe: a second session gets no customer.
+    ShopLink::Call<stripe::Session> create_session(shop::Reservation checkout, std::string email,
+                                                   base::TimePoint deadline) const {
+        for (int attempt = 1; attempt <= idempotency_keys_max; ++attempt) {
+            std::optional<stripe::Request> request = stripe::create_session(checkout, email, attempt);
+            if (!request) co_return Errc::invalid_argument;
+            auto session = co_await stripe_link->client().session(std::move(*request), deadline);
+            if (session && session->url.empty()) co_return Errc::protocol_error;
+            if (session || session.error() != Errc::outcome_unknown) co_return session;
+        }
+        co_return Errc::unreachable;
+    }
+
+    shop::ChangeReservation command(shop::ChangeReservation::Action action,
+                                    const shop::Reservation& checkout) const {
+        return shop::ChangeReservation::of(action, checkout, {"", context.scheduler.wall_now()});
+    }
+
+    ShopLink& shop;
+    const NodeContext& context;
+    std::unique_ptr<StripeLink> stripe_link; ///< null: the shop does not use Stripe
+    std::set<shop::EntryNumber> polled;      ///< in this period
+    base::TimePoint period_end{};
+    base::LogLimit log_limit{base::seconds(60)};
+};
+
+Cashier::Cashier(ShopLink& link) : impl_(std::make_unique<Impl>(link)) {}
+
+Cashier::~Cashier() = default;
+
+ShopLink::Call<shop::Reservation> Cashier::open(shop::Reservation checkout, std::string email,
+                                                base::TimePoint deadline) {
+    using Action = shop::ChangeReservation::Action;
+    if (!checkout.is_open() || !checkout.session.empty()) co_return checkout;
+    if (!impl_->stripe_link) co_return Errc::not_ready;
+    if (impl_->context.scheduler.wall_now() >= checkout.expires_at) {
+        auto expire = impl_->command(Action::expire, checkout);
+        co_return co_await impl_->shop.change(std::move(expire), deadline);
+    }
+    const auto session = co_await impl_->create_session(checkout, std::move(email), deadline);
+    if (!session && session.error() != Errc::invalid_argument) co_return session.error();
+    auto command = impl_->command(session ? Action::open_session : Action::release, checkout);
+    if (session) {
+        command.session = session->id;
+        command.payment_url = session->url;
+    }
+    auto changed = co_await impl_->shop.change(std::move(command), deadline);
+    // A request at the same time may have got a session, which prevents the release.
+    if (!session && changed && changed->session.empty()) co_return Errc::invalid_argument;
+    co_return changed;
+}
+
+ShopLink::Call<shop::Reservation> Cashier::check(shop::Reservation checkout, bool give_up,
+                                                 base::TimePoint deadline) {
+    if (!checkout.is_open() || checkout.session.empty()) co_return checkout;
+    if (!impl_->stripe_link) co_return Errc::not_ready;
+    if (!give_up && (!impl_->may_poll(checkout.id) || MUTANT("trusts-webhooks-alone"))) co_return checkout;
+    const auto state = co_await impl_->stripe_link->check(checkout, give_up, deadline);
+    if (!state) co_return state.error();
+    if (*state == stripe::Session::State::open || *state == stripe::Session::State::processing)
+        co_return checkout;
+    const FindReservations wanted{checkout.id};
+    auto found = co_await impl_->shop.find(wanted, deadline);
+    if (!found) co_return found.error();
+    if (found->empty()) co_return Errc::not_found;
+    co_return std::move(found->front());
+}
+
+boost::asio::awaitable<http::Response> Cashier::receive(http::Request request) {
+    const NodeContext& context = impl_->context;
+    StripeLink* link = impl_->stripe_link.get();
+    if (link == nullptr) co_return http::problem(400, "This shop does not use Stripe.");
+    if (!stripe::is_signed(request.header("Stripe-Signature").value_or(""), request.body,
+                           context.config.stripe.webhook_secret, context.scheduler.wall_now())) {
+        if (const auto others = impl_->log_limit.pass(context.scheduler.now()))
+            base::log::warning("refused an event without Stripe's signature; if it is Stripe's, check "
+                               "[stripe] webhook-secret-file and the clock",
+                               {{"others", *others}});
+        co_return http::problem(400, "Stripe-Signature is missing, wrong, or older than five minutes.");
+    }
+    const stripe::Event event = stripe::parse_event(request.body).value_or(stripe::Event{});
+    base::result<void> handled;
+    if (event.session && link->is_ours(*event.session))
+        handled = co_await link->record(*event.session, request.deadline);
+    else if (!event.payment_id.empty())
+        handled = co_await link->review(event.payment_id, request.deadline);
+    if (!handled)
+        co_return http::problem_from(Errc::not_ready, "The event could not be committed. Send it again.");
+    co_return http::json_response("{}");
+}
+
+} // namespace bookstore::roles::payments

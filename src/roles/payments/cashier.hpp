@@ -1,0 +1,36 @@
+#pragma once
+
+/// \file
+/// The steps between a checkout and Stripe (docs/architecture/payments.md). Each can be repeated, by any
+/// process and at the same time.
+
+#include "roles/shop_link.hpp"
+
+namespace bookstore::roles::payments {
+
+/// Thread: the loop. `link` outlives this, and this its calls.
+class Cashier {
+public:
+    explicit Cashier(ShopLink& link);
+    ~Cashier();
+
+    /// Creates the session of an open checkout that has none, and commits it. Returns the checkout as it is
+    /// then. invalid_argument: Stripe refuses it for good, e.g. below its minimum amount; its copies are
+    /// released.
+    ShopLink::Call<shop::Reservation> open(shop::Reservation checkout, std::string email,
+                                           base::TimePoint deadline);
+
+    /// Asks Stripe about an open checkout that has a session, and commits a payment or a release. Returns the
+    /// checkout as it is then. `give_up`: expires the session first.
+    ShopLink::Call<shop::Reservation> check(shop::Reservation checkout, bool give_up,
+                                            base::TimePoint deadline);
+
+    /// POST /v1/stripe/events.
+    boost::asio::awaitable<http::Response> receive(http::Request request);
+
+private:
+    struct Impl;
+    std::unique_ptr<Impl> impl_;
+};
+
+} // namespace bookstore::roles::payments

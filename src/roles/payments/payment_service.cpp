@@ -1,0 +1,282 @@
+// The order leader's work for payments (docs/architecture/payments.md): it watches open checkouts, makes
+// refunds, and looks for what events or a restore have lost.
+
+#include <algorithm>
+#include <map>
+
+#include <prometheus/gauge.h>
+
+#include <bookstore/base/mutant.hpp>
+#include <bookstore/net/loop.hpp>
+
+#include "roles/order/journal_follower.hpp"
+#include "roles/payments/sweep.hpp"
+
+namespace bookstore::roles::order {
+namespace {
+
+using boost::asio::awaitable;
+using payments::StripeLink;
+namespace stripe = outside::stripe;
+
+class PaymentService final : public Service {
+public:
+    explicit PaymentService(const ServiceContext& context)
+        : node_(context.node),
+          replica_(context.replica),
+          shop_(context.link),
+          stripe_(context.link, {call_spacing, call_spacing}),
+          refunds_(context, follower_options()),
+          stuck_seconds_(stuck_gauge(node_.metrics, "checkouts")) {}
+
+    void start() override {
+        timer_ = node_.scheduler.after(interval(base::seconds(1)) / 2, [this] { tick(); });
+    }
+
+    void stop() override {
+        stopped_ = true;
+        timer_.reset();
+        refunds_.stop();
+    }
+
+    std::vector<std::string> stuck() const override {
+        std::vector<std::string> all = refunds_.stuck();
+        const auto count =
+            std::ranges::count_if(watched_, [](const auto& one) { return one.second.is_stuck(); });
+        if (count > 0 && active())
+            all.push_back("checkouts are stuck: " + std::to_string(count) +
+                          " hold copies after their time, until Stripe closes them: " + reason_);
+        return all;
+    }
+
+private:
+    /// For each of Stripe's endpoints. The frontends use the rest of its rate.
+    static constexpr base::Duration call_spacing = base::milliseconds(80);
+    static constexpr std::size_t polls_per_round_max = 10; ///< checkouts whose time is over have no limit
+    static constexpr unsigned stuck_failures = JournalFollower::stuck_failures;
+
+    /// An open checkout that can be paid.
+    struct Watched {
+        base::TimePoint due{};
+        base::Duration pause{}; ///< doubles with each check
+        bool overdue = false, asking = false;
+        unsigned failures = 0; ///< in a row, since its time is over
+        base::TimePoint failing_since{};
+
+        bool is_stuck() const { return failures >= stuck_failures; }
+    };
+
+    /// A shop with short holds does everything sooner.
+    base::Duration interval(base::Duration usual) const {
+        return std::min(usual, node_.config.checkout.hold / 2);
+    }
+    base::TimePoint now() const { return node_.scheduler.now(); }
+    base::TimePoint deadline() const { return now() + stripe::Client::call_time; }
+    bool leads() const {
+        return !stopped_ && replica_.leading() && replica_.feature_level() >= shop::checkout_level;
+    }
+    bool active() const { return leads() && replica_.term() == term_; }
+
+    void tick() {
+        start();
+        if (!active() && !watching_ && !sweeping_) { // another leader may have continued meanwhile
+            term_ = replica_.term();
+            watched_.clear();
+            sweep_.reset();
+            next_sweep_ = next_round_ = now();
+        }
+        base::TimePoint failing_since = now();
+        for (const auto& [id, one] : watched_)
+            if (one.failures > 0) failing_since = std::min(failing_since, one.failing_since);
+        stuck_seconds_.Set(std::chrono::duration<double>(now() - failing_since).count());
+        if (!active()) return;
+        if (!watching_ && now() >= next_round_) run(watching_, &PaymentService::watch_checkouts);
+        if (!sweeping_ && now() >= next_sweep_) run(sweeping_, &PaymentService::sweep);
+    }
+
+    void run(bool& running, awaitable<void> (PaymentService::*work)()) {
+        running = true;
+        net::spawn(node_.executor, "payments", [this, &running, work] { return run_once(running, work); });
+    }
+
+    awaitable<void> run_once(bool& running, awaitable<void> (PaymentService::*work)()) {
+        try {
+            co_await (this->*work)();
+        } catch (const std::exception& failure) { // the next run is due all the same
+            base::log::warning("cannot check payments; will try again", {{"reason", failure.what()}});
+        }
+        running = false;
+    }
+
+    // Open checkouts
+
+    awaitable<void> watch_checkouts() {
+        constexpr base::Duration page_pause = base::milliseconds(50); // spares the catalog in a large sale
+        if (MUTANT("trusts-webhooks-alone")) co_return;
+        std::vector<shop::Reservation> due;
+        std::size_t polls = 0;
+        base::Duration pause{};
+        for (FindReservations wanted;; pause += page_pause) {
+            auto page = co_await shop_.find(wanted, deadline());
+            if (!page || !active()) co_return;
+            const bool is_last = page->size() < FindReservations::count_max;
+            forget_closed(wanted.after, *page, is_last);
+            for (shop::Reservation& checkout : *page) {
+                wanted.after = checkout.id;
+                const Watched& one = watch(checkout);
+                if (one.asking || one.due > now()) continue;
+                if (one.overdue || ++polls <= polls_per_round_max) due.push_back(std::move(checkout));
+            }
+            if (is_last) break;
+        }
+        for (const shop::Reservation& checkout : due) {
+            if (!active()) co_return;
+            watched_[checkout.id].asking = true;
+            net::spawn(node_.executor, "checkout", [this, checkout] { return check(checkout); });
+            co_await net::sleep_until(node_.scheduler, now() + call_spacing);
+        }
+        next_round_ = now() + pause;
+    }
+
+    /// `page` has the open checkouts behind `after`.
+    void forget_closed(shop::EntryNumber after, const std::vector<shop::Reservation>& page, bool is_last) {
+        auto one = watched_.upper_bound(after);
+        while (one != watched_.end() && (is_last || one->first <= page.back().id)) {
+            const bool is_open = std::ranges::binary_search(page, one->first, {}, &shop::Reservation::id);
+            one = is_open ? std::next(one) : watched_.erase(one);
+        }
+    }
+
+    const Watched& watch(const shop::Reservation& checkout) {
+        const base::Duration first_pause = interval(base::seconds(10));
+        Watched& one =
+            watched_.try_emplace(checkout.id, Watched{now() + first_pause, first_pause}).first->second;
+        if (!one.overdue && !one.asking && node_.scheduler.wall_now() >= checkout.expires_at)
+            one = {now(), interval(base::seconds(1)), true};
+        return one;
+    }
+
+    awaitable<void> check(shop::Reservation checkout) {
+        const auto before = watched_.find(checkout.id);
+        if (before == watched_.end()) co_return;
+        const bool overdue = before->second.overdue;
+        const auto state = co_await stripe_.check(checkout, overdue, deadline());
+        const auto found = watched_.find(checkout.id);
+        if (found == watched_.end()) co_return;
+        Watched& one = found->second;
+        // A slow payment, such as a direct debit, holds its copies for days, which is no fault.
+        const bool failed = overdue && (!state || *state == stripe::Session::State::open);
+        if (failed) reason_ = state ? "the session is still open" : stripe_.describe(state.error());
+        if (one.failures == 0) one.failing_since = now();
+        one.failures = failed ? one.failures + 1 : 0;
+        one.asking = false;
+        one.due = now() + one.pause;
+        one.pause = std::min(2 * one.pause, interval(base::seconds(failed ? 60 : 600)));
+    }
+
+    // Lost events
+
+    awaitable<void> sweep() {
+        next_sweep_ = now() + interval(base::seconds(5)); // if this one fails
+        const auto journal = co_await stripe_.journal_status(deadline());
+        if (!journal || !active()) co_return;
+        if (!following_since_) {
+            following_since_ =
+                journal->restored == shop::EntryNumber{} ? journal->head.number : before(journal->restored);
+            refunds_.start();
+        }
+        if (MUTANT("trusts-webhooks-alone")) co_return;
+        if (!sweep_) sweep_ = std::make_unique<payments::Sweep>(node_, stripe_);
+        const std::function<bool()> goes_on = [this] { return active(); };
+        const auto swept = co_await sweep_->run(goes_on);
+        if (swept) next_sweep_ = now() + interval(base::seconds(300));
+    }
+
+    // The journal
+
+    static shop::EntryNumber before(shop::EntryNumber entry) { return shop::EntryNumber{number(entry) - 1}; }
+
+    JournalFollower::Options follower_options() {
+        return {.name = "refunds",
+                .first_cursor =
+                    [this] {
+                        const shop::EntryNumber first = replica_.state().first_checkout();
+                        const shop::EntryNumber latest = following_since_.value_or(shop::EntryNumber{});
+                        return first == shop::EntryNumber{} ? latest : std::min(latest, before(first));
+                    },
+                .wants =
+                    [](const shop::Entry& entry) {
+                        return entry.kept ||
+                               (entry.refund > 0 && !entry.payment_id.empty() && entry.refund_id.empty());
+                    },
+                .handle = [this](shop::Entry entry,
+                                 base::TimePoint until) { return handle(std::move(entry), until); }};
+    }
+
+    awaitable<std::optional<std::string>> handle(shop::Entry entry, base::TimePoint until) {
+        base::result<void> handled;
+        if (entry.kept)
+            handled = co_await sweep_after_restore(entry.number, *entry.kept);
+        else
+            handled = co_await stripe_.refund(std::move(entry), until);
+        if (!handled) co_return stripe_.describe(handled.error());
+        co_return std::nullopt;
+    }
+
+    /// Takes as long as it needs: each call has a deadline of its own.
+    ShopLink::Call<void> sweep_after_restore(shop::EntryNumber restored, shop::EntryNumber kept) {
+        if (restored != swept_restore_) {
+            base::WallTime since{};
+            if (kept != shop::EntryNumber{}) {
+                const base::Selection selection = shop::OrderState::select_entries(before(kept), 1);
+                const auto found = co_await read_entries(replica_, selection, deadline());
+                if (!found) co_return found.error();
+                if (!found->entries.empty() && found->entries.front().entry.number == kept)
+                    since = shop::later_by(found->entries.front().entry.at, -stripe::session_seconds_max);
+            }
+            restore_sweep_ = std::make_unique<payments::Sweep>(node_, stripe_, since);
+            swept_restore_ = restored;
+        }
+        const std::function<bool()> goes_on = [this] { return leads(); };
+        const auto swept = co_await restore_sweep_->run(goes_on);
+        if (!swept) co_return swept;
+        restore_sweep_.reset();
+        swept_restore_ = {};
+        base::log::info("payments since the restore are compared with Stripe's; the back office shows those "
+                        "without an order");
+        co_return swept;
+    }
+
+    NodeContext node_;
+    OrderReplica& replica_;
+    ShopLink& shop_;
+    StripeLink stripe_;
+    JournalFollower refunds_;
+    prometheus::Gauge& stuck_seconds_;
+    std::unique_ptr<base::Timer> timer_;
+    bool stopped_ = false, watching_ = false, sweeping_ = false;
+    std::uint64_t term_ = 0;
+    base::TimePoint next_round_{}, next_sweep_{};
+
+    std::map<shop::EntryNumber, Watched> watched_;
+    std::string reason_; ///< of the last failure for a checkout whose time is over
+    std::unique_ptr<payments::Sweep> sweep_, restore_sweep_;
+    shop::EntryNumber swept_restore_{}; ///< the entry that restore_sweep_ is for
+    /// A follower without a cursor begins here at the latest, so that it meets the last restore. Nothing:
+    /// the follower has not started.
+    std::optional<shop::EntryNumber> following_since_;
+};
+
+/// For a shop without Stripe.
+struct NoPaymentService final : Service {
+    void start() override {}
+};
+
+} // namespace
+
+std::unique_ptr<Service> make_payment_service(const ServiceContext& context) {
+    if (!StripeLink::is_configured(context.node)) return std::make_unique<NoPaymentService>();
+    return std::make_unique<PaymentService>(context);
+}
+
+} // namespace bookstore::roles::order

@@ -1,0 +1,206 @@
+#include "roles/payments/stripe_link.hpp"
+
+#include <algorithm>
+
+#include <bookstore/base/mutant.hpp>
+
+namespace bookstore::roles::payments {
+
+using base::Errc;
+using State = stripe::Session::State;
+
+bool StripeLink::is_configured(const NodeContext& context) {
+    return context.outside != nullptr && !context.config.stripe.secret_key.empty();
+}
+
+StripeLink::StripeLink(ShopLink& shop, stripe::Client::Pace pace)
+    : shop_(shop),
+      client_(*shop.context().outside, shop.context().scheduler, shop.context().config.stripe, pace) {}
+
+bool StripeLink::is_ours(const stripe::Session& session) const {
+    return session.checkout != shop::EntryNumber{} && session.shop == shop_.context().config.checkout.url;
+}
+
+std::string StripeLink::describe(const boost::system::error_code& error) const {
+    return client_.problem().empty() ? error.message() : client_.problem();
+}
+
+shop::Author StripeLink::author() const {
+    return {"", shop_.context().scheduler.wall_now()};
+}
+
+StripeLink::Call<shop::JournalStatus> StripeLink::journal_status(base::TimePoint deadline) {
+    std::string request = encode(FetchJournal{});
+    const auto answer = decode_answer<FetchJournalAnswer>(
+        co_await shop_.ask_catalog(method::fetch_journal, std::move(request), deadline));
+    if (!answer) co_return answer.error();
+    if (answer->waiting || answer->level < shop::checkout_level) co_return Errc::not_ready;
+    co_return answer->journal;
+}
+
+// Sessions
+
+StripeLink::Call<State> StripeLink::check(shop::Reservation checkout, bool expire, base::TimePoint deadline) {
+    base::result<stripe::Session> session = Errc::invalid_argument;
+    if (expire) {
+        stripe::Request request = stripe::expire_session(checkout.session);
+        session = co_await client_.session(std::move(request), deadline);
+    }
+    if (!session && session.error() == Errc::invalid_argument) { // Stripe expires only open sessions
+        stripe::Request request = stripe::read_session(checkout.session);
+        session = co_await client_.session(std::move(request), deadline);
+    }
+    // A session that Stripe does not know may belong to another key's account, and can still be paid there.
+    if (!session && session.error() == Errc::invalid_argument) co_return Errc::unreachable;
+    if (!session) co_return session.error();
+    session->checkout = checkout.id;
+    const auto recorded = co_await record(*session, deadline);
+    if (!recorded) co_return recorded.error();
+    co_return session->state;
+}
+
+StripeLink::Call<void> StripeLink::record(stripe::Session session, base::TimePoint deadline) {
+    if (session.state == State::paid) {
+        if (session.amount == 0 || session.payment_id.empty()) co_return base::result<void>();
+        const auto journal = co_await journal_status(deadline);
+        if (!journal) co_return journal.error();
+        shop::ConfirmPayment payment{.reservation = session.checkout,
+                                     .session = session.id,
+                                     .payment_id = session.payment_id,
+                                     .amount = session.amount,
+                                     .currency = session.currency};
+        // Stripe repeats events for days, so a payment that a restore has lost may come by any path.
+        payment.hold = session.checkout < journal->restored || session.checkout > journal->head.number;
+        co_return co_await shop_.confirm(std::move(payment), deadline);
+    }
+    if (session.state != State::closed) co_return base::result<void>();
+    const FindReservations wanted{session.checkout};
+    const auto found = co_await shop_.find(wanted, deadline);
+    if (!found) co_return found.error();
+    if (found->empty() || !found->front().is_open() || found->front().session != session.id)
+        co_return base::result<void>();
+    auto command = shop::ChangeReservation::of(shop::ChangeReservation::Action::session_closed,
+                                               found->front(), author());
+    const auto changed = co_await shop_.change(std::move(command), deadline);
+    if (!changed && changed.error() != Errc::not_found) co_return changed.error();
+    co_return base::result<void>();
+}
+
+// Refunds and disputes
+
+/// The event of a refund may come before that of its payment, so an unknown payment is confirmed first.
+StripeLink::Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_id, base::TimePoint deadline) {
+    const ReadOrder wanted{.payment_id = payment_id};
+    auto known = co_await shop_.read(wanted, deadline);
+    if (!known || known->payment_known) co_return known;
+    const stripe::Filter filter{payment_id};
+    const auto sessions = co_await client_.page<stripe::Session>(filter, deadline);
+    if (!sessions && sessions.error() != Errc::invalid_argument) co_return sessions.error();
+    if (!sessions || sessions->objects.empty() || !is_ours(sessions->objects.front())) co_return known;
+    const auto recorded = co_await record(sessions->objects.front(), deadline);
+    if (!recorded) co_return recorded.error();
+    co_return co_await shop_.read(wanted, deadline);
+}
+
+StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
+    const auto known = co_await find_payment(payment_id, deadline);
+    if (!known) co_return known.error();
+    if (!known->payment_known) co_return base::result<void>();
+    const stripe::Filter filter{payment_id};
+    auto refunds = co_await client_.all<stripe::Refund>(filter, deadline);
+    if (!refunds) co_return refunds.error();
+    // This read has every entry that asked for one of the refunds. The first one may be older than they are.
+    const ReadOrder wanted{.payment_id = payment_id};
+    const auto current = co_await shop_.read(wanted, deadline);
+    if (!current) co_return current.error();
+    const std::optional<shop::OrderView>& order = current->order;
+    std::ranges::reverse(*refunds);
+    for (const stripe::Refund& refund : *refunds) {
+        const auto noted = co_await note_refund(order, refund, deadline);
+        if (!noted) co_return noted;
+    }
+    if (!order) co_return base::result<void>();
+
+    const auto disputes = co_await client_.page<stripe::Dispute>(filter, deadline);
+    if (!disputes) co_return disputes.error();
+    if (disputes->objects.empty()) co_return base::result<void>();
+    const std::string& status = disputes->objects.front().status;
+    if (status.empty() || status == order->dispute) co_return base::result<void>();
+    shop::ChangeOrder command{shop::ChangeOrder::Action::note_dispute, order->number, status};
+    co_return co_await change_order(std::move(command), deadline);
+}
+
+StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
+                                               base::TimePoint deadline) {
+    if (!order) {
+        if (!refund.failed || refund.entry == shop::EntryNumber{}) co_return base::result<void>();
+        shop::CatalogCommand command = shop::ChangeStrayPayment{
+            shop::ChangeStrayPayment::Action::refund_failed, refund.payment_id, refund.entry, author()};
+        const auto outcome = co_await shop_.propose(std::move(command), deadline);
+        co_return outcome ? base::result<void>() : outcome.error();
+    }
+    // A refund whose entry a restore has lost counts as one that was made at Stripe.
+    auto known = std::ranges::find(order->refunds, std::to_string(number(refund.entry)), &shop::Refund::id);
+    if (known == order->refunds.end())
+        known = std::ranges::find(order->refunds, refund.id, &shop::Refund::id);
+    const bool is_new = known == order->refunds.end();
+    if (refund.amount == 0 || (!is_new && (known->failed || !refund.failed))) co_return base::result<void>();
+    shop::ChangeOrder command{shop::ChangeOrder::Action::note_refund, order->number};
+    command.refund = shop::Refund{is_new ? refund.id : known->id, refund.amount, refund.failed};
+    co_return co_await change_order(std::move(command), deadline);
+}
+
+/// A refusal is final, so it counts as done. `audit` shows the difference.
+StripeLink::Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint deadline) {
+    const shop::OrderNumber order = command.order;
+    command.terms.author = author();
+    const auto outcome = co_await shop_.change(std::move(command), deadline);
+    if (!outcome) co_return outcome.error();
+    if (const auto* refused = std::get_if<shop::Refused>(&*outcome))
+        base::log::warning("an order does not take a refund or a dispute that Stripe has",
+                           {{"order", number(order)}, {"reason", refused->refusal().detail}});
+    co_return base::result<void>();
+}
+
+StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
+    const bool is_stray = entry.order == shop::OrderNumber{};
+    stripe::Refund refund{};
+    refund.payment_id = entry.payment_id;
+    refund.entry = entry.number;
+    refund.currency = is_stray ? entry.currency : shop_.context().config.currency;
+    refund.amount = entry.refund;
+
+    // Stripe forgets idempotency keys after a day, but not the metadata.
+    const stripe::Filter filter{entry.payment_id};
+    auto earlier = co_await client_.all<stripe::Refund>(filter, deadline);
+    if (!earlier && earlier.error() != Errc::invalid_argument) co_return earlier.error();
+    if (!earlier || MUTANT("refunds-again")) earlier = std::vector<stripe::Refund>();
+    const auto made = std::ranges::find(*earlier, entry.number, &stripe::Refund::entry);
+    if (made != earlier->end()) {
+        refund.failed = made->failed;
+    } else {
+        // The shop does not record the dashboard's refunds of a stray payment.
+        for (const stripe::Refund& other : *earlier)
+            if (is_stray && !other.failed) refund.amount -= other.amount;
+        if (refund.amount <= 0) co_return base::result<void>();
+        std::optional<stripe::Request> request = stripe::create_refund(refund);
+        if (request && MUTANT("refunds-again")) request->idempotency_key = shop_.context().random.uuid();
+        base::result<std::string> answer = Errc::invalid_argument;
+        if (request) answer = co_await client_.send(*request, deadline);
+        if (!answer && answer.error() != Errc::invalid_argument) co_return answer.error();
+        const auto created = answer ? stripe::parse_refund(*answer) : std::nullopt;
+        if (answer && !created) co_return Errc::protocol_error;
+        refund.failed = !created || created->failed;
+    }
+    if (!refund.failed) co_return base::result<void>();
+
+    base::log::warning("Stripe has refused a refund; the staff has to return the money",
+                       {{"entry", number(entry.number)}, {"reason", client_.problem()}});
+    const ReadOrder wanted{.payment_id = entry.payment_id};
+    const auto known = co_await shop_.read(wanted, deadline);
+    if (!known) co_return known.error();
+    refund.id = std::to_string(number(entry.number));
+    co_return co_await note_refund(known->order, refund, deadline);
+}
+
+} // namespace bookstore::roles::payments

@@ -1,0 +1,56 @@
+#pragma once
+
+/// \file
+/// Brings Stripe's facts into the shop, and the shop's refunds to Stripe. Events, browsers and the order
+/// group's leader all use these steps. Each depends on the state only, so it can be repeated in any order.
+
+#include <bookstore/outside/stripe_client.hpp>
+
+#include "roles/shop_link.hpp"
+
+namespace bookstore::roles::payments {
+
+namespace stripe = outside::stripe;
+
+/// Thread: the loop. `shop` outlives this, and this its calls.
+class StripeLink {
+public:
+    template <typename T>
+    using Call = ShopLink::Call<T>;
+
+    /// Whether the process has what a StripeLink needs.
+    static bool is_configured(const NodeContext& context);
+
+    StripeLink(ShopLink& shop, stripe::Client::Pace pace);
+
+    stripe::Client& client() { return client_; }
+    /// Whether a session was made by this shop, and not by another user of the account.
+    bool is_ours(const stripe::Session& session) const;
+    /// For people: the reason why a call has just failed with `error`.
+    std::string describe(const boost::system::error_code& error) const;
+
+    /// Asks for the session of `checkout` and records it. `expire`: closes it first if it is open.
+    Call<stripe::Session::State> check(shop::Reservation checkout, bool expire, base::TimePoint deadline);
+    /// Commits the payment of a paid session, and releases the copies of a closed one.
+    Call<void> record(stripe::Session session, base::TimePoint deadline);
+    /// Commits the refunds and the dispute that Stripe has for a payment, unless it is another user's.
+    Call<void> review(std::string payment_id, base::TimePoint deadline);
+    /// Makes the refund that `entry` asks for, once, or commits that Stripe refuses it.
+    Call<void> refund(shop::Entry entry, base::TimePoint deadline);
+
+    /// The state of the catalog's journal. not_ready while the catalog waits after a restore.
+    Call<shop::JournalStatus> journal_status(base::TimePoint deadline);
+
+private:
+    Call<ReadOrderAnswer> find_payment(std::string payment_id, base::TimePoint deadline);
+    /// `order`: nothing for a stray payment.
+    Call<void> note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
+                           base::TimePoint deadline);
+    Call<void> change_order(shop::ChangeOrder command, base::TimePoint deadline);
+    shop::Author author() const;
+
+    ShopLink& shop_;
+    stripe::Client client_;
+};
+
+} // namespace bookstore::roles::payments

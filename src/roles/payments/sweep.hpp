@@ -1,0 +1,50 @@
+#pragma once
+
+/// \file
+/// Reads Stripe's lists and commits what the shop lacks: payments that no open checkout names, refunds and
+/// disputes. It makes up for lost events and for a restore.
+
+#include <set>
+
+#include "roles/payments/stripe_link.hpp"
+
+namespace bookstore::roles::payments {
+
+/// Thread: the loop; one run at a time. `link` outlives this, and this its calls.
+///
+/// Each list is read back from its newest object by Stripe's clock, so a wrong clock here hides nothing.
+class Sweep {
+public:
+    /// The first run reads the sessions of this time: the longest that Stripe repeats an event.
+    static constexpr std::int64_t first_seconds = 3 * std::int64_t{86'400};
+    /// Every run reads the refunds and disputes of this time: a refund can fail that late.
+    static constexpr std::int64_t refund_seconds = 30 * std::int64_t{86'400};
+
+    /// With `since`, the first run reads exactly the objects that were created from then on.
+    Sweep(const NodeContext& context, StripeLink& link, std::optional<base::WallTime> since = {});
+
+    /// After a failure, the next run continues at the same page. Ends with not_leader unless `active()`.
+    ShopLink::Call<void> run(std::function<bool()> active);
+
+private:
+    struct List {
+        stripe::Filter filter;                ///< of the next page
+        std::optional<base::WallTime> newest; ///< of all objects so far
+        /// Hashes of the objects that are committed, with their state: of this run, and of the one before.
+        std::set<std::uint64_t> done, done_before;
+        bool finished = false; ///< in this run
+    };
+
+    template <typename Object>
+    ShopLink::Call<void> read(List& list, std::int64_t seconds_back, std::function<bool()> active);
+    ShopLink::Call<void> commit(stripe::Session session);
+    template <typename Object>
+    ShopLink::Call<void> commit(Object of_payment);
+    base::TimePoint deadline() const { return context_.scheduler.now() + stripe::Client::call_time; }
+
+    NodeContext context_;
+    StripeLink& link_;
+    List sessions_, refunds_, disputes_;
+};
+
+} // namespace bookstore::roles::payments

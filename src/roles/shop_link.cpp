@@ -1,0 +1,111 @@
+#include "roles/shop_link.hpp"
+
+#include <bookstore/base/mutant.hpp>
+
+#include "roles/group_member.hpp"
+
+namespace bookstore::roles {
+namespace {
+
+/// A command is outdated only if the catalog forgets entries between the read and the proposal.
+constexpr int reads_before_proposal_max = 5;
+
+} // namespace
+
+ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, AskOrders ask_orders)
+    : context_(context), catalog_(catalog), ask_orders_(std::move(ask_orders)) {}
+
+ShopLink::Call<std::string> ShopLink::ask_catalog(rpc::Method method, std::string request,
+                                                  base::TimePoint deadline) {
+    return catalog_.call(method, std::move(request), deadline, cluster::Repeat::always);
+}
+
+ShopLink::Call<std::string> ShopLink::ask_orders(rpc::Method method, std::string request,
+                                                 base::TimePoint deadline) {
+    return ask_orders_(method, std::move(request), deadline);
+}
+
+ShopLink::Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
+                                                       cluster::Repeat repeat) {
+    const auto applied =
+        co_await propose_to(catalog_, catalog_group_methods, shop::encode(command), deadline, repeat);
+    if (!applied) co_return applied.error();
+    auto outcome = shop::decode_catalog_outcome(applied->outcome);
+    if (!outcome) co_return outcome;
+    if (std::holds_alternative<shop::NotReady>(*outcome)) co_return base::Errc::not_ready;
+    if (std::holds_alternative<shop::MemoryFull>(*outcome)) co_return base::Errc::overloaded;
+    if (std::holds_alternative<shop::InvalidCommand>(*outcome)) co_return base::Errc::invalid_argument;
+    co_return outcome;
+}
+
+ShopLink::Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted,
+                                                              base::TimePoint deadline) {
+    auto found = decode_answer<FoundReservations>(
+        co_await ask_catalog(method::find_reservations, encode(wanted), deadline));
+    if (!found) co_return found.error();
+    co_return std::move(found->reservations);
+}
+
+ShopLink::Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command,
+                                                   base::TimePoint deadline) {
+    shop::CatalogCommand proposed = std::move(command);
+    auto outcome = co_await propose(std::move(proposed), deadline);
+    if (!outcome) co_return outcome.error();
+    auto* reserved = std::get_if<shop::Reserved>(&*outcome);
+    if (reserved == nullptr) co_return base::Errc::not_found;
+    co_return std::move(reserved->reservation);
+}
+
+ShopLink::Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
+    co_return decode_answer<ReadOrderAnswer>(
+        co_await ask_orders(method::read_order, encode(wanted), deadline));
+}
+
+ShopLink::Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
+    using Action = shop::ChangeOrder::Action;
+    const bool is_note = command.action == Action::note_refund || command.action == Action::note_dispute;
+    const auto repeat =
+        is_note || !command.terms.key.empty() ? cluster::Repeat::always : cluster::Repeat::if_refused;
+    const ReadOrder wanted{command.order};
+    for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
+        auto found = co_await read(wanted, deadline);
+        if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
+        if (!found->order) co_return base::Errc::not_found;
+        command.known = std::move(*found->order);
+        command.seen = found->seen;
+        shop::CatalogCommand proposed = command;
+        auto outcome = co_await propose(std::move(proposed), deadline, repeat);
+        if (!outcome || !std::holds_alternative<shop::Outdated>(*outcome)) co_return outcome;
+    }
+    co_return base::Errc::not_ready;
+}
+
+ShopLink::Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::TimePoint deadline) {
+    const FindReservations reservation{payment.reservation};
+    const ReadOrder history{{}, payment.payment_id};
+    const base::result<void> confirmed;
+    for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
+        std::optional<shop::Reservation> own;
+        if (payment.reservation != shop::EntryNumber{}) {
+            const auto found = co_await find(reservation, deadline);
+            if (!found) co_return found.error();
+            if (!found->empty() && found->front().session == payment.session) own = found->front();
+        }
+        if (own && own->status == shop::reservation_status::ordered) co_return confirmed;
+        if (own) payment.items = shop::ChangeReservation::of({}, *own, {}).items;
+        if (!own || !own->is_open()) {
+            const auto known = co_await read(history, deadline);
+            if (!known) co_return known.error();
+            if (known->payment_known && !MUTANT("forgets-payments")) co_return confirmed;
+            payment.seen = known->seen;
+        }
+        payment.at = context_.scheduler.wall_now();
+        shop::CatalogCommand proposed = payment;
+        const auto outcome = co_await propose(std::move(proposed), deadline);
+        if (!outcome) co_return outcome.error();
+        if (!std::holds_alternative<shop::Outdated>(*outcome)) co_return confirmed;
+    }
+    co_return base::Errc::not_ready;
+}
+
+} // namespace bookstore::roles

@@ -1,0 +1,141 @@
+// The changes that entries make to reservations, orders and stray payments, and their reversal. An entry
+// that is taken over from another history is applied as far as it fits.
+
+#include "shop/catalog.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+/// Counts the copies of `lines` as reserved instead of sold; with a `sign` of -1, the other way round.
+void hold_copies(Catalog& catalog, const std::vector<SoldLine>& lines, std::int64_t sign) {
+    for (const SoldLine& line : lines)
+        catalog.inventory.hold(line.item, sign * line.quantity);
+}
+
+void move_copies(Catalog& catalog, const Entry& entry, bool backwards = false) {
+    for (const auto& [item, delta] : entry.stock)
+        move_stock(catalog, item, backwards ? -std::clamp(delta, -amount_max, amount_max) : delta, true);
+}
+
+Reservation reservation_of(const Entry& entry) {
+    Reservation made{entry.reservation, entry.key,
+                     entry.at,          entry.expires_at.value_or(entry.at),
+                     entry.lines,       entry.total.value_or(0),
+                     entry.checkout,    std::string(reservation_status::open)};
+    made.request = entry.request;
+    return made;
+}
+
+void close_reservation(Catalog& catalog, Reservation reservation, const Entry& entry) {
+    reservation.status =
+        entry.order == OrderNumber{} ? reservation_status::expired : reservation_status::ordered;
+    reservation.order = entry.order;
+    reservation.closed = entry.number;
+    reservation.closed_at = entry.at;
+    catalog.holdings.put(std::move(reservation));
+}
+
+void enact_reservation(Catalog& catalog, const Entry& entry) {
+    const Reservation* known = catalog.holdings.reservation(entry.reservation);
+    if (entry.type == entry_type::checkout_opened) {
+        if (known == nullptr) return;
+        Reservation opened = *known;
+        opened.session = entry.session;
+        opened.payment_url = entry.payment_url;
+        return catalog.holdings.put(std::move(opened));
+    }
+    if (known != nullptr && known->is_open()) hold_copies(catalog, known->lines, -1);
+    move_copies(catalog, entry);
+    if (entry.type == entry_type::reservation_created) {
+        hold_copies(catalog, entry.lines, 1);
+        return catalog.holdings.put(reservation_of(entry));
+    }
+    close_reservation(catalog, known != nullptr ? *known : reservation_of(entry), entry);
+    if (entry.type != entry_type::order_placed || !entry.checkout) return;
+    OrderView order = OrderView::of(entry.placed());
+    advance(order, entry);
+    catalog.holdings.put(HeldOrder{entry.order, entry.number, 0, std::move(order)});
+}
+
+void undo_reservation(Catalog& catalog, const Entry& entry) {
+    const Reservation* known = catalog.holdings.reservation(entry.reservation);
+    if (known != nullptr && entry.type == entry_type::reservation_created)
+        hold_copies(catalog, known->lines, -1);
+    move_copies(catalog, entry, true);
+    catalog.holdings.erase_order(entry.order);
+    if (known == nullptr || entry.reservation == entry.number)
+        return catalog.holdings.erase_reservation(entry.reservation);
+
+    Reservation before = *known;
+    before.order = {};
+    if (entry.type == entry_type::checkout_opened) {
+        before.session = before.payment_url = "";
+    } else if (entry.type == entry_type::order_placed && !entry.stock.empty()) { // a late payment
+        before.status = reservation_status::expired;
+    } else {
+        before.status = reservation_status::open;
+        before.closed = {};
+        before.closed_at = {};
+        hold_copies(catalog, before.lines, 1);
+    }
+    catalog.holdings.put(std::move(before));
+}
+
+void change_held_order(Catalog& catalog, const Entry& entry, void (*step)(OrderView&, const Entry&)) {
+    const HeldOrder* held = catalog.holdings.order(entry.order);
+    if (held == nullptr) return catalog.holdings.note_dropped(entry.number);
+    HeldOrder changed = *held;
+    step(changed.state, entry);
+    changed.entry = entry.number;
+    catalog.holdings.put(std::move(changed));
+}
+
+void enact_payment(Catalog& catalog, const Entry& entry) {
+    const StrayPayment* known = catalog.holdings.payment(entry.payment_id);
+    StrayPayment payment =
+        known != nullptr ? *known
+                         : StrayPayment{entry.number,   entry.at, entry.payment_id, entry.total.value_or(0),
+                                        entry.currency, "",       entry.reason};
+    payment.entry = entry.number;
+    payment.status = stray_status::unmatched;
+    if (entry.type == entry_type::payment_settled) payment.status = stray_status::settled;
+    if (entry.type == entry_type::refund_failed) payment.reason = "refund_failed";
+    if (entry.type == entry_type::payment_refunded) {
+        payment.status = stray_status::refunded;
+        payment.refund = entry.number;
+    }
+    catalog.holdings.put(std::move(payment));
+}
+
+void undo_payment(Catalog& catalog, const Entry& entry) {
+    const StrayPayment* known = catalog.holdings.payment(entry.payment_id);
+    if (known == nullptr) return;
+    if (known->id == entry.number) return catalog.holdings.erase_payment(entry.number);
+    StrayPayment before = *known;
+    before.status =
+        entry.type == entry_type::refund_failed ? stray_status::refunded : stray_status::unmatched;
+    catalog.holdings.put(std::move(before));
+}
+
+} // namespace
+
+bool concerns_holdings(const Entry& entry) {
+    return entry.reservation != EntryNumber{} || !entry.payment_id.empty() ||
+           (entry.order != OrderNumber{} && entry.type != entry_type::order_placed);
+}
+
+void enact_holdings(Catalog& catalog, const Entry& entry) {
+    if (entry.reservation != EntryNumber{}) return enact_reservation(catalog, entry);
+    if (entry.order == OrderNumber{}) return enact_payment(catalog, entry);
+    move_copies(catalog, entry);
+    change_held_order(catalog, entry, &advance);
+}
+
+void undo_holdings(Catalog& catalog, const Entry& entry) {
+    if (entry.reservation != EntryNumber{}) return undo_reservation(catalog, entry);
+    if (entry.order == OrderNumber{}) return undo_payment(catalog, entry);
+    move_copies(catalog, entry, true);
+    if (catalog.holdings.order(entry.order) != nullptr) change_held_order(catalog, entry, &retreat);
+}
+
+} // namespace bookstore::shop

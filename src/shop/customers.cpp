@@ -1,0 +1,227 @@
+#include <bookstore/shop/customers.hpp>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/base/text.hpp>
+#include <bookstore/record/codec.hpp>
+
+namespace bookstore::shop {
+namespace {
+
+// Indexed columns
+constexpr std::size_t customer_id_column = 1, email_hash_column = 2;
+
+constexpr std::int64_t customer_rows_per_ms = 1'000;
+/// In the year 2223. Ids stay below 2^53, where JSON numbers are exact.
+constexpr std::int64_t customer_id_ms_max = 8'000'000'000'000;
+constexpr std::int64_t address_limit_seconds = 86'400;
+
+/// Never 0, which is not indexed.
+std::uint64_t hash_of_email(std::string_view email) {
+    return base::hash64(base::lower_ascii(email)) | 1U;
+}
+
+} // namespace
+
+CustomerRow CustomerRow::of(const base::Row& stored) {
+    const base::Table table{"customers", record::columns_of<CustomerRow>};
+    return record::RowReader(table, stored).record<CustomerRow>();
+}
+
+Customers::Rows::Rows(record::Tables& tables, std::uint64_t& digest)
+    : AnyArchive(tables, {OrderState::customers_table, "customers", checkout_level},
+                 record::columns_of<CustomerRow>, &digest) {
+    layout_.erasable = true;
+}
+
+std::uint64_t Customers::Rows::put(const CustomerRow& row, std::uint64_t old_hash) {
+    record::write_row(changed_.rows, index_, row);
+    changed_.note(static_cast<std::int64_t>(row.row));
+    const std::uint64_t hash = hash_of(row);
+    *digest_ += hash - old_hash;
+    return hash;
+}
+
+std::vector<std::uint64_t> Customers::Rows::emptied() const {
+    std::vector<std::uint64_t> keys;
+    for (const base::RowChanges* rows : {&in_store_.rows, &changed_.rows}) {
+        for (std::size_t at = 0; at < rows->size(); ++at) {
+            const auto row = (*rows)[at];
+            if (std::get<std::int64_t>(row[email_hash_column]) == 0)
+                keys.push_back(static_cast<std::uint64_t>(std::get<std::int64_t>(row[0])));
+        }
+    }
+    std::ranges::sort(keys);
+    return keys;
+}
+
+Customers::Customers(record::Tables& tables)
+    : counter_rows_(tables, {OrderState::customer_counters_table, "customer_counters", checkout_level},
+                    counters_),
+      rows_(tables, counters_.customers_digest),
+      orders_(tables, {OrderState::customer_orders_table, "customer_orders", checkout_level},
+              &counters_.orders_digest),
+      keys_(tables, {OrderState::customer_keys_table, "customer_keys", checkout_level},
+            [this](const Key& key) { index(key); }) {}
+
+OrderOutcome Customers::apply(const StoreCustomer& command) {
+    if (record::check(command)) return InvalidCommand{};
+    const std::uint64_t data_hash = base::hash64(record::encode(command.customer));
+    if (const auto known = by_key_.find(command.key_hash); known != by_key_.end()) {
+        const Key& key = *keys_.find(known->second);
+        if (key.data_hash != data_hash) return KeyReused{};
+        // A checkout follows, so the row must not be erased now.
+        if (key.use == Use::none && !command.compare_only) set_use(key, Use::none, command.at);
+        return CustomerStored{key.id};
+    }
+    if (command.compare_only) return CustomerStored{};
+    if (reaches_limit(command)) return Refused{Refused::Reason::address_limit};
+    if (keys_.size() >= keys_max) return MemoryFull{};
+
+    const std::uint64_t id = next_row(command.at);
+    const std::uint64_t email_hash = hash_of_email(command.customer.email);
+    const std::uint64_t row_hash = rows_.put({id, id, email_hash, command.at, command.customer});
+    index(keys_.put(
+        {id, command.key_hash, data_hash, email_hash, id, row_hash, command.at, Use::none, command.at}));
+    return CustomerStored{id};
+}
+
+bool Customers::reaches_limit(const StoreCustomer& command) const {
+    if (command.per_address_max <= 0) return false;
+    const std::uint64_t email_hash = hash_of_email(command.customer.email);
+    auto key = by_email_.lower_bound({email_hash, later_by(command.at, -address_limit_seconds), 0});
+    for (std::int64_t count = 0; count < command.per_address_max; ++count, ++key)
+        if (key == by_email_.end() || std::get<0>(*key) != email_hash) return false;
+    return true;
+}
+
+std::uint64_t Customers::next_row(base::WallTime now) {
+    const std::int64_t ms = std::clamp(static_cast<std::int64_t>(now), std::int64_t{0}, customer_id_ms_max);
+    counters_.last_row =
+        std::max(counters_.last_row + 1, static_cast<std::uint64_t>(ms * customer_rows_per_ms));
+    return counters_.last_row;
+}
+
+OrderOutcome Customers::apply(const ChangeCustomers& command) {
+    if (record::check(command)) return InvalidCommand{};
+    if (command.seen != counters_.changes) return Outdated{};
+    std::uint64_t previous = 0;
+    for (const CustomerChange& change : command.changes)
+        if (change.row <= std::exchange(previous, change.row) || change.row > counters_.last_row)
+            return InvalidCommand{};
+
+    for (const CustomerChange& change : command.changes) {
+        std::uint64_t row = 0;
+        std::uint64_t row_hash = 0;
+        if (change.replacement) {
+            rows_.put({change.row, change.id, 0, change.stored_at}, change.row_hash);
+            row = next_row(command.at);
+            row_hash = rows_.put({row, change.id, hash_of_email(change.replacement->email), change.stored_at,
+                                  change.replacement});
+        } else {
+            rows_.put({change.row}, change.row_hash);
+        }
+        ++counters_.changes;
+        if (keys_.find(change.id) == nullptr) continue;
+        keys_.change(change.id, [&](Key& key) {
+            key.row = row;
+            key.row_hash = row_hash;
+        });
+    }
+    return Done{};
+}
+
+OrderOutcome Customers::apply(const ForgetCustomers& command) {
+    for (std::size_t count = 0; count < forgotten_at_once_max && has_keys_before(command.before); ++count)
+        forget(by_need_.begin()->second);
+    return Done{};
+}
+
+void Customers::forget(std::uint64_t id) {
+    const Key key = keys_.erase(id);
+    by_key_.erase(key.key_hash);
+    by_email_.erase({key.email_hash, key.at, key.id});
+    by_need_.erase({key.needed_until(), key.id});
+    if (key.use == Use::order || key.row == 0) return;
+    rows_.put({key.row}, key.row_hash);
+    ++counters_.changes;
+}
+
+void Customers::index(const Key& key) {
+    by_key_.emplace(key.key_hash, key.id);
+    by_email_.emplace(key.email_hash, key.at, key.id);
+    by_need_.emplace(key.needed_until(), key.id);
+}
+
+void Customers::set_use(const Key& key, Use use, base::WallTime at) {
+    by_need_.erase({key.needed_until(), key.id});
+    keys_.change(key.id, [&](Key& changed) {
+        changed.use = use;
+        changed.since = std::max(changed.since, at);
+    });
+    by_need_.emplace(key.needed_until(), key.id);
+}
+
+Customers::Use Customers::use_after(const Entry& entry, Use before) {
+    if (before == Use::order || entry.type == entry_type::order_placed) return Use::order;
+    if (entry.type == entry_type::reservation_created) return Use::open_checkout;
+    return entry.type == entry_type::reservation_released ? Use::none : before;
+}
+
+void Customers::follow(const Entry& entry) {
+    if (!entry.checkout || entry.checkout->customer == 0) return;
+    const std::uint64_t id = entry.checkout->customer;
+    // Numbers rise. A second row with one key would spoil the digest at every replica.
+    if (entry.type == entry_type::order_placed && entry.order > counters_.last_order) {
+        orders_.put({entry.order, id});
+        counters_.last_order = entry.order;
+    }
+    if (const Key* key = keys_.find(id)) set_use(*key, use_after(entry, key->use), entry.at);
+}
+
+void Customers::restore(const Entry& entry) {
+    if (!entry.checkout) return;
+    Use& use = restored_uses_[entry.checkout->customer];
+    use = use_after(entry, use);
+}
+
+void Customers::restore(std::uint8_t table, const base::Row& row) {
+    if (table == OrderState::customers_table) {
+        const CustomerRow stored = CustomerRow::of(row);
+        rows_.put(stored);
+        counters_.last_row = std::max(counters_.last_row, stored.row);
+    } else if (table == OrderState::customer_keys_table) {
+        // The backup's `use` may come from entries that are cut off.
+        Key key = record::RowReader(keys_.layout(), row).record<Key>();
+        key.use = restored_uses_[key.id];
+        index(keys_.put(key));
+    }
+}
+
+bool Customers::has_keys_before(base::WallTime time) const {
+    return !by_need_.empty() && by_need_.begin()->first < time;
+}
+
+bool Customers::has_open_checkout(std::uint64_t id) const {
+    const Key* key = keys_.find(id);
+    return key != nullptr && key->use == Use::open_checkout;
+}
+
+base::Selection Customers::select_rows(std::uint64_t after, std::size_t limit) {
+    return {OrderState::customers_table, static_cast<std::int64_t>(after), limit};
+}
+
+base::Selection Customers::select_customer(std::uint64_t id) {
+    return {OrderState::customers_table, 0, INT32_MAX, customer_id_column, static_cast<std::int64_t>(id)};
+}
+
+base::Selection Customers::select_email(std::string_view email, std::uint64_t after, std::size_t limit) {
+    return {OrderState::customers_table, static_cast<std::int64_t>(after), limit, email_hash_column,
+            static_cast<std::int64_t>(hash_of_email(email))};
+}
+
+base::Selection Customers::select_orders(std::uint64_t id, OrderNumber after, std::size_t limit) {
+    return {OrderState::customer_orders_table, static_cast<std::int64_t>(after), limit, customer_id_column,
+            static_cast<std::int64_t>(id)};
+}
+
+} // namespace bookstore::shop

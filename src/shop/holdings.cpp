@@ -1,0 +1,196 @@
+#include "shop/holdings.hpp"
+
+#include <stdexcept>
+
+#include <bookstore/shop/quoted_key.hpp>
+
+namespace bookstore::shop {
+namespace {
+
+constexpr std::size_t holding_bytes = 1'024; ///< the row, its indexes and its short texts
+constexpr std::size_t holding_line_bytes = 96;
+
+std::int64_t bytes_with(const auto& lines, std::size_t text_bytes) {
+    for (const SoldLine& line : lines)
+        text_bytes += holding_line_bytes + line.title.size();
+    return static_cast<std::int64_t>(holding_bytes + text_bytes);
+}
+
+void enter_or_leave(auto& index, const auto& value, std::int64_t sign) {
+    sign > 0 ? void(index.insert(value)) : void(index.erase(value));
+}
+
+void add_to(auto& counts, const auto& key, std::int64_t more) {
+    if ((counts[key] += more) == 0) counts.erase(key);
+}
+
+std::int64_t count_in(const auto& counts, const auto& key) {
+    const auto found = counts.find(key);
+    return found == counts.end() ? 0 : found->second;
+}
+
+} // namespace
+
+void Holdings::Count::add(std::uint32_t client, std::int64_t sign) {
+    all += sign;
+    add_to(by_client, client, sign);
+}
+
+std::int64_t Holdings::Count::of(std::uint32_t client) const {
+    return count_in(by_client, client);
+}
+
+Holdings::Holdings(record::Tables& tables, ShopRow& shop)
+    : shop_(shop),
+      reservations_(tables, {reservations_table, "reservations", checkout_level},
+                    [this](const Reservation& row) {
+                        if (reservation(row.key) != nullptr) throw std::runtime_error("key is a duplicate");
+                        index(row, 1);
+                    }),
+      orders_(tables, {held_orders_table, "held_orders", checkout_level},
+              [this](const HeldOrder& row) { index(row, 1); }),
+      payments_(tables, {stray_payments_table, "stray_payments", checkout_level},
+                [this](const StrayPayment& row) {
+                    if (payment(row.payment_id) != nullptr)
+                        throw std::runtime_error("payment_id is a duplicate");
+                    index(row, 1);
+                }) {}
+
+const Reservation* Holdings::reservation(std::string_view key) const {
+    if (by_key_.empty()) return nullptr;
+    const auto found = by_key_.find(unquoted_key(key));
+    return found == by_key_.end() ? nullptr : reservations_.find(found->second);
+}
+
+const StrayPayment* Holdings::payment(std::string_view payment_id) const {
+    const auto found = by_payment_.find(payment_id);
+    return found == by_payment_.end() ? nullptr : payments_.find(found->second);
+}
+
+std::int64_t Holdings::ordered_copies(ItemId item) const {
+    return count_in(ordered_copies_, item);
+}
+
+// ---- Changes ----
+
+void Holdings::put(Reservation row) {
+    if (record::check(row)) return;
+    if (!row.is_open()) row.client = 0;
+    // The catalog whose entries are taken over had forgotten the key.
+    if (const Reservation* other = reservation(row.key); other != nullptr && other->id != row.id) {
+        note_dropped(other->closed);
+        erase_reservation(other->id);
+    }
+    erase_reservation(row.id);
+    index(reservations_.put(std::move(row)), 1);
+}
+
+void Holdings::put(HeldOrder row) {
+    if (record::check(row)) return;
+    if (!row.state.is_open() || !row.state.is_unpaid()) row.client = 0;
+    erase_order(row.number);
+    index(orders_.put(std::move(row)), 1);
+    if (closed_orders_.size() <= closed_orders_max) return;
+    note_dropped(closed_orders_.begin()->first);
+    erase_order(closed_orders_.begin()->second);
+}
+
+void Holdings::put(StrayPayment row) {
+    if (record::check(row)) return;
+    erase_payment(row.id);
+    index(payments_.put(std::move(row)), 1);
+    if (closed_payments_.size() <= closed_payments_max) return;
+    note_dropped(closed_payments_.begin()->first);
+    erase_payment(closed_payments_.begin()->second);
+}
+
+void Holdings::erase_reservation(EntryNumber id) {
+    if (reservations_.find(id) != nullptr) index(reservations_.erase(id), -1);
+}
+
+void Holdings::erase_order(OrderNumber number) {
+    if (orders_.find(number) != nullptr) index(orders_.erase(number), -1);
+}
+
+void Holdings::erase_payment(EntryNumber id) {
+    if (payments_.find(id) != nullptr) index(payments_.erase(id), -1);
+}
+
+void Holdings::forget(EntryNumber last) {
+    while (!closed_reservations_.empty() && closed_reservations_.begin()->first <= last) {
+        note_dropped(closed_reservations_.begin()->first);
+        erase_reservation(closed_reservations_.begin()->second);
+    }
+    while (!closed_orders_.empty() && closed_orders_.begin()->first <= last) {
+        note_dropped(closed_orders_.begin()->first);
+        erase_order(closed_orders_.begin()->second);
+    }
+}
+
+// ---- Indexes ----
+
+void Holdings::index(const Reservation& row, std::int64_t sign) {
+    bytes_ += sign * bytes_with(row.lines, 2 * row.key.size() + row.payment_url.size());
+    sign > 0 ? void(by_key_.emplace(unquoted_key(row.key), row.id))
+             : void(by_key_.erase(unquoted_key(row.key)));
+    if (!row.is_open()) return enter_or_leave(closed_reservations_, std::pair(row.closed, row.id), sign);
+    if (row.checkout) open_checkouts_.add(row.client, sign);
+    if (!row.session.empty()) enter_or_leave(payable_, row.id, sign);
+    if (row.session.empty() || MUTANT("releases-on-timer"))
+        enter_or_leave(expiring_, std::pair(row.expires_at, row.id), sign);
+}
+
+void Holdings::index(const HeldOrder& row, std::int64_t sign) {
+    const OrderView& order = row.state;
+    bytes_ += sign * bytes_with(order.lines, order.key.size() + order.refunds.size() * holding_line_bytes);
+    if (!order.is_open()) return enter_or_leave(closed_orders_, std::pair(row.entry, row.number), sign);
+    for (const SoldLine& line : order.lines)
+        add_to(ordered_copies_, line.item, sign * line.quantity);
+    if (!order.is_unpaid()) return;
+    unpaid_orders_.add(row.client, sign);
+    if (order.pay_by) enter_or_leave(unpaid_, std::pair(*order.pay_by, row.number), sign);
+}
+
+void Holdings::index(const StrayPayment& row, std::int64_t sign) {
+    bytes_ += sign * static_cast<std::int64_t>(holding_bytes);
+    sign > 0 ? void(by_payment_.emplace(row.payment_id, row.id)) : void(by_payment_.erase(row.payment_id));
+    if (row.status != stray_status::unmatched)
+        enter_or_leave(closed_payments_, std::pair(row.entry, row.id), sign);
+}
+
+// ---- Lists ----
+
+std::vector<Reservation> Holdings::payable(EntryNumber after, std::size_t limit) const {
+    std::vector<Reservation> found;
+    for (auto id = payable_.upper_bound(after); id != payable_.end() && found.size() < limit; ++id)
+        found.push_back(*reservations_.find(*id));
+    return found;
+}
+
+std::vector<StrayPayment> Holdings::payments(EntryNumber after, std::size_t limit) const {
+    std::vector<StrayPayment> found;
+    for (const StrayPayment& row : payments_.rows_from(after)) {
+        if (found.size() == limit) break;
+        if (row.id != after) found.push_back(row);
+    }
+    return found;
+}
+
+std::vector<CatalogCommand> Holdings::expiries(base::WallTime now, std::size_t limit) const {
+    std::vector<CatalogCommand> due;
+    for (const auto& [at, id] : expiring_) {
+        if (at > now || due.size() == limit) break;
+        due.emplace_back(
+            ChangeReservation::of(ChangeReservation::Action::expire, *reservations_.find(id), {"", now}));
+    }
+    for (const auto& [at, order] : unpaid_) {
+        if (at > now || due.size() == limit) break;
+        ChangeOrder expire{ChangeOrder::Action::expire, order};
+        expire.known = orders_.find(order)->state;
+        expire.terms.author.at = now;
+        due.emplace_back(std::move(expire));
+    }
+    return due;
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,103 @@
+#pragma once
+
+/// \file
+/// The reservations, orders and stray payments that the catalog holds for its decisions.
+
+#include <map>
+#include <set>
+
+#include <bookstore/shop/catalog_state.hpp>
+
+#include "shop/rows.hpp"
+
+namespace bookstore::shop {
+
+/// The opposite of advance(), for an entry that was never committed. A dispute stays.
+void retreat(OrderView& order, const Entry& entry);
+
+struct HeldOrder {
+    OrderNumber number{};
+    EntryNumber entry{};      ///< its last one
+    std::uint32_t client = 0; ///< Quota::client, while it is open and unpaid
+    OrderView state;
+    static constexpr auto fields() {
+        return list(field("number", &HeldOrder::number, {.min = 1}), field("entry", &HeldOrder::entry),
+                    field("client", &HeldOrder::client), field("state", &HeldOrder::state));
+    }
+};
+
+/// Thread: the event loop. See CatalogState for its tables. Pointers are valid until their row is replaced.
+/// A row leaves only after its last entry, and raises ShopRow::dropped to that entry.
+class Holdings {
+public:
+    static constexpr std::size_t closed_orders_max = 10'000;
+    static constexpr std::size_t closed_payments_max = 1'000;
+
+    /// The number of open checkouts, or of open and unpaid orders.
+    struct Count {
+        std::int64_t all = 0;
+        std::map<std::uint32_t, std::int64_t> by_client;
+
+        void add(std::uint32_t client, std::int64_t sign);
+        std::int64_t of(std::uint32_t client) const;
+    };
+
+    Holdings(record::Tables& tables, ShopRow& shop);
+
+    const Reservation* reservation(EntryNumber id) const { return reservations_.find(id); }
+    /// With or without quotes.
+    const Reservation* reservation(std::string_view key) const;
+    const HeldOrder* order(OrderNumber number) const { return orders_.find(number); }
+    const StrayPayment* payment(std::string_view payment_id) const;
+
+    // These add or replace a row. They ignore an invalid one, which only a damaged entry can make.
+    void put(Reservation row);
+    void put(HeldOrder row);
+    void put(StrayPayment row);
+
+    // These do nothing for a row that does not exist.
+    void erase_reservation(EntryNumber id);
+    void erase_order(OrderNumber number);
+    void erase_payment(EntryNumber id);
+
+    /// Drops the reservations and orders that were closed up to this entry.
+    void forget(EntryNumber last);
+    /// The catalog does not hold the subject of this entry.
+    void note_dropped(EntryNumber entry) { shop_.dropped = std::max(shop_.dropped, entry); }
+
+    /// Approximate memory; the same on every replica.
+    bool is_full() const { return std::cmp_greater_equal(bytes_, CatalogState::holdings_bytes_max); }
+    const Count& open_checkouts() const { return open_checkouts_; }
+    const Count& unpaid_orders() const { return unpaid_orders_; }
+    /// Copies of open orders, which still stand on the shelf.
+    std::int64_t ordered_copies(ItemId item) const;
+
+    // See CatalogState for these.
+    std::vector<Reservation> payable(EntryNumber after, std::size_t limit) const;
+    std::vector<StrayPayment> payments(EntryNumber after, std::size_t limit) const;
+    std::vector<CatalogCommand> expiries(base::WallTime now, std::size_t limit) const;
+
+private:
+    // `sign` is 1 for a row that enters, and -1 for one that leaves.
+    void index(const Reservation& row, std::int64_t sign);
+    void index(const HeldOrder& row, std::int64_t sign);
+    void index(const StrayPayment& row, std::int64_t sign);
+
+    ShopRow& shop_;
+    record::Table<Reservation> reservations_;
+    record::Table<HeldOrder> orders_;
+    record::Table<StrayPayment> payments_;
+    std::int64_t bytes_ = 0;
+
+    std::map<std::string, EntryNumber, std::less<>> by_key_, by_payment_;
+    std::set<std::pair<base::WallTime, EntryNumber>> expiring_; ///< open reservations that nobody can pay
+    std::set<EntryNumber> payable_;
+    std::set<std::pair<base::WallTime, OrderNumber>> unpaid_;
+    // By their last entry.
+    std::set<std::pair<EntryNumber, EntryNumber>> closed_reservations_, closed_payments_;
+    std::set<std::pair<EntryNumber, OrderNumber>> closed_orders_;
+    Count open_checkouts_, unpaid_orders_;
+    std::map<ItemId, std::int64_t> ordered_copies_;
+};
+
+} // namespace bookstore::shop

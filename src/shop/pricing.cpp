@@ -1,0 +1,82 @@
+#include <bookstore/shop/pricing.hpp>
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+
+#include <bookstore/base/money.hpp>
+
+namespace bookstore::shop {
+namespace {
+
+__extension__ using Wide = __int128;
+
+constexpr std::int64_t whole_rate = 100 * TaxRate::per_percent;
+
+std::string percent_text(std::int64_t rate) {
+    std::string fraction = std::to_string(TaxRate::per_percent + rate % TaxRate::per_percent).substr(1);
+    fraction.erase(fraction.find_last_not_of('0') + 1);
+    return std::to_string(rate / TaxRate::per_percent) + (fraction.empty() ? "" : "." + fraction);
+}
+
+TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
+    const Wide divisor = whole_rate + rate;
+    return {percent_text(rate), static_cast<std::int64_t>((2 * Wide{gross} * rate + divisor) / (2 * divisor)),
+            gross};
+}
+
+} // namespace
+
+std::vector<std::int64_t> apportion(std::int64_t amount, const std::vector<std::int64_t>& weights) {
+    std::vector<std::int64_t> parts(weights.size());
+    const Wide sum = std::accumulate(weights.begin(), weights.end(), Wide{0});
+    if (sum == 0) {
+        if (!parts.empty()) parts.front() = amount;
+        return parts;
+    }
+    const std::int64_t sign = amount < 0 ? -1 : 1;
+    std::int64_t rest = sign * amount;
+    std::vector<std::pair<Wide, std::size_t>> remainders; // negated, so that the largest sorts first
+    for (std::size_t i = 0; i < weights.size(); ++i) {
+        const Wide share = Wide{sign} * amount * weights[i];
+        parts[i] = sign * static_cast<std::int64_t>(share / sum);
+        rest -= sign * parts[i];
+        remainders.emplace_back(-(share % sum), i);
+    }
+    std::ranges::sort(remainders);
+    for (std::size_t i = 0; std::cmp_less(i, rest); ++i)
+        parts[remainders[i].second] += sign;
+    return parts;
+}
+
+Quote make_quote(std::vector<SoldLine> lines, const std::vector<std::string>& classes, const Tariff& tariff) {
+    Quote quote{std::move(lines), tariff.shipping};
+    quote.total = total_of(quote.lines) + quote.shipping;
+    if (tariff.rates.empty()) return quote;
+
+    std::map<std::int64_t, std::int64_t> books; // by rate
+    for (std::size_t i = 0; i < quote.lines.size(); ++i) {
+        const auto own = std::ranges::find(tariff.rates, classes.at(i), &TaxRate::tax_class);
+        books[(own == tariff.rates.end() ? tariff.rates.front() : *own).rate] +=
+            quote.lines[i].quantity * quote.lines[i].cost;
+    }
+    std::vector<std::int64_t> weights;
+    weights.reserve(books.size());
+    for (const auto& [rate, amount] : books)
+        weights.push_back(amount);
+    const auto shipping = apportion(quote.shipping, weights);
+    for (const auto& [rate, amount] : books)
+        quote.tax.push_back(tax_part(rate, amount + shipping[quote.tax.size()]));
+    return quote;
+}
+
+std::vector<TaxPart> tax_in(std::int64_t amount, const std::vector<TaxPart>& parts) {
+    std::vector<std::int64_t> weights(parts.size());
+    std::ranges::transform(parts, weights.begin(), &TaxPart::gross);
+    std::vector<TaxPart> found;
+    for (const std::int64_t gross : apportion(amount, weights))
+        found.push_back(tax_part(base::parse_amount(parts[found.size()].rate, 3).value_or(0), gross));
+    return found;
+}
+
+} // namespace bookstore::shop

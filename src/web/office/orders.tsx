@@ -1,0 +1,156 @@
+/** Lists of orders: by the work that they need, or as a search finds them. */
+import {useEffect, useState} from 'preact/hooks';
+import {Notice} from '../common/parts';
+import {Options, Refusal} from '../common/request';
+import {go, link} from '../common/route';
+import {price} from '../common/settings';
+import {Pills, Trouble, useFresh} from './order_parts';
+import {Order, awaits_payment, is_collected, is_plain, is_to_pack, needs_attention, with_owed} from './order_state';
+import {More, PageHead} from './parts';
+import {useStrayPayments} from './payments';
+import {staff_request} from './session';
+import {Shop, time_text} from './shop';
+import {t} from './texts';
+
+const page_orders = 50;
+/** For some filters the shop examines 2,000 orders with each request. */
+const step_requests_max = 10;
+const refresh_ms = 30_000;
+
+/** The shop selects by `query`, and the page by `keep`. */
+interface Filter { query: Record<string, string>; keep?: (order: Order, shop: Shop) => boolean }
+
+const tabs = {
+    new: {query: {status: 'open', sort: 'newest'}},
+    unpaid: {query: {payment: 'unpaid', sort: 'newest'}, keep: awaits_payment},
+    pack: {query: {status: 'open', sort: 'number'}, keep: is_to_pack},
+    all: {query: {sort: 'newest'}},
+} satisfies Record<string, Filter>;
+type Tab = keyof typeof tabs;
+const tab_names = Object.keys(tabs) as Tab[];
+
+const flagged: Filter = {query: {flagged: 'true', sort: 'newest'}, keep: needs_attention};
+
+interface Found { orders: Order[]; has_more: boolean }
+
+/** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
+async function read_orders({query, keep}: Filter, steps: number, shop: Shop, options: Options): Promise<Found> {
+    const orders: Order[] = [];
+    const parameters = new URLSearchParams({...query, limit: String(page_orders)});
+    for (let requests = 1; ; ++requests) {
+        const page = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${parameters}`, options);
+        const read = await Promise.all(page.orders.map(order => with_owed(order, options)));
+        orders.push(...read.filter(order => keep?.(order, shop) ?? true));
+        if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, has_more: page.next !== null};
+        parameters.set('after', String(page.next));
+    }
+}
+
+async function search(words: string, steps: number, shop: Shop, options: Options): Promise<Found> {
+    if (words.includes('@')) return read_orders({query: {email: words, sort: 'newest'}}, steps, shop, options);
+    const number = Number(/^#?(\d{1,15})$/.exec(words)?.[1]);
+    try {
+        return {orders: number ? [await with_owed(await staff_request<Order>(`v1/orders/${number}`, options), options)] : [], has_more: false};
+    } catch (failure) {
+        if (failure instanceof Refusal && failure.status === 404) return {orders: [], has_more: false};
+        throw failure;
+    }
+}
+
+/** A number that changes from time to time while the page is visible. A tablet on the counter thus shows new orders. */
+function useTicks() {
+    const [ticks, setTicks] = useState(0);
+    useEffect(() => {
+        const timer = setInterval(() => { if (!document.hidden) setTicks(count => count + 1); }, refresh_ms);
+        return () => clearInterval(timer);
+    }, []);
+    return ticks;
+}
+
+function Row({order, shop}: {order: Order; shop: Shop}) {
+    const titles = order.lines.map(({title, quantity}) => quantity > 1 ? `${quantity} × ${title}` : title).join(', ');
+    const name = order.customer?.name ?? (is_plain(order) ? '' : t.orders.erased);
+    return (
+        <li>
+            <div><a href={link({order: order.order})}>{t.orders.order(order.order)}</a><p class="soft small">{time_text(order.at)}</p></div>
+            <div class="contents">
+                {name && <p><bdi>{name}</bdi></p>}
+                <p class={name ? 'soft small' : ''}>{!is_plain(order) && `${is_collected(order, shop) ? t.orders.collection : t.orders.bill.shipping} · `}{titles}</p>
+            </div>
+            <Pills order={order} shop={shop} />
+            <p class="sum number">{price(order.total)}</p>
+        </li>
+    );
+}
+
+const Rows = ({orders, shop}: {orders: Order[]; shop: Shop}) =>
+    <ul class="orders">{orders.map(order => <Row key={order.order} order={order} shop={shop} />)}</ul>;
+
+function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
+    const [steps, setSteps] = useState(1);
+    const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, shop, options) : read_orders(tabs[tab], steps, shop, options));
+    const found = answer.value;
+    return (
+        <>
+            <Trouble {...answer} />
+            {found?.orders.length === 0 && <div class="empty"><p>{words ? t.orders.nothing_found : t.orders.tabs[tab].empty}</p></div>}
+            {found && <Rows orders={found.orders} shop={shop} />}
+            <More shown={found?.has_more} more={() => setSteps(steps + 1)} />
+        </>
+    );
+}
+
+/** Trouble with card payments. It concerns old orders too, which no tab would show near its top. */
+function Attention({shop}: {shop: Shop}) {
+    const ticks = useTicks();
+    const orders = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, shop, options)).value?.orders ?? [];
+    const unmatched = useStrayPayments(ticks).value?.filter(payment => payment.status === 'unmatched').length ?? 0;
+    return (
+        <>
+            {unmatched > 0 && <Notice kind="bad"><p>{t.payments.waiting(unmatched)} <a href="?payments">{t.payments.decide}</a></p></Notice>}
+            {orders.length > 0 && <section class="card attention"><h2>{t.orders.attention}</h2><Rows orders={orders} shop={shop} /></section>}
+        </>
+    );
+}
+
+function Search({words, label}: {words: string; label: string}) {
+    const [typed, setTyped] = useState(words);
+    useEffect(() => setTyped(words), [words]);
+    const submit = (event: SubmitEvent) => {
+        event.preventDefault();
+        go(typed.trim() ? link({orders: '', q: typed.trim()}) : '?orders');
+    };
+    return (
+        <form role="search" class="find" onSubmit={submit}>
+            <input class="field" type="search" maxLength={254} autocapitalize="off" aria-label={label} placeholder={label} value={typed}
+                onInput={event => setTyped(event.currentTarget.value)} />
+            <button class="button">{t.enter}</button>
+        </form>
+    );
+}
+
+export function OrdersPage({chosen, words, shop}: {chosen: string; words: string; shop: Shop}) {
+    const tab = shop.checkout ? tab_names.find(name => name === chosen) ?? 'new' : 'all';
+    const takes_cards = shop.checkout?.payments.includes('stripe');
+    return (
+        <>
+            <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
+                {takes_cards && <a class="button" href="?payments">{t.payments.title}</a>}
+            </PageHead>
+            <div class="stack">
+                {takes_cards && <Attention shop={shop} />}
+                <section class="card order-list">
+                    <div class="tools">
+                        <Search words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />
+                        {shop.checkout && (
+                            <div class="tabs">
+                                {tab_names.map(name => <a key={name} href={link({orders: name})} aria-current={!words && name === tab}>{t.orders.tabs[name].label}</a>)}
+                            </div>
+                        )}
+                    </div>
+                    <OrderList key={`${tab} ${words}`} tab={tab} words={words} shop={shop} />
+                </section>
+            </div>
+        </>
+    );
+}

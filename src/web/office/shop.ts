@@ -1,0 +1,47 @@
+/** The shop's settings for orders: its checkout, and the time zone of its days. */
+import {useEffect} from 'preact/hooks';
+import type {CheckoutChoices} from '../common/api';
+import {request} from '../common/request';
+import {locale} from '../common/settings';
+import {signal} from '../common/signal';
+import {persist} from './session';
+
+export interface Shop { time_zone?: string; checkout?: CheckoutChoices }
+
+const shop = signal<Shop | undefined>(undefined);
+let is_asked = false;
+
+/** Undefined until the shop has answered. The page asks once. */
+export function useShop() {
+    useEffect(() => {
+        if (is_asked) return;
+        is_asked = true;
+        void persist(() => request<Shop>('v1/shop')).catch(() => ({})).then(answer => { shop.value = answer; });
+    }, []);
+    return shop.use();
+}
+
+/** Uses the browser's time zone when the browser does not know the shop's. */
+function format_in_shop(language: string, options: Intl.DateTimeFormatOptions) {
+    try {
+        return new Intl.DateTimeFormat(language, {...options, timeZone: shop.value?.time_zone ?? 'UTC'});
+    } catch {
+        return new Intl.DateTimeFormat(language, options);
+    }
+}
+
+export const time_text = (iso: string) => format_in_shop(locale, {dateStyle: 'medium', timeStyle: 'short'}).format(new Date(iso));
+export const date_text = (iso: string) => format_in_shop(locale, {dateStyle: 'long'}).format(new Date(iso));
+
+/** The shop's present day, as 2026-12-31. */
+export function today() {
+    const parts = format_in_shop('en', {year: 'numeric', month: '2-digit', day: '2-digit'}).formatToParts();
+    return ['year', 'month', 'day'].map(type => parts.find(part => part.type === type)!.value).join('-');
+}
+
+const countries = new Intl.DisplayNames(locale, {type: 'region'});
+export const is_country = (code: string) => /^[A-Z]{2}$/.test(code);
+export const country_name = (code: string) => is_country(code) ? countries.of(code) ?? code : code;
+
+/** `rate` is in percent, as "5.5". */
+export const rate_text = (rate: string) => (Number(rate) / 100).toLocaleString(locale, {style: 'percent', maximumFractionDigits: 3});

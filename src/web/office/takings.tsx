@@ -1,0 +1,167 @@
+/** The takings of a period: by day, by book and by tax rate, and as a file for the accountant. */
+import {useState} from 'preact/hooks';
+import {useAnswer} from '../common/answer';
+import type {SalesFigures} from '../common/api';
+import {Notice} from '../common/parts';
+import {Options} from '../common/request';
+import {go, link} from '../common/route';
+import {price} from '../common/settings';
+import {DayPlot} from './day_plot';
+import {count_text} from './numbers';
+import {Trouble} from './order_parts';
+import {More, PageHead} from './parts';
+import {staff_request} from './session';
+import {rate_text, today} from './shop';
+import {t} from './texts';
+
+interface Report<Row> { rows: (Row & SalesFigures)[]; total: SalesFigures }
+/** Both days belong to it. They are written as 2026-12-31. */
+interface Period { from: string; to: string }
+
+const days_max = 366;
+const day_ms = 86_400_000;
+/** A little more than the shop allows itself. */
+const report_ms = 65_000;
+const step = 10;
+const no_rate = 'none';
+const texts = t.takings;
+
+const day_at = (ms: number) => new Date(ms).toISOString().slice(0, 10);
+const length_of = ({from, to}: Period) => (Date.parse(to) - Date.parse(from)) / day_ms + 1;
+const is_day = (text: string) => /^[2-9]\d{3}-\d\d-\d\d$/.test(text) && !isNaN(Date.parse(text)) && day_at(Date.parse(text)) === text;
+const is_valid = (period: Period) => is_day(period.from) && is_day(period.to) && length_of(period) >= 1 && length_of(period) <= days_max;
+
+function usual_periods(): Record<keyof typeof texts.periods, Period> {
+    const to = today(), [year = 0, month = 0, day = 0] = to.split('-').map(Number);
+    const on = (y: number, m: number, d: number) => day_at(Date.UTC(y, m - 1, d));
+    return {
+        days: {from: on(year, month, day - 29), to},
+        today: {from: to, to},
+        month: {from: on(year, month, 1), to: on(year, month + 1, 0)},
+        last_month: {from: on(year, month - 1, 1), to: on(year, month, 0)},
+        year: {from: on(year, 1, 1), to: on(year, 12, 31)},
+        last_year: {from: on(year - 1, 1, 1), to: on(year - 1, 12, 31)},
+    };
+}
+
+const report_path = (period: Period, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
+
+async function read_reports(period: Period, options: Options) {
+    const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
+    const [days, books, rates] = await Promise.all([read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax')]);
+    return {period, days, books, rates};
+}
+
+function PeriodChoice({period}: {period: Period}) {
+    const usual = Object.entries(usual_periods());
+    const choose = (next: Period) => go(link({takings: '', ...next}), {replace: true});
+    const chosen = usual.find(([, {from, to}]) => from === period.from && to === period.to)?.[0] ?? '';
+    const day_field = (name: keyof Period) => (
+        <div class="labelled">
+            <label for={name}>{texts[name]}</label>
+            <input id={name} name={name} class="field" type="date" value={period[name]} onChange={event => choose({...period, [name]: event.currentTarget.value})} />
+        </div>
+    );
+    return (
+        <div class="period">
+            <div class="labelled">
+                <label for="period">{texts.period}</label>
+                <select id="period" class="field" value={chosen} onChange={event => choose(Object.fromEntries(usual)[event.currentTarget.value] ?? period)}>
+                    {usual.map(([name]) => <option key={name} value={name}>{texts.periods[name as keyof typeof texts.periods]}</option>)}
+                    {chosen === '' && <option value="">{texts.other_period}</option>}
+                </select>
+            </div>
+            {day_field('from')}{day_field('to')}
+        </div>
+    );
+}
+
+/** A link cannot carry the token, so the page fetches the file and hands it to the browser. */
+async function download(period: Period) {
+    const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: report_ms, read: response => response.blob()});
+    if (!file.type.startsWith('text/csv')) throw new Error('This answer is not from the shop.');
+    const anchor = Object.assign(document.createElement('a'), {href: URL.createObjectURL(file), download: `${texts.file}-${period.from}-${period.to}.csv`});
+    anchor.click();
+    setTimeout(() => URL.revokeObjectURL(anchor.href), 60_000);
+}
+
+function BestSellers({rows}: Report<{item: number; title: string}>) {
+    const [shown, setShown] = useState(step);
+    return (
+        <section class="card best-sellers">
+            <h2>{texts.best_sellers}</h2>
+            <table>
+                <thead><tr><th>{t.book}</th><th class="amount">{t.how_many}</th><th class="amount">{texts.takings}</th></tr></thead>
+                <tbody>
+                    {rows.slice(0, shown).map(({item, title, copies, takings}) => (
+                        <tr key={item}><td><a href={link({book: item})}>{title}</a></td><td class="amount">{count_text(copies)}</td><td class="amount">{price(takings)}</td></tr>
+                    ))}
+                </tbody>
+            </table>
+            <More shown={rows.length > shown} more={() => setShown(shown + 2 * step)} />
+        </section>
+    );
+}
+
+function Rates({rows}: Report<{rate: string}>) {
+    return (
+        <section class="card rates">
+            <h2>{texts.by_rate}</h2>
+            <table>
+                <thead><tr><th>{texts.rate}</th><th class="amount">{texts.after_refunds}</th><th class="amount">{texts.tax}</th></tr></thead>
+                <tbody>
+                    {rows.map(({rate, takings, refunds, tax}) => (
+                        <tr key={rate}><td>{rate === no_rate ? texts.no_rate : rate_text(rate)}</td><td class="amount">{price(takings - refunds)}</td><td class="amount">{price(tax)}</td></tr>
+                    ))}
+                </tbody>
+            </table>
+        </section>
+    );
+}
+
+function Figures({period, days, books, rates}: Awaited<ReturnType<typeof read_reports>>) {
+    const {takings, refunds, tax, copies} = days.total, has_rates = rates.rows.some(row => row.rate !== no_rate);
+    const by_day = new Map(days.rows.map(row => [row.day, row]));
+    const all_days = Array.from({length: length_of(period)}, (_, index) => day_at(Date.parse(period.from) + index * day_ms))
+        .map(day => by_day.get(day) ?? {day, takings: 0, refunds: 0, copies: 0});
+    const figure = (label: string, text: string) => <li class="card"><p class="soft small">{label}</p><p class="figure number">{text}</p></li>;
+    return (
+        <>
+            <ul class="counts sums">
+                {figure(texts.takings, price(takings))}
+                {figure(texts.refunds, price(refunds))}
+                {has_rates ? figure(texts.tax_included, price(tax)) : figure(texts.after_refunds, price(takings - refunds))}
+                {figure(t.how_many, count_text(copies))}
+            </ul>
+            {takings === 0 && refunds === 0 && copies === 0 ? <section class="card empty"><p>{texts.nothing}</p></section> : (
+                <>
+                    <DayPlot key={`${period.from} ${period.to}`} days={all_days} />
+                    <div class={has_rates ? 'columns halves' : 'stack'}><BestSellers {...books} />{has_rates && <Rates {...rates} />}</div>
+                </>
+            )}
+        </>
+    );
+}
+
+export function TakingsPage({from, to}: {from: string | null; to: string | null}) {
+    const period = from === null || to === null ? usual_periods().days : {from, to}, valid = is_valid(period);
+    const answer = useAnswer(valid ? `${period.from} ${period.to}` : null, (_, options) => read_reports(period, options));
+    const [has_failed, setFailed] = useState(false);
+    const save = () => {
+        setFailed(false);
+        download(period).catch(() => setFailed(true));
+    };
+    return (
+        <>
+            <PageHead title={texts.title} hint={texts.hint}>
+                <button type="button" class="button" disabled={!valid} onClick={save}>{texts.download}</button>
+            </PageHead>
+            <div class="stack takings">
+                <PeriodChoice period={period} />
+                {has_failed && <Notice kind="bad">{texts.download_failed}</Notice>}
+                {valid ? <Trouble {...answer} /> : <Notice kind="warn">{texts.bad_period}</Notice>}
+                {valid && answer.value && <div class={answer.current ? 'stack' : 'stack outdated'} aria-busy={!answer.current}><Figures {...answer.value} /></div>}
+            </div>
+        </>
+    );
+}

@@ -1,0 +1,225 @@
+/** The checkout: who orders, delivery, payment, and the quote with the button. */
+import {ComponentChildren} from 'preact';
+import {useEffect, useState} from 'preact/hooks';
+import {Answer, useAnswer} from '../common/answer';
+import type {CheckoutChoices, Quote} from '../common/api';
+import {Heading, Notice} from '../common/parts';
+import {request} from '../common/request';
+import {locale, price} from '../common/settings';
+import {choices, countries_of, country_name, delivery_name, fields_of, is_optional, mistake_in, offers_of, with_choices} from './choices';
+import {ordering, place_order, resume_checkout, unfinished} from './ordering';
+import {Bill, BindingButton, LegalLinks, TestMark, Trouble} from './parts';
+import {PaymentOutcome, PaymentPage} from './payment';
+import {Form, attempt, cart, form, payments, set_lines} from './stored';
+import {t} from './texts';
+
+function change(field: keyof Form, value: string) {
+    form.value = {...form.value, [field]: value};
+    // The outcome was that of another total.
+    if (['delivery', 'country'].includes(field) && ordering.value.state === 'refused') ordering.value = {state: 'idle'};
+}
+
+const autocomplete: Record<string, string> = {
+    name: 'name',
+    email: 'email',
+    line1: 'address-line1',
+    line2: 'address-line2',
+    postal_code: 'postal-code',
+    city: 'address-level2',
+    state: 'address-level1',
+};
+const lengths_max: Record<string, number> = {email: 254, postal_code: 20};
+
+interface Part {
+    filled: Form;
+    offered: CheckoutChoices;
+    checked: boolean; ///< the customer has pressed the button, so mistakes are shown
+}
+
+function TextField({field, filled, checked}: Part & {field: keyof Form}) {
+    const mistake = checked ? mistake_in(field, filled) : '';
+    const optional = is_optional(field, filled);
+    return (
+        <p class={`entry ${field}`}>
+            <label for={field}>{t.fields[field]}{optional && <span class="soft"> ({t.optional})</span>}</label>
+            <input class="field" id={field} name={field} type={(field === 'email' ? 'email' : 'text') as 'text'} autocomplete={autocomplete[field]}
+                spellcheck={false} maxLength={lengths_max[field] ?? 200} aria-required={!optional} value={filled[field]}
+                aria-invalid={mistake !== ''} aria-describedby={mistake ? `${field}-mistake` : undefined}
+                onInput={event => change(field, event.currentTarget.value)} />
+            {mistake && <span class="mistake" id={`${field}-mistake`}>{mistake}</span>}
+        </p>
+    );
+}
+
+function Option({field, value, filled, title, aside, children}:
+    {field: 'delivery' | 'payment'; value: string; filled: Form; title: string; aside?: ComponentChildren; children: ComponentChildren}) {
+    return (
+        <label class="option">
+            <input type="radio" name={field} value={value} checked={filled[field] === value} onChange={() => change(field, value)} />
+            <strong>{title}</strong>
+            <span class="number">{aside}</span>
+            <span class="soft small about">{children}</span>
+        </label>
+    );
+}
+
+const by_name = (codes: string[]) => [...codes].sort((a, b) => country_name(a).localeCompare(country_name(b), locale));
+const countries_named_max = 4;
+
+function Deliveries({filled, offered}: Part) {
+    const option = (name: string) => {
+        const offers = offers_of(offered, name), countries = countries_of(offered, name);
+        const exact = offers.find(offer => offers.length === 1 || offer.countries.includes(filled.country));
+        const cost = exact?.price ?? Math.min(...offers.map(offer => offer.price));
+        return (
+            <Option key={name} field="delivery" value={name} filled={filled} title={delivery_name(name)}
+                aside={!exact ? t.from(price(cost)) : cost === 0 ? t.free : price(cost)}>
+                {countries.length === 0 ? offered.pickup?.join('\n')
+                    : countries.length > countries_named_max ? t.to_countries(countries.length) : by_name(countries).map(country_name).join(', ')}
+            </Option>
+        );
+    };
+    return <div class="card options">{[...new Set(offered.deliveries.map(({name}) => name))].map(option)}</div>;
+}
+
+function Address(part: Part) {
+    const {filled, offered} = part;
+    return (
+        <fieldset class="entries">
+            <legend><h2>{t.address}</h2></legend>
+            <p class="entry">
+                <label for="country">{t.fields['country']}</label>
+                <select class="field" id="country" name="country" autocomplete="country" value={filled.country} onChange={event => change('country', event.currentTarget.value)}>
+                    {by_name(countries_of(offered, filled.delivery)).map(code => <option key={code} value={code}>{country_name(code)}</option>)}
+                </select>
+            </p>
+            {fields_of(filled).slice(2).map(field => <TextField key={field} field={field} {...part} />)}
+        </fieldset>
+    );
+}
+
+function Methods({filled, offered}: Part) {
+    const by_transfer = Boolean(offered.bank_details?.length);
+    const later = filled.country === '' ? (by_transfer ? t.collection_or_transfer : t.on_collection) : by_transfer ? t.by_transfer : t.pay_later;
+    return (
+        <div class="card options">
+            {offered.payments.map(method => method === 'stripe'
+                ? <Option key={method} field="payment" value={method} filled={filled} title={t.pay_online} aside={offered.test_mode && <span class="pill warn">{t.test}</span>}>{t.about_online}</Option>
+                : <Option key={method} field="payment" value={method} filled={filled} title={later}>{t.about_later}</Option>)}
+        </div>
+    );
+}
+
+/** The quote's refusal. It is more recent than that of the checkout. */
+function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}) {
+    const {lines} = cart.use();
+    const now = ordering.use();
+    const left = (item: number) => problem.short?.find(short => short.item === item)?.stock ?? Infinity;
+    const available = lines.map(line => ({...line, quantity: Math.min(line.quantity, left(line.item))}));
+    const take_available = () => {
+        ordering.value = {state: 'idle'};
+        set_lines(available);
+    };
+    return (
+        <Notice kind="warn">
+            {now.state === 'refused' && now.is_certain && <p><strong>{t.not_ordered}</strong></p>}
+            {problem.short
+                ? lines.filter(line => left(line.item) < line.quantity).map(({item, title}) => <p key={item}>{t.short_of(title, left(item))}</p>)
+                : <p>{problem.type === 'urn:bookstored:unknown-item' ? t.remove_unlisted : problem.detail}</p>}
+            <p class="buttons">
+                {problem.short && available.some(line => line.quantity > 0) && <button type="button" class="button compact" onClick={take_available}>{t.take_available}</button>}
+                <a class="button compact" href="?cart">{t.change_cart}</a>
+            </p>
+        </Notice>
+    );
+}
+
+/** What has become of the last press of the button. */
+function Outcome({total}: {total: number | undefined}) {
+    const now = ordering.use();
+    if (now.state === 'sent' && now.attempts > 0) return <Notice kind="info">{t.still_buying}</Notice>;
+    if (now.state !== 'refused') return null;
+    if (now.problem.type === 'urn:bookstored:key-reused') return <Notice kind="warn">{t.maybe_ordered}</Notice>;
+    const reasons: Record<string, string> = {
+        'urn:bookstored:total-changed': total === undefined || total === now.total ? t.try_again : t.new_total(price(total), price(now.total)),
+        'urn:bookstored:out-of-stock': t.try_again,
+        'urn:bookstored:unknown-item': t.try_again,
+        'urn:bookstored:too-many': t.too_many,
+        'urn:bookstored:payment-refused': t.payment_refused,
+    };
+    return <Notice kind="warn"><p><strong>{now.is_certain ? t.not_ordered : t.not_accepted}</strong></p><p>{reasons[now.problem.type] ?? now.problem.detail}</p></Notice>;
+}
+
+/** Asks again whenever the cart, the delivery or the country changes, and after a refusal, which renews the cart's key. */
+function useQuote({delivery, country}: Form, is_wanted: boolean) {
+    const {key, lines} = cart.use();
+    const body = {lines: lines.map(({item, quantity}) => ({item, quantity})), delivery, ...country && {country}};
+    return useAnswer<Quote>(is_wanted ? `${key} ${delivery} ${country}` : null, (_, options) => request('v1/quotes', {...options, method: 'POST', body}));
+}
+
+function CheckoutForm({offered}: {offered: CheckoutChoices}) {
+    const pending = attempt.use();
+    const typed = form.use();
+    const {lines} = cart.use();
+    const [checked, setChecked] = useState(false);
+    const filled = pending?.form ?? with_choices(typed, offered);
+    const answer = useQuote(filled, !pending);
+    const quote = pending?.quote ?? answer.value;
+    const is_current = answer.current && !pending;
+    const part = {filled, offered, checked};
+    const submit = () => {
+        const wrong = fields_of(filled).find(field => mistake_in(field, filled));
+        setChecked(true);
+        if (wrong) document.getElementById(wrong)!.focus();
+        else if (quote) place_order(filled, quote);
+    };
+    const total = quote && price(quote.total);
+    return (
+        <div class="checkout wide">
+            {/* Without a submit button, Enter in a field does not order. */}
+            <form noValidate onSubmit={event => event.preventDefault()}>
+                <fieldset class="steps" disabled={pending !== null}>
+                    <fieldset class="entries">
+                        <legend><h2>{t.contact}</h2></legend>
+                        <TextField field="name" {...part} />
+                        <TextField field="email" {...part} />
+                    </fieldset>
+                    <fieldset><legend><h2>{t.delivery}</h2></legend><Deliveries {...part} /></fieldset>
+                    {filled.country !== '' && <Address {...part} />}
+                    <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
+                </fieldset>
+            </form>
+            <section class="card summary" aria-labelledby="summary">
+                <div class="summary-head"><h2 id="summary">{t.your_order}</h2><a href="?cart" class="small">{t.change_cart}</a></div>
+                {quote && <Bill {...quote} delivery={filled.delivery} before={lines} is_stale={!pending && !answer.current} />}
+                <Trouble shown={!pending && answer.trouble} />
+                {answer.refused && !pending ? <Unavailable problem={answer.refused} /> : <Outcome total={is_current ? quote?.total : undefined} />}
+                {filled.payment === 'stripe' && <TestMark />}
+                <BindingButton disabled={!is_current} press={submit}>
+                    {pending ? t.ordering : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
+                </BindingButton>
+                {(offered.terms_url || offered.privacy_url) && <p class="legal soft small">{t.these_apply} <LegalLinks /></p>}
+            </section>
+        </div>
+    );
+}
+
+export function CheckoutPage() {
+    const offered = choices.use();
+    const pending = attempt.use();
+    const now = ordering.use();
+    const payment = unfinished(payments.use());
+    const {lines} = cart.use();
+    useEffect(resume_checkout, [pending]); // of another tab
+    if (now.state === 'leaving') return <><Heading>{t.payment}</Heading><p role="status">{t.leaving} <a href={now.url}>{t.pay_on}</a></p></>;
+    if (payment && !pending) return <PaymentPage id={payment.checkout} is_back />;
+    return (
+        <div class="narrow">
+            <Heading>{t.checkout}</Heading>
+            <PaymentOutcome />
+            {lines.length === 0 && !pending
+                ? <p class="empty">{t.empty_cart} <a href={location.pathname}>{t.browse}</a></p>
+                : offered ? <CheckoutForm offered={offered} /> : <p class="soft" role="status">{t.loading}</p>}
+        </div>
+    );
+}

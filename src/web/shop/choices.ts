@@ -1,0 +1,70 @@
+/** What a shop with a checkout offers, and the customer's form for it. */
+import type {CheckoutChoices} from '../common/api';
+import {backOff, pause, request} from '../common/request';
+import {locale} from '../common/settings';
+import {signal} from '../common/signal';
+import type {Form} from './stored';
+import {t} from './texts';
+
+/** From the page itself, so that the cart never waits for it. */
+export const has_checkout = document.documentElement.dataset['checkout'] === 'true';
+export const choices = signal<CheckoutChoices | null>(null);
+
+/** Asks until the shop answers. */
+export async function load_choices() {
+    for (let attempt = 0; ; ++attempt) {
+        try {
+            const {checkout} = await request<{checkout?: CheckoutChoices}>('v1/shop');
+            if (checkout) return void (choices.value = checkout);
+        } catch { /* asks again */ }
+        await pause(backOff(attempt));
+    }
+}
+
+/** A delivery has one offer for each of its prices. */
+export const offers_of = ({deliveries}: CheckoutChoices, delivery: string) => deliveries.filter(({name}) => name === delivery);
+/** Empty: the delivery needs no address. */
+export const countries_of = (offered: CheckoutChoices, delivery: string) => offers_of(offered, delivery).flatMap(({countries}) => countries);
+
+const regions = new Intl.DisplayNames(locale, {type: 'region'});
+export const country_name = (code: string) => /^[A-Z]{2}$/.test(code) ? regions.of(code) ?? code : code;
+
+/** The names come from the configuration. The usual ones are translated. */
+export function delivery_name(name: string) {
+    return Object.hasOwn(t.deliveries, name) ? t.deliveries[name]! : name.replace(/[-_]/g, ' ').replace(/^./, first => first.toUpperCase());
+}
+
+/** The form with choices that the shop offers. Its country is empty if the delivery needs no address. */
+export function with_choices(form: Form, offered: CheckoutChoices): Form {
+    const pick = (allowed: string[], ...wanted: (string | undefined)[]) => wanted.find(one => one && allowed.includes(one)) ?? allowed[0] ?? '';
+    const delivery = pick(offered.deliveries.map(({name}) => name), form.delivery);
+    const country = pick(countries_of(offered, delivery), form.country, new Intl.Locale(locale).maximize().region);
+    return {...form, delivery, country, payment: pick(offered.payments, form.payment)};
+}
+
+/** Addresses in these countries name a state or a province. */
+const with_states = ['AR', 'AU', 'BR', 'CA', 'CN', 'IN', 'JP', 'MX', 'MY', 'US'];
+/** Addresses in these countries often have no postal code. */
+const without_postal_codes = ['AE', 'AO', 'BO', 'BS', 'BW', 'FJ', 'GH', 'HK', 'IE', 'JM', 'MO', 'PA', 'QA', 'UG', 'ZW'];
+
+/** The fields for text that the form shows, in their order. */
+export function fields_of({country}: Form): (keyof Form)[] {
+    if (country === '') return ['name', 'email'];
+    return ['name', 'email', 'line1', 'line2', 'postal_code', 'city', ...with_states.includes(country) ? ['state' as const] : []];
+}
+
+export const is_optional = (field: keyof Form, {country}: Form) =>
+    field === 'line2' || (field === 'postal_code' && without_postal_codes.includes(country));
+
+/** A pasted text may have tabs, which the shop refuses. */
+export const tidy = (text: string) => text.replace(/\p{Cc}/gu, ' ').trim();
+
+/** As the shop accepts it. */
+const email_address = /^[\w#$&'*+/=^`{|}~-]+(\.[\w#$&'*+/=^`{|}~-]+)*@[a-z\d-]+(\.[a-z\d-]+)+$/i;
+
+/** What the customer must mend in a field; empty: nothing. */
+export function mistake_in(field: keyof Form, form: Form) {
+    const text = tidy(form[field]);
+    if (text === '') return is_optional(field, form) ? '' : t.missing;
+    return field === 'email' && !email_address.test(text) ? t.bad_email : '';
+}

@@ -1,0 +1,173 @@
+/** Turning the cart into one checkout, and following its payment. The request is stored with its key before it is sent, and
+ *  repeated until the shop itself answers: see "One checkout, whatever happens" in docs/architecture/web.md. */
+import type {Checkout, Problem, Quote} from '../common/api';
+import {Refusal, backOff, pause, request} from '../common/request';
+import {route} from '../common/route';
+import {retention_ms} from '../common/settings';
+import {signal} from '../common/signal';
+import {fields_of, load_choices, tidy} from './choices';
+import {Attempt, Form, Line, Payment, add_to_cart, attempt, cart, empty_form, form, orders, payments, remember, set_cost, set_lines, unanswered} from './stored';
+
+export type Ordering =
+    | {state: 'idle'}
+    | {state: 'sent'; attempts: number}
+    | {state: 'leaving'; url: string} ///< for Stripe's page
+    | {state: 'ordered'; order: number; key: string}
+    | {state: 'refused'; problem: Problem; total: number; is_certain: boolean} ///< `total` was accepted; `is_certain`: there is no order
+    | {state: 'expired' | 'given_up' | 'forgotten'};
+
+export const ordering = signal<Ordering>({state: 'idle'});
+
+/** The shop forgets a closed checkout after a day. */
+const repeat_ms = Math.min(retention_ms, 23 * 3_600_000);
+/** For requests that wait for Stripe. */
+const timeout_ms = 30_000;
+const key_length_min = 20;
+
+export const order_link = (order: number, key: string) => `${location.pathname}#/order/${order}/${encodeURIComponent(key)}`;
+export const payment_link = ({checkout, is_sent}: Payment) => `${location.pathname}#/checkout/${checkout}${is_sent ? '' : '/back'}`;
+
+/** A payment that the customer must finish or give up before the next checkout. */
+export const unfinished = (all: Payment[]) => all.find(payment => !payment.is_sent);
+
+/** Orders what the page shows. Does nothing while another checkout is under way. */
+export function place_order(filled: Form, quote: Quote) {
+    if (attempt.value || unfinished(payments.value) || cart.value.lines.length === 0) return;
+    if (cart.value.key.length < key_length_min) set_lines(cart.value.lines);
+    quote.lines.forEach(({item, cost}) => set_cost(item, cost));
+    attempt.value = {key: cart.value.key, since: Date.now(), form: filled, quote};
+    resume_checkout();
+}
+
+/** Continues a checkout that has no answer yet, also one of a closed page or another tab. */
+export function resume_checkout() {
+    if (attempt.value && ordering.value.state !== 'sent') void send(attempt.value);
+}
+
+function body_of({form: filled, quote}: Attempt) {
+    const given = fields_of(filled).map(field => [field, tidy(filled[field])] as const).filter(([, text]) => text !== '');
+    const {name, email, ...address} = Object.fromEntries(given);
+    return {
+        lines: quote.lines.map(({item, quantity}) => ({item, quantity})),
+        delivery: filled.delivery,
+        payment: filled.payment,
+        expected_total: quote.total,
+        customer: {name, email, ...filled.country && {address: {...address, country: filled.country}}},
+    };
+}
+
+async function send(sent: Attempt) {
+    const {key} = sent;
+    const is_pending = () => attempt.value?.key === key; // else another tab has had the answer
+    for (let attempts = 0; is_pending() && Date.now() - sent.since < repeat_ms; ++attempts) {
+        ordering.value = {state: 'sent', attempts};
+        try {
+            const checkout = await request<Checkout>('v1/checkouts', {method: 'POST', headers: {'Idempotency-Key': key}, body: body_of(sent), timeout_ms});
+            if (checkout.key !== key) throw new Error('This answer is not from the shop.');
+            if (is_pending()) return accept(checkout);
+        } catch (failure) {
+            // A limit for strangers may last for days, unlike other reasons for 429.
+            const is_final = failure instanceof Refusal && (!failure.temporary || failure.problem.type === 'urn:bookstored:too-many');
+            if (is_final) return refuse(sent, failure);
+            await pause(backOff(attempts));
+        }
+    }
+    if (is_pending()) { // a repetition could order a second time
+        unanswered.value = key;
+        set_lines(cart.value.lines);
+        attempt.value = null;
+    }
+    const made = orders.value.find(order => order.key === key);
+    if (made) form.value = empty_form;
+    ordering.value = made ? {state: 'ordered', order: made.order, key} : {state: 'idle'};
+}
+
+function refuse({key, form: filled, quote}: Attempt, {problem, decided}: Refusal) {
+    if (attempt.value?.key === key) {
+        // Otherwise an earlier attempt may have made the checkout, and only the same key prevents a second one.
+        if (decided) set_lines(cart.value.lines);
+        attempt.value = null;
+    }
+    form.value = filled;
+    ordering.value = {state: 'refused', problem, total: quote.total, is_certain: decided && problem.type !== 'urn:bookstored:key-reused'};
+    void load_choices();
+}
+
+function accept(checkout: Checkout) {
+    const payment = {checkout: checkout.checkout, key: checkout.key, lines: checkout.lines, is_sent: false};
+    const url = checkout.payment_url;
+    if (checkout.status === 'open') {
+        payments.value = [payment, ...others(payment)];
+        const is_waiting = url !== undefined && route.value.has('checkout') && !document.hidden;
+        ordering.value = is_waiting ? {state: 'leaving', url} : {state: 'idle'};
+    } else {
+        close(payment, checkout);
+    }
+    attempt.value = null;
+    if (ordering.value.state === 'leaving') location.assign(ordering.value.url);
+}
+
+// The browser may show this page again as it was left.
+addEventListener('pageshow', event => { if (event.persisted && ordering.value.state === 'leaving') ordering.value = {state: 'idle'}; });
+
+const others = ({key}: Payment) => payments.value.filter(payment => payment.key !== key);
+const as_stored = ({key}: Payment) => payments.value.find(payment => payment.key === key);
+
+function take_from_cart(lines: Line[]) {
+    set_lines(cart.value.lines.map(line => ({...line, quantity: line.quantity - (lines.find(({item}) => item === line.item)?.quantity ?? 0)})));
+}
+
+/** The checkout is ordered or expired. */
+function close(payment: Payment, {order, total, lines}: Checkout) {
+    if (order === undefined) return drop(payment, 'expired');
+    remember({order, key: payment.key, checkout: payment.checkout, at: new Date().toISOString(), total, expected: total, titles: lines.map(line => line.title)});
+    if (!payment.is_sent) take_from_cart(payment.lines);
+    payments.value = others(payment);
+    form.value = empty_form;
+    ordering.value = {state: 'ordered', order, key: payment.key};
+}
+
+function drop(payment: Payment, state: 'expired' | 'given_up' | 'forgotten') {
+    if (payment.is_sent && state === 'expired') payment.lines.forEach(add_to_cart);
+    else set_lines(cart.value.lines); // for a new key
+    payments.value = others(payment);
+    ordering.value = {state};
+}
+
+/** The customer has done their part. A bank may need days, so the cart is free for other books. */
+export function mark_sent(payment: Payment) {
+    if (as_stored(payment)?.is_sent !== false) return;
+    take_from_cart(payment.lines);
+    payments.value = [{...payment, is_sent: true}, ...others(payment)];
+    form.value = empty_form;
+}
+
+const ask = <T>({checkout, key}: Payment, method: string) => request<T>(`v1/checkouts/${checkout}`, {method, headers: {'Idempotency-Key': key}, timeout_ms});
+
+/** The checkout while it is open. Otherwise the payment leaves `payments`. Throws when the shop does not answer. */
+export async function check_payment(payment: Payment): Promise<Checkout | null> {
+    let checkout: Checkout | null = null;
+    try {
+        checkout = await ask<Checkout>(payment, 'GET');
+        if (checkout.key !== payment.key) throw new Error('This answer is not from the shop.');
+    } catch (failure) {
+        if (!(failure instanceof Refusal && failure.decided)) throw failure;
+    }
+    const now = as_stored(payment);
+    if (!now) return null; // another tab was faster
+    if (checkout?.status === 'open') return checkout;
+    if (checkout) close(now, checkout);
+    else drop(now, 'forgotten');
+    return null;
+}
+
+/** Throws when the shop does not answer, or cannot reach Stripe. */
+export async function give_up(payment: Payment) {
+    try {
+        await ask(payment, 'DELETE');
+        if (as_stored(payment)) drop(payment, 'given_up');
+    } catch (failure) {
+        if (!(failure instanceof Refusal && failure.decided)) throw failure;
+        if (await check_payment(payment) && failure.status === 409) mark_sent(payment);
+    }
+}

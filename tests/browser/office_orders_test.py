@@ -1,0 +1,356 @@
+"""Orders, papers, online payments and takings in the back office, in a shop with a checkout."""
+import csv
+import itertools
+import tempfile
+import unittest
+import uuid
+from pathlib import Path
+
+from browser import EXPECTED_FAILURES, require_browser
+from office import Office
+from proxy import Held, Proxy, lost, problem
+from support.http import request
+from support.shop import TIMEOUT_S, UNHURRIED, Shop, wait_until
+from support.stripe import StripeStandIn, events_of
+
+SETTINGS = UNHURRIED + '''[shop]
+currency = EUR
+[checkout]
+payment = later, stripe
+delivery = pickup 0
+delivery = post 3.90 DE AT
+tax = books 7
+tax = other 19
+tax = maps 5.5
+url = https://books.example
+seller = Example Books Ltd
+seller = 2 Example Square
+tax-number = DE000000000
+bank-details = IBAN DE00 0000
+'''
+ADDRESS = {'line1': '1 Example Street', 'city': 'Exampletown', 'postal_code': '12345', 'country': 'DE'}
+CONFIRM = '.action .main'
+addresses = (f'customer+{number}@example.org' for number in itertools.count(1))
+
+
+class Orders(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        require_browser()
+        books = [{'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 10}]
+        cls.shop = shop = cls.enterClassContext(Shop(1, 1, 2, books=books, credentials=True, settings=SETTINGS))
+        cls.stripe = cls.enterClassContext(StripeStandIn(events=events_of(shop)[:1]))
+        shop.arguments += cls.stripe.options(shop.folder)
+        shop.start()
+        cls.proxy = cls.enterClassContext(Proxy({'/books/': shop.frontend().address}))
+        cls.office = cls.enterClassContext(Office(cls.proxy.page + '/books'))
+        cls.office.open('/office')
+        cls.office.sign_in(shop.administrator['Authorization'].split()[1])
+
+    def setUp(self):
+        self.proxy.faults.clear()
+        self.proxy.keys.clear()
+
+    def tearDown(self):
+        self.assertEqual([], self.office.errors(EXPECTED_FAILURES))
+
+    def staff(self, method, target, body=None):
+        """The JSON of a request, which is repeated with its key while the answer is 503."""
+        headers = {**self.shop.administrator, 'Idempotency-Key': str(uuid.uuid4())}
+
+        def decided():
+            answer = request(self.shop.frontend().address, method, target, body, headers)
+            return answer if answer.status != 503 else None
+        answer = wait_until(decided, what=f'an answer to {target}')
+        self.assertLess(answer.status, 300, answer.text)
+        return answer.json() if answer.body else None
+
+    def add(self, title, **members):
+        book = {'title': title, 'topic': 'Sea', 'cost': 1250, 'stock': 10, **members}
+        return self.staff('POST', '/v1/books', book)['id']
+
+    def stock(self, item):
+        return self.staff('GET', f'/v1/books/{item}')['stock']
+
+    def checkout(self, copies, delivery='post', payment='later', name='Test Customer'):
+        """`copies` maps books to their quantities."""
+        customer = {'name': name, 'email': next(addresses), **({'address': ADDRESS} if delivery == 'post' else {})}
+        lines = [{'item': item, 'quantity': quantity} for item, quantity in copies.items()]
+        body = {'lines': lines, 'delivery': delivery, 'payment': payment, 'customer': customer}
+        return self.staff('POST', '/v1/checkouts', body)
+
+    def order(self, number):
+        return self.staff('GET', f'/v1/orders/{number}')
+
+    def open_order(self, number):
+        self.office.open(f'/office?order={number}')
+        self.office.find('.history li')
+
+    def begin(self, label):
+        self.office.click('.order .button:not([aria-disabled=true])', label)
+
+    def texts(self, selector):
+        return self.office.run('return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)', selector)
+
+    def wait_texts(self, selector, expected):
+        wait_until(lambda: self.texts(selector) == expected, what=f'{expected} in {selector}')
+
+    def listed(self, tab, among):
+        """Those of the orders `among` that the tab lists, in its order."""
+        self.office.open('/office?orders')
+        self.office.click('.tabs a', tab)
+        self.office.find('.tabs [aria-current=true]', tab)
+        self.office.find('.order-list .orders li, .order-list .empty')
+        numbers = [int(text.split()[1]) for text in self.texts('.order-list .orders a')]
+        return [number for number in numbers if number in among]
+
+    def fail_refund(self, checkout, index):
+        url = checkout['payment_url']
+        refund, = wait_until(lambda: self.stripe.session(url)['refunds'][index:], what='the refund at Stripe')[:1]
+        self.assertTrue(self.stripe.act(url, 'fail-refund', refund['id']))
+
+    def test_from_new_to_refunded(self):
+        office, proxy = self.office, self.proxy
+        emma, dracula = self.add('Emma'), self.add('Dracula', cost=899)
+        number = self.checkout({emma: 2, dracula: 1})['order']
+        office.open('/office')
+        office.go('Orders')
+        office.click('.orders a', f'Order {number}')
+        self.wait_texts('.next-step .button', ['Mark as paid', 'Ship', 'Cancel the order'])
+
+        # The frontend dies after it has marked the order, and another one takes its place.
+        def dies(forward):
+            forward()
+            proxy.shops['/books/'] = self.shop.frontend(0).address
+            self.shop.kill('frontend', 1)
+        proxy.shops['/books/'] = self.shop.frontend(1).address
+        proxy.faults['POST'].append(lambda forward: lost(lambda: dies(forward)))
+        self.begin('Mark as paid')
+        office.find('.action h2', 'Have you received €37.89?')
+        office.double_click(CONFIRM, 'Yes')
+        office.find('.notice', 'The payment is recorded.')
+        self.assertEqual([proxy.keys[0]] * 2, proxy.keys)
+
+        self.begin('Ship')
+        office.find('[name=tracking]:focus')
+        office.scan('00340434')
+        office.find('.facts', '00340434')
+
+        self.begin('Take a return')
+        office.click(CONFIRM)
+        office.find('.notice', 'Choose the copies')
+        office.click('.returned [aria-label="One copy more"]')
+        office.find(CONFIRM, 'Take back 1 copy and refund €12.50')
+        for typed, sentence in (('1,250', 'is not a price'), ('37.90', 'You can refund at most €37.89')):
+            office.fill(refund=typed + '\n')
+            office.find('.invalid', sentence)
+
+        # The page is reloaded while the answer is on its way.
+        held = Held()
+        self.addCleanup(held.release)
+        proxy.faults['POST'].append(held)
+        proxy.keys.clear()
+        office.fill(refund='10,5\n')
+        self.assertTrue(held.arrived.wait(TIMEOUT_S))
+        office.driver.refresh()
+        office.find('.notice', 'The return is recorded.')
+        self.assertEqual([proxy.keys[0]] * 2, proxy.keys)
+        self.assertEqual((1050, 9), (self.order(number)['refunded'], self.stock(emma)))
+
+        self.begin('Take a return')
+        office.fill(**{f'copies-{emma}': '2', f'copies-{dracula}': '1'}, refund='27.39\n')
+        office.find(f'[name=copies-{emma}][aria-invalid=true]:focus')
+        office.fill(**{f'copies-{emma}': '1'})
+        office.click('[name=restock]')
+        office.click(CONFIRM, 'Take back 2 copies and refund €27.39')
+        self.wait_texts('.history li > :first-child', [
+            '2 copies returned · not back in stock · €27.39 refunded',
+            '1 copy returned · back in stock · €10.50 refunded', 'Shipped · 00340434', 'Marked as paid', 'Ordered'])
+        self.assertEqual((['Shipped', 'Refunded'], []), (self.texts('.order .pill'), self.texts('.next-step .button')))
+        self.assertEqual((3789, 9, 9), (self.order(number)['refunded'], self.stock(emma), self.stock(dracula)))
+
+        office.open_book(emma)
+        self.assertEqual([f'Returned, order {number}', f'Sold, order {number}'], self.texts('.movements a')[-2:])
+
+    def test_lists_and_search(self):
+        item = self.add('Persuasion')
+        unpaid, paid, collected, on_invoice, cancelled = numbers = [
+            self.checkout({item: 1}, delivery)['order'] for delivery in ('post', 'post', 'pickup', 'post', 'post')]
+        for number, action in ((paid, 'payment'), (on_invoice, 'shipment'), (cancelled, 'cancellation')):
+            self.staff('POST', f'/v1/orders/{number}/{action}', {})
+        self.assertEqual([collected, paid, unpaid], self.listed('New', numbers))
+        self.assertEqual([on_invoice, collected, unpaid], self.listed('Waiting for payment', numbers))
+        self.assertEqual([paid, collected], self.listed('To pack', numbers))
+        self.assertEqual(numbers[::-1], self.listed('All', numbers))
+        for words, number in ((f'#{cancelled}', cancelled), (self.order(paid)['customer']['email'].upper(), paid)):
+            self.office.type('[type=search]', words + '\n')
+            self.wait_texts('.order-list .orders a', [f'Order {number}'])
+        self.office.type('[type=search]', '999999\n')
+        self.office.find('.empty', 'No order was found.')
+
+    def test_an_action_applies_to_the_order_that_the_staff_saw(self):
+        office, item = self.office, self.add('Ivanhoe')
+        number = self.checkout({item: 1}, 'pickup')['order']
+        self.open_order(number)
+        self.begin('Cancel the order')
+        office.fill(reason='asked by phone')
+        self.staff('POST', f'/v1/orders/{number}/payment', {})
+        office.click(CONFIRM)
+        office.find('.notice', 'This order has changed meanwhile')
+        office.find('.action', 'The customer gets €12.50 back. The shop only records the refund')
+        self.assertEqual('open', self.order(number)['status'])
+        office.click(CONFIRM)
+        office.find('.history li', 'Cancelled · asked by phone · €12.50 refunded')
+        self.assertEqual(10, self.stock(item))
+
+    def test_a_name_stays_text_until_it_is_corrected_and_erased(self):
+        office, name = self.office, '<img src=x onerror="document.title=1"> &amp; </p><script>x()</script>'
+        number = self.checkout({self.add('<b>Bold</b>'): 1}, name=name)['order']
+        for query in (f'orders&q={number}', f'order={number}&print=slip', f'order={number}&print=receipt',
+                      f'order={number}'):
+            office.open(f'/office?{query}')
+            office.find('main', name)
+            office.find('main', '<b>Bold</b>')
+            self.assertEqual([], self.texts('main :is(img, script, b)'))
+        self.assertEqual(f'https://books.example/#/order/{number}/{self.order(number)["key"]}', office.value('link'))
+        office.click('button', 'Copy')
+        office.find('[role=status]', 'The link is copied.')
+
+        self.begin('Correct')
+        office.fill(name='Right Name', country='at', email='right@example\n')
+        office.find('.invalid', 'This is not an e-mail address.')
+        office.fill(email='right@example.org\n')
+        office.find('.customer address', 'Austria')
+        self.assertEqual({'name': 'Right Name', 'email': 'right@example.org', 'address': {**ADDRESS, 'country': 'AT'}},
+                         self.order(number)['customer'])
+
+        self.begin('Erase')
+        office.find('.action', 'This order is still open.')
+        self.assertIn('customer', self.order(number))
+        self.proxy.faults['DELETE'].append(lost)
+        office.click(CONFIRM, 'Yes, erase')
+        office.find('.notice', 'The customer is erased.')
+        self.assertNotIn('customer', self.order(number))
+        self.assertNotIn('Right Name', office.run('return document.body.innerText + JSON.stringify(sessionStorage)'))
+
+    def test_papers_print_without_the_page_around_them(self):
+        office = self.office
+        number = self.checkout({self.add('Walden'): 2, self.add('Bookmark', cost=1190, tax_class='other'): 1})['order']
+        emulate = office.driver.execute_cdp_cmd
+        self.addCleanup(emulate, 'Emulation.setEmulatedMedia', {'media': ''})
+
+        def printed(label):
+            emulate('Emulation.setEmulatedMedia', {'media': ''})
+            self.open_order(number)
+            office.click('.page-head a', label)
+            office.find('.sheet')
+            emulate('Emulation.setEmulatedMedia', {'media': 'print'})
+            self.assertEqual([], office.all('nav, .button'))
+            return ' '.join(office.find('body').text.split())
+        slip, receipt = printed('Packing slip'), printed('Receipt')
+        for part in ('Example Books Ltd', 'Test Customer 1 Example Street 12345 Exampletown Germany', '2 Walden'):
+            self.assertIn(part, slip)
+        self.assertNotIn('€', slip)
+        for part in ('Tax number: DE000000000', 'Walden 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',
+                     '7% tax included in €27.64 €1.81', '19% tax included in €13.16 €2.10',
+                     'Total without tax €36.89', 'Not paid yet.', 'IBAN DE00 0000'):
+            self.assertIn(part, receipt)
+
+    def test_takings_and_the_file_for_the_accountant(self):
+        office = self.office
+        number = self.checkout({self.add('Atlas', cost=105_500, tax_class='maps', stock=50): 20}, 'pickup')['order']
+        for action, body in (('payment', {}), ('shipment', {}), ('returns', {'lines': [], 'refund': 10_550})):
+            self.staff('POST', f'/v1/orders/{number}/{action}', body)
+        office.open('/office')
+        office.go('Takings')
+        office.find('.bars')
+        self.assertEqual(['Atlas', '20', '€21,100.00'], self.texts('.best-sellers td')[:3])
+        self.assertEqual(['5.5%', '€20,994.50', '€1,094.50'], self.texts('.rates td')[:3])
+        first, last = office.value('from'), office.value('to')
+        report = self.staff('GET', f'/v1/reports/sales?from={first}&to={last}')
+        self.assertEqual([f'€{report["total"][name] / 100:,.2f}' for name in ('takings', 'refunds', 'tax')],
+                         self.texts('.sums .figure')[:3])
+        bars = office.run('return [...document.querySelectorAll(".bars .in")].map(bar => bar.offsetHeight > 50)')
+        self.assertEqual([day['takings'] > 2_000_000 for day in report['rows']], bars)
+        self.assertEqual(30, len(bars))
+
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        office.driver.execute_cdp_cmd('Browser.setDownloadBehavior', {'behavior': 'allow', 'downloadPath': str(folder)})
+        office.click('button', 'Download for the accountant')
+        file = folder / f'takings-{first}-{last}.csv'
+        text = wait_until(lambda: file.exists() and file.read_text(encoding='utf-8-sig'), what='the download')
+        self.assertEqual([('21100.00', '105.50', '1094.50')],
+                         [(row['takings'], row['refunds'], row['tax'])
+                          for row in csv.DictReader(text.splitlines()) if row['rate'] == '5.5'])
+
+        office.open('/office?takings&from=2020-01-01&to=2020-12-31')
+        office.find('.empty', 'Nothing was sold in this period.')
+        office.open('/office?takings&from=2020-01-01&to=2021-01-01')
+        office.find('.notice', 'A period has at most one year.')
+        office.click('#period option', 'Last 30 days')
+        office.find('.best-sellers', 'Atlas')
+
+    def test_a_failed_refund_and_a_dispute_stand_out(self):
+        office = self.office
+        checkout = self.checkout({self.add('Kidnapped'): 2}, payment='stripe')
+        self.stripe.pay(checkout['payment_url'])
+        number = wait_until(lambda: self.staff('GET', f'/v1/checkouts/{checkout["checkout"]}').get('order'))
+        self.staff('POST', f'/v1/orders/{number}/shipment', {})
+        for amount in (500, 390):   # the second one was decided before the first one failed
+            self.staff('POST', f'/v1/orders/{number}/returns', {'lines': [], 'refund': amount})
+        self.fail_refund(checkout, 0)
+        wait_until(lambda: self.order(number)['refunded'] == 390, what='the failure')
+        office.open('/office?orders')
+        office.find('.attention .alarm', 'Refund failed')
+        office.click('.attention a', f'Order {number}')
+        office.find('.notice.bad', 'The refund of €5.00 failed')
+        self.begin('Refund money')
+        office.click(CONFIRM, 'Refund €5.00')
+        office.find('.notice', 'The refund is recorded.')
+        self.assertEqual((890, []), (self.order(number)['refunded'], self.texts('.notice.bad, .alarm')))
+
+        self.stripe.act(checkout['payment_url'], 'dispute', 'needs_response')
+        wait_until(lambda: self.order(number).get('dispute'), what='the dispute')
+        office.go('Orders')
+        office.find('.attention .alarm', 'Payment disputed')
+
+    def test_a_checkout_is_released_and_its_late_payment_is_dealt_with(self):
+        office, item = self.office, self.add('Villette', stock=1)
+        self.checkout({item: 1}, payment='stripe')
+        office.open_book(item)
+        office.find('.reserved', '1 more reserved')
+        office.go('Orders')
+        office.click('.page-head a', 'Online payments')
+        office.click('.checkouts button', 'Release the books')
+        office.click(CONFIRM, 'Yes, release')
+        office.find('.checkouts .empty')
+        office.open_book(item)
+        self.assertEqual(['Reservation ended without a purchase', 'Reserved for a customer', 'Added to the shop'],
+                         [cell.text.split('\n')[0] for cell in office.all('.movements td:first-child')])
+
+        checkout = self.checkout({item: 1}, payment='stripe')
+        office.open('/office?payments')
+        self.proxy.faults['DELETE'].append(problem(503))
+        office.click('.checkouts button', 'Release the books')
+        office.click(CONFIRM, 'Yes, release')
+        office.click(CONFIRM, 'Release anyway')
+        office.find('.checkouts .empty')
+
+        # The copy is gone when the money comes. The shop's own refund fails, and so does that of the staff.
+        self.checkout({item: 1})
+        self.assertTrue(self.stripe.pay(checkout['payment_url']))
+        for index, (label, state) in enumerate((('Refund', 'Refunded'), ('Mark as settled', 'Settled'))):
+            self.fail_refund(checkout, index)
+            wait_until(lambda: self.staff('GET', '/v1/payments')['payments'][0]['status'] == 'unmatched')
+            office.open('/office?orders')
+            office.click('.notice a', 'Decide what happens')
+            office.find('.strays li', 'The refund failed, so the customer has not received the money.')
+            office.click('.strays button', label)
+            office.find('.action h2', '€16.40')
+            office.click(CONFIRM)
+            office.find('.strays .pill', state)
+        self.assertEqual(2, len(self.stripe.session(checkout['payment_url'])['refunds']))
+
+
+if __name__ == '__main__':
+    unittest.main()

@@ -1,0 +1,264 @@
+// The answers that the HTTP interface promises to checkouts, reservations and orders after a given entry.
+
+#include <ranges>
+
+#include <boost/json/value.hpp>
+
+#include "sim/shop/checkout_clients.hpp"
+#include "sim/shop/payment_checker.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+namespace json = boost::json;
+
+/// Whether the member is `value`. An absent member counts as zero or as empty.
+template <typename T>
+bool member_is(const json::object& object, std::string_view name, const T& value) {
+    const json::value* found = object.if_contains(name);
+    return found == nullptr ? value == T{} : *found == json::value(value);
+}
+
+/// Decides whether one answer fits the shop after one entry.
+class AnswerModel {
+public:
+    AnswerModel(const Ledger& ledger, const SimStripe& stripe, const Observations& seen, const Exchange& sent,
+                const BookSet& books, std::uint64_t entry)
+        : ledger_(ledger), stripe_(stripe), seen_(seen), sent_(sent), books_(books), entry_(entry) {}
+
+    bool fits() const {
+        using enum Exchange::Kind;
+        switch (sent_.kind) {
+        case quote:
+            return sent_.status == 200 ? is_available() && sent_.answer.at("total") == total()
+                                       : refuses_lines();
+        case checkout:
+        case reserve:
+            return fits_new_hold();
+        case read_checkout:
+        case give_up:
+        case force_release:
+            return fits_checkout();
+        case release:
+        case buy:
+            return fits_reservation();
+        case list_payments:
+            return sent_.status == 200 && lists_strays();
+        case refund_payment:
+        case settle_payment:
+            return fits_stray();
+        default:
+            return fits_order();
+        }
+    }
+
+private:
+    using Hold = Ledger::Hold;
+
+    // ---- Books ----
+
+    std::int64_t book_number(const shop::Line& line, std::string_view member) const {
+        return find_book(books_, number(line.item))->at(member).to_number<std::int64_t>();
+    }
+
+    bool is_for_sale() const {
+        return std::ranges::all_of(lines_in(sent_.body), [this](const shop::Line& line) {
+            const json::object* book = find_book(books_, number(line.item));
+            return book != nullptr && !book->contains("listed");
+        });
+    }
+
+    json::array shortages() const {
+        json::array lacking;
+        for (const shop::Line& line : lines_in(sent_.body))
+            if (const std::int64_t stock = book_number(line, "stock"); stock < line.quantity)
+                lacking.push_back(json::object{{"item", number(line.item)}, {"stock", stock}});
+        return lacking;
+    }
+
+    bool is_available() const { return is_for_sale() && shortages().empty(); }
+
+    std::int64_t total() const {
+        std::int64_t sum = shipping_for(sent_.body);
+        for (const shop::Line& line : lines_in(sent_.body))
+            sum += line.quantity * book_number(line, "cost");
+        return sum;
+    }
+
+    bool refuses_lines() const {
+        if (!is_for_sale()) return sent_.status == 404;
+        if (sent_.status != 409) return false;
+        if (!shortages().empty()) return member_is(sent_.answer, "short", shortages());
+        return sent_.body.contains("expected_total") && sent_.body.at("expected_total") != total() &&
+               member_is(sent_.answer, "total", total());
+    }
+
+    // ---- Reservations and checkouts ----
+
+    /// A key has several only when the shop has forgotten one.
+    bool any_hold_with_key(const auto& wanted) const {
+        return std::ranges::any_of(ledger_.holds | std::views::values, [&](const Hold& hold) {
+            return hold.made->key == sent_.key && !hold.status_at(entry_).empty() && wanted(hold);
+        });
+    }
+
+    bool is_remembered(const Hold& hold) const {
+        return hold.status_at(entry_) == "open" ||
+               (!hold.status_at(entry_).empty() && !seen_.may_forget_keys());
+    }
+
+    bool shows_checkout(const Hold& hold) const {
+        const json::object& shown = sent_.answer;
+        const std::string_view status = hold.status_at(entry_);
+        const bool payable =
+            status == "open" && hold.opened != nullptr && number(hold.opened->number) <= entry_;
+        return shown.at("checkout") == number(hold.made->number) &&
+               shown.at("status").as_string() == status && shown.at("total") == *hold.made->total &&
+               member_is(shown, "order", status == "ordered" ? number(hold.ordered->order) : 0) &&
+               member_is(shown, "payment_url", json::string(payable ? hold.opened->payment_url : ""));
+    }
+
+    bool fits_new_hold() const {
+        static constexpr std::int64_t stripe_amount_min = 50;
+        if (sent_.status == 201)
+            return any_hold_with_key([this](const Hold& hold) {
+                return hold.made->checkout ? shows_checkout(hold)
+                                           : sent_.answer.at("total") == *hold.made->total;
+            });
+        if (sent_.status == 429) return seen_.has_quota && sent_.kind == Exchange::Kind::checkout;
+        // Stripe also refuses a session whose end, by the shop's clock, is too near or too far.
+        if (sent_.status == 422)
+            return any_hold_with_key([this](const Hold& hold) {
+                return hold.made->checkout && hold.status_at(entry_) != "open" &&
+                       (hold.made->total < stripe_amount_min || seen_.clocks_jump || seen_.day_passed);
+            });
+        return refuses_lines();
+    }
+
+    bool fits_checkout() const {
+        const auto found = ledger_.holds.find(sent_.id);
+        if (found == ledger_.holds.end()) return sent_.status == 404;
+        const Hold& hold = found->second;
+        const std::string_view status = hold.status_at(entry_);
+        if (sent_.status == 404) return !is_remembered(hold);
+        if (sent_.kind == Exchange::Kind::read_checkout) return sent_.status == 200 && shows_checkout(hold);
+        if (sent_.status == 204) return status == "expired";
+        const bool is_being_paid = sent_.kind == Exchange::Kind::give_up && status == "open" &&
+                                   hold.opened != nullptr && stripe_.was_submitted(hold.opened->session);
+        return sent_.status == 409 && (status == "ordered" || is_being_paid);
+    }
+
+    bool fits_reservation() const {
+        const bool buys = sent_.kind == Exchange::Kind::buy;
+        if (sent_.status == 404)
+            return !any_hold_with_key([this](const Hold& hold) { return is_remembered(hold); });
+        return any_hold_with_key([&](const Hold& hold) {
+            if (hold.status_at(entry_) == "expired") return sent_.status == (buys ? 410 : 204);
+            if (hold.status_at(entry_) != "ordered") return false;
+            if (!buys) return sent_.status == 409;
+            return sent_.status == 201 && sent_.answer.at("order") == number(hold.ordered->order) &&
+                   sent_.answer.at("total") == *hold.made->total;
+        });
+    }
+
+    // ---- Orders ----
+
+    bool shows_customer(const Ledger::Order& order) const {
+        const json::value* customer = sent_.answer.if_contains("customer");
+        if (!order.placed->checkout) return customer == nullptr;
+        if (customer != nullptr) return customer->at("name").as_string() == customer_name(order.placed->key);
+        return seen_.may_lose_customers();
+    }
+
+    bool shows_order(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        const json::object& shown = sent_.answer;
+        std::map<shop::ItemId, std::int64_t> left;
+        for (const json::value& line : shown.at("lines").as_array()) {
+            const json::value* returned = line.as_object().if_contains("returned");
+            left[shop::ItemId{line.at("item").to_number<std::uint64_t>()}] =
+                line.at("quantity").as_int64() - (returned == nullptr ? 0 : returned->as_int64());
+        }
+        const auto text_is = [&](std::string_view name, const std::string& text) {
+            return member_is(shown, name, json::string(text));
+        };
+        return text_is("key", order.placed->key) && shown.at("total") == *order.placed->total &&
+               text_is("status", state.status) && text_is("payment", state.payment) &&
+               text_is("tracking", state.tracking) && text_is("dispute", state.dispute) &&
+               member_is(shown, "refunded", state.refunded()) && left == order.left(state) &&
+               shows_customer(order);
+    }
+
+    bool allows_return(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        auto left = order.left(state);
+        const auto refund = sent_.body.at("refund").to_number<std::int64_t>();
+        const bool money_only = sent_.body.contains("lines") && lines_in(sent_.body).empty();
+        if (state.status == "open" || (state.status == "cancelled" && !money_only)) return false;
+        if (refund > order.refundable(state)) return false;
+        if (!sent_.body.contains("lines"))
+            return refund > 0 || std::ranges::any_of(left, [](const auto& item) { return item.second > 0; });
+        return std::ranges::all_of(lines_in(sent_.body),
+                                   [&](const shop::Line& line) { return line.quantity <= left[line.item]; });
+    }
+
+    bool fits_order() const {
+        using enum Exchange::Kind;
+        const auto found = ledger_.orders.find(sent_.id);
+        const auto* state = found == ledger_.orders.end() ? nullptr : found->second.states.at(entry_);
+        // A customer's key does not open the order that has got the number of a lost one.
+        if (state == nullptr || (!sent_.by_staff && found->second.placed->key != sent_.key))
+            return sent_.status == 404;
+        const Ledger::Order& order = found->second;
+        if (sent_.kind == read_order) return sent_.status == 200 && shows_order(order, *state);
+        if (sent_.status != 409)
+            return sent_.status == (sent_.kind == take_back ? 201 : 200) && state->keys.contains(sent_.key) &&
+                   shows_order(order, *state);
+        if (sent_.kind == take_back) return !allows_return(order, *state);
+        if (sent_.kind == pay) return state->payment != "unpaid" || state->status == "cancelled";
+        return state->status != "open";
+    }
+
+    // ---- Payments without an order ----
+
+    bool lists_strays() const {
+        std::map<std::string, std::string> shown, expected;
+        for (const json::value& payment : sent_.answer.at("payments").as_array())
+            shown.emplace(payment.at("payment_id").as_string(), payment.at("status").as_string());
+        for (const auto& [payment, states] : ledger_.strays)
+            if (const Ledger::Stray* stray = states.at(entry_)) expected.emplace(payment, stray->status);
+        return shown == expected;
+    }
+
+    bool fits_stray() const {
+        const auto found = ledger_.strays.find(sent_.key);
+        const Ledger::Stray* stray = found == ledger_.strays.end() ? nullptr : found->second.at(entry_);
+        if (stray == nullptr) return sent_.status == 404;
+        const std::string wanted = sent_.kind == Exchange::Kind::refund_payment ? "refunded" : "settled";
+        return stray->status != "unmatched" && sent_.status == (stray->status == wanted ? 200 : 409);
+    }
+
+    const Ledger& ledger_;
+    const SimStripe& stripe_;
+    const Observations& seen_;
+    const Exchange& sent_;
+    const BookSet& books_;
+    std::uint64_t entry_;
+};
+
+} // namespace
+
+std::vector<Claim> claims_of(const Ledger& ledger, const SimStripe& stripe, const Observations& seen) {
+    std::vector<Claim> claims;
+    for (const Exchange& sent : seen.exchanges) {
+        if (!sent.returned) continue;
+        // A repetition gets the first answer to a change of an order, and a remembered refusal.
+        const verify::Instant call = sent.status >= 400 || sent.changes_order() ? sent.call : sent.last_call;
+        claims.push_back({call, *sent.returned,
+                          [&](const BookSet& books, std::uint64_t entry) {
+                              return AnswerModel(ledger, stripe, seen, sent, books, entry).fits();
+                          },
+                          [&sent] { return describe(sent); }});
+    }
+    return claims;
+}
+
+} // namespace bookstore::shopsim

@@ -1,0 +1,325 @@
+#include "sim/shop/checkout_clients.hpp"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+namespace bookstore::shopsim {
+namespace {
+
+namespace json = boost::json;
+using base::milliseconds;
+using boost::asio::awaitable;
+using sim::one_in;
+
+constexpr sim::DurationRange visit_pause{milliseconds(40), milliseconds(700)};
+constexpr sim::DurationRange work_pause{milliseconds(20), milliseconds(300)};
+constexpr sim::DurationRange click_time{milliseconds(1), milliseconds(150)};
+
+std::pair<http::Verb, std::string> route_of(const Exchange& exchange) {
+    using enum Exchange::Kind;
+    using enum http::Verb;
+    const std::string id = std::to_string(exchange.id);
+    switch (exchange.kind) {
+    case quote:
+        return {post, "/v1/quotes"};
+    case checkout:
+        return {post, "/v1/checkouts"};
+    case read_checkout:
+        return {get, "/v1/checkouts/" + id};
+    case give_up:
+    case force_release:
+        return {delete_, "/v1/checkouts/" + id};
+    case reserve:
+        return {post, "/v1/reservations"};
+    case release:
+        return {delete_, "/v1/reservations/" + exchange.key};
+    case buy:
+        return {post, "/v1/orders"};
+    case read_order:
+        return {get, "/v1/orders/" + id};
+    case pay:
+        return {post, "/v1/orders/" + id + "/payment"};
+    case ship:
+        return {post, "/v1/orders/" + id + "/shipment"};
+    case cancel:
+        return {post, "/v1/orders/" + id + "/cancellation"};
+    case take_back:
+        return {post, "/v1/orders/" + id + "/returns"};
+    case list_payments:
+        return {get, "/v1/payments"};
+    case refund_payment:
+        return {post, "/v1/payments/" + exchange.key + "/refund"};
+    case settle_payment:
+        return {post, "/v1/payments/" + exchange.key + "/settlement"};
+    }
+    throw std::logic_error("an unknown kind of request");
+}
+
+http::Request request_of(const Exchange& exchange) {
+    using enum Exchange::Kind;
+    auto [verb, path] = route_of(exchange);
+    auto request =
+        make_request(verb, std::move(path), {}, exchange.body.empty() ? "" : json::serialize(exchange.body));
+    if (exchange.kind == force_release) request.query.emplace_back("force", "true");
+    const bool key_is_subject = exchange.kind == release || exchange.kind == buy ||
+                                exchange.kind == refund_payment || exchange.kind == settle_payment;
+    if (!exchange.key.empty() && !key_is_subject)
+        request.headers.emplace_back("Idempotency-Key", exchange.key);
+    return request;
+}
+
+json::array json_lines(const std::vector<shop::Line>& lines) {
+    json::array array;
+    for (const shop::Line& line : lines)
+        array.push_back(json::object{{"item", number(line.item)}, {"quantity", line.quantity}});
+    return array;
+}
+
+/// Often the last one.
+template <typename Range>
+auto recent_of(base::Random& random, const Range& range) {
+    const std::size_t span = one_in(random, 3) ? range.size() : std::min<std::size_t>(range.size(), 3);
+    return *std::next(range.rbegin(), static_cast<std::ptrdiff_t>(random.below(span)));
+}
+
+} // namespace
+
+std::string customer_name(const std::string& key) {
+    return "Customer with " + key;
+}
+
+std::vector<shop::Line> lines_in(const json::object& body) {
+    std::vector<shop::Line> lines;
+    for (const json::value& line : body.at("lines").as_array())
+        lines.push_back({shop::ItemId{line.at("item").to_number<std::uint64_t>()},
+                         line.at("quantity").to_number<std::int64_t>()});
+    return lines;
+}
+
+std::int64_t shipping_for(const json::object& body) {
+    return body.contains("delivery") && body.at("delivery") == "post" ? Payments::postage : 0;
+}
+
+std::string describe(const Exchange& exchange) {
+    const auto [verb, path] = route_of(exchange);
+    return std::string(to_string(verb)) + " " + path + " key=" + exchange.key + " " +
+           json::serialize(exchange.body) + ", answered " + std::to_string(exchange.status) + " " +
+           json::serialize(exchange.answer);
+}
+
+// ---- Customers ----
+
+awaitable<void> CheckoutClient::run_customer(const bool& stopped) {
+    is_staff_ = false;
+    while (!stopped) {
+        co_await check_out();
+        co_await pause(visit_pause);
+    }
+}
+
+json::object CheckoutClient::random_cart() {
+    const bool shipped = one_in(context_.random, 2);
+    json::object cart{{"lines", json_lines(random_lines())}, {"delivery", shipped ? "post" : "pickup"}};
+    if (shipped) cart["country"] = "DE";
+    return cart;
+}
+
+awaitable<void> CheckoutClient::check_out() {
+    auto& random = context_.random;
+    Exchange quote = about(Kind::quote, 0);
+    quote.body = random_cart();
+    quote = co_await send(std::move(quote));
+    if (quote.status != 200) co_return;
+    co_await pause(click_time); // prices may change
+
+    Exchange checkout = about(Kind::checkout, 0, new_key());
+    json::object customer{{"name", customer_name(checkout.key)}, {"email", checkout.key + "@example.org"}};
+    if (quote.body.erase("country") > 0)
+        customer["address"] = json::object{{"line1", "1 Main Street"}, {"city", "Ulm"}, {"country", "DE"}};
+    checkout.body = std::move(quote.body);
+    checkout.body["customer"] = std::move(customer);
+    checkout.body["payment"] = one_in(random, 5) ? "later" : "stripe";
+    checkout.body["expected_total"] = quote.answer.at("total");
+    checkout = co_await send(std::move(checkout));
+    if (one_in(random, 5)) { // a reload
+        co_await pause(click_time);
+        checkout = co_await send(std::move(checkout));
+    }
+    if (checkout.status == 201) co_await follow_checkout(std::move(checkout));
+}
+
+bool CheckoutClient::plan_payment(const std::string& url) {
+    auto& random = context_.random;
+    const base::Duration hold = context_.scenario.config.checkout.hold;
+    const auto percent = random.below(100);
+    if (percent < 15) return false; // never
+    // Late customers pay around the end of the hold.
+    const bool late = percent < 45;
+    const base::Duration delay = late ? hold * static_cast<int>(20 + random.below(160)) / 100
+                                      : sim::random_duration(random, click_time);
+    stripe_.pay_after(delay, url, one_in(random, 6));
+    if (one_in(random, 6)) stripe_.pay_after(delay + sim::random_duration(random, visit_pause), url, false);
+    return !late;
+}
+
+awaitable<void> CheckoutClient::follow_checkout(Exchange checkout) {
+    auto& random = context_.random;
+    const auto id = checkout.answer.at("checkout").to_number<std::uint64_t>();
+    json::object shown = std::move(checkout.answer);
+    if (const json::value* url = shown.if_contains("payment_url")) {
+        context_.seen.payable.insert(id);
+        const bool pays = plan_payment(std::string(url->as_string()));
+        const bool gives_up = one_in(random, pays ? 8 : 4);
+        if (!gives_up && (!pays || one_in(random, 3))) co_return; // the browser is closed
+        co_await pause(click_time);
+        Exchange visit = about(gives_up ? Kind::give_up : Kind::read_checkout, id, checkout.key);
+        visit = co_await send(std::move(visit));
+        if (visit.status != 200) co_return;
+        shown = std::move(visit.answer);
+    }
+    if (!shown.contains("order")) co_return;
+    Exchange read = about(Kind::read_order, shown.at("order").to_number<std::uint64_t>(), checkout.key);
+    context_.seen.order_numbers.insert(read.id);
+    co_await send(std::move(read));
+}
+
+// ---- The staff ----
+
+awaitable<void> CheckoutClient::run_staff(const bool& stopped) {
+    while (!stopped) {
+        co_await random_work();
+        co_await pause(work_pause);
+    }
+}
+
+awaitable<void> CheckoutClient::random_work() {
+    auto& random = context_.random;
+    if (one_in(random, 12)) stripe_.refund_in_dashboard();
+    if (one_in(random, 40)) stripe_.dispute();
+    const auto percent = random.below(100);
+    if (percent < 15) return reserve();
+    if (percent < 30) return close_reservation();
+    if (percent < 45) return force_release();
+    if (percent < 50) return resolve_payment();
+    return change_order();
+}
+
+awaitable<void> CheckoutClient::reserve() {
+    Exchange reservation = about(Kind::reserve, 0, new_key());
+    reservation.body["lines"] = json_lines(random_lines());
+    reservation.body["expires_in"] = random_number(1, 2);
+    reservation = co_await send(std::move(reservation));
+    if (reservation.status == 201 || !reservation.returned) reservations_.push_back(reservation.key);
+}
+
+awaitable<void> CheckoutClient::close_reservation() {
+    if (reservations_.empty()) co_return;
+    auto& random = context_.random;
+    Exchange close =
+        about(one_in(random, 4) ? Kind::release : Kind::buy, 0, recent_of(random, reservations_));
+    if (close.kind == Kind::buy) close.body["reservation"] = close.key;
+    close = co_await send(std::move(close));
+    if (close.status == 201)
+        context_.seen.order_numbers.insert(close.answer.at("order").to_number<std::uint64_t>());
+}
+
+awaitable<void> CheckoutClient::force_release() {
+    if (context_.seen.payable.empty()) co_return;
+    Exchange release = about(Kind::force_release, recent_of(context_.random, context_.seen.payable));
+    co_await send(std::move(release));
+}
+
+/// Mostly does what the order's state allows.
+awaitable<void> CheckoutClient::change_order() {
+    auto& random = context_.random;
+    const auto& known = context_.seen.order_numbers;
+    // Customers who close the browser never learn their number.
+    const std::uint64_t order = (known.empty() ? 1 : recent_of(random, known)) + random.below(2);
+    Exchange read = about(Kind::read_order, order);
+    read = co_await send(std::move(read));
+    if (read.status != 200) co_return;
+    context_.seen.order_numbers.insert(order);
+    Kind kind = sim::pick(random, {Kind::pay, Kind::ship, Kind::cancel, Kind::take_back});
+    if (!one_in(random, 5)) {
+        const json::value* payment = read.answer.if_contains("payment");
+        kind = read.answer.at("status") != "open" ? Kind::take_back
+               : one_in(random, 2)                ? Kind::cancel
+                                                  : Kind::ship;
+        if (payment != nullptr && *payment == "unpaid" && one_in(random, 2)) kind = Kind::pay;
+    }
+    Exchange change = kind == Kind::take_back ? random_return(read.answer) : about(kind, order, new_key());
+    if (kind == Kind::ship) change.body["tracking"] = change.key;
+    change = co_await send(std::move(change));
+    if (one_in(random, 6)) co_await send(std::move(change));
+}
+
+Exchange CheckoutClient::random_return(const json::object& order) {
+    auto& random = context_.random;
+    Exchange change = about(Kind::take_back, order.at("order").to_number<std::uint64_t>(), new_key());
+    const auto item = order.at("lines").as_array().front().at("item").to_number<std::uint64_t>();
+    if (one_in(random, 2)) change.body["lines"] = json_lines({{shop::ItemId{item}, 1}});
+    change.body["restock"] = !one_in(random, 4);
+    const auto total = order.at("total").to_number<std::int64_t>();
+    change.body["refund"] = one_in(random, 5) ? 0 : total / sim::pick<std::int64_t>(random, {1, 2, 3});
+    if (change.body.at("refund") != 0 && one_in(random, 4)) change.body["lines"] = json::array();
+    return change;
+}
+
+awaitable<void> CheckoutClient::resolve_payment() {
+    Exchange list = about(Kind::list_payments, 0);
+    list = co_await send(std::move(list));
+    if (list.status != 200) co_return;
+    for (const json::value& payment : list.answer.at("payments").as_array()) {
+        if (payment.at("status") != "unmatched") continue;
+        Exchange change = about(one_in(context_.random, 3) ? Kind::settle_payment : Kind::refund_payment, 0,
+                                std::string(payment.at("payment_id").as_string()));
+        co_await send(std::move(change));
+    }
+}
+
+awaitable<void> CheckoutClient::read_everything(std::vector<std::uint64_t> orders) {
+    std::vector<Exchange> reads(1, about(Kind::list_payments, 0));
+    for (const std::uint64_t order : orders)
+        reads.push_back(about(Kind::read_order, order));
+    for (const std::uint64_t checkout : context_.seen.payable)
+        reads.push_back(about(Kind::read_checkout, checkout));
+    for (Exchange& read : reads)
+        co_await send(std::move(read));
+}
+
+// ---- Requests ----
+
+awaitable<Exchange> CheckoutClient::send(Exchange exchange) {
+    if (exchange.call == 0) exchange.call = now();
+    exchange.returned.reset();
+    exchange.status = 0;
+    exchange.answer.clear();
+    for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
+        http::Request sent = request_of(exchange);
+        sent.client = "192.0.2." + std::to_string(number_);
+        exchange.last_call = now();
+        const auto response = co_await request(random_frontend(), std::move(sent), is_staff_);
+        if (!response || response->status == 503) {
+            co_await pause(retry_pause);
+            continue;
+        }
+        exchange.returned = now();
+        exchange.status = response->status;
+        if (!response->body.empty()) exchange.answer = json::parse(response->body).as_object();
+        break;
+    }
+    if (!exchange.returned) ++context_.seen.unknown;
+    context_.seen.exchanges.push_back(exchange);
+    co_return exchange;
+}
+
+Exchange CheckoutClient::about(Kind kind, std::uint64_t id, std::string key) const {
+    return {.kind = kind, .id = id, .key = std::move(key), .by_staff = is_staff_};
+}
+
+/// Long enough for a checkout.
+std::string CheckoutClient::new_key() {
+    return "key-of-the-client-" + std::to_string(number_) + "-" + std::to_string(++keys_);
+}
+
+} // namespace bookstore::shopsim

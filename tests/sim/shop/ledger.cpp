@@ -1,0 +1,219 @@
+#include "sim/shop/ledger.hpp"
+
+#include <numeric>
+#include <ranges>
+
+#include <bookstore/record/json.hpp>
+
+#include "sim/simulator.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+using shop::Entry;
+namespace entry_type = shop::entry_type;
+
+/// The entry adds `sign` times the copies of `lines` to the stock.
+void require_deltas(const Entry& entry, const std::vector<shop::SoldLine>& lines, int sign) {
+    std::map<shop::ItemId, std::int64_t> rest;
+    for (const shop::SoldLine& line : lines)
+        rest[line.item] += sign * line.quantity;
+    for (const auto& [item, delta] : entry.stock)
+        rest[item] -= delta;
+    require(std::ranges::all_of(rest, [](const auto& item) { return item.second == 0; }), entry,
+            "moves other copies than it should");
+}
+
+void require_total(const Entry& entry) {
+    std::int64_t total = entry.checkout ? entry.checkout->shipping : 0;
+    for (const shop::SoldLine& line : entry.lines)
+        total += line.quantity * line.cost;
+    require(entry.total == total, entry, "has a total that is not the sum of its parts");
+}
+
+} // namespace
+
+void require(bool holds, const Entry& entry, std::string_view problem) {
+    if (!holds)
+        throw sim::Failure("an entry " + std::string(problem) + ": " +
+                           record::to_json(entry, record::Hidden::written));
+}
+
+std::string_view Ledger::Hold::status_at(std::uint64_t entry) const {
+    const auto has = [entry](const Entry* step) { return step != nullptr && number(step->number) <= entry; };
+    return has(ordered) ? "ordered" : has(released) ? "expired" : has(made) ? "open" : "";
+}
+
+std::int64_t Ledger::OrderState::refunded() const {
+    const auto amounts = refunds | std::views::values;
+    return std::accumulate(amounts.begin(), amounts.end(), std::int64_t{0});
+}
+
+std::int64_t Ledger::Order::refundable(const OrderState& state) const {
+    return state.payment == "unpaid" ? 0 : std::max<std::int64_t>(0, *placed->total - state.refunded());
+}
+
+std::map<shop::ItemId, std::int64_t> Ledger::Order::left(const OrderState& state) const {
+    std::map<shop::ItemId, std::int64_t> rest;
+    for (const shop::SoldLine& line : placed->lines)
+        rest[line.item] = line.quantity;
+    for (const auto& [item, quantity] : state.returned)
+        rest[item] -= quantity;
+    return rest;
+}
+
+Ledger::Ledger(const Entries& entries) {
+    for (const Entry& entry : entries | std::views::values) {
+        if (entry.refund > 0 && entry.refund_id.empty())
+            asked_refunds.insert(std::to_string(number(entry.number)));
+        if (entry.type == entry_type::reservation_created)
+            reserve(entry);
+        else if (entry.type == entry_type::reservation_released || entry.type == entry_type::checkout_opened)
+            change_hold(entry);
+        else if (entry.type == entry_type::order_placed)
+            place(entry);
+        else if (entry.order != shop::OrderNumber{})
+            change_order(entry);
+        else if (!entry.payment_id.empty())
+            change_stray(entry);
+    }
+}
+
+void Ledger::count(const Entry& entry, const Entry& made, std::int64_t Copies::* kind, int sign) {
+    for (const shop::SoldLine& line : made.lines)
+        copies[line.item].change(entry).*kind += sign * line.quantity;
+}
+
+Ledger::Hold& Ledger::hold_of(const Entry& entry) {
+    const auto found = holds.find(number(entry.reservation));
+    require(found != holds.end(), entry, "names an unknown reservation");
+    return found->second;
+}
+
+void Ledger::reserve(const Entry& entry) {
+    require_total(entry);
+    require_deltas(entry, entry.lines, -1);
+    holds[number(entry.number)].made = &entry;
+    count(entry, entry, &Copies::reserved, 1);
+}
+
+void Ledger::change_hold(const Entry& entry) {
+    Hold& hold = hold_of(entry);
+    require(hold.is_open(), entry, "changes a closed reservation");
+    if (entry.type == entry_type::checkout_opened) {
+        require(hold.opened == nullptr, entry, "gives a checkout a second session");
+        require_deltas(entry, {}, 0);
+        hold.opened = &entry;
+        return;
+    }
+    require_deltas(entry, hold.made->lines, 1);
+    hold.released = &entry;
+    count(entry, *hold.made, &Copies::reserved, -1);
+}
+
+void Ledger::place(const Entry& entry) {
+    require_total(entry);
+    bool was_reserved = false;
+    if (entry.reservation != shop::EntryNumber{} && entry.reservation != entry.number) {
+        Hold& hold = hold_of(entry);
+        require(hold.ordered == nullptr, entry, "orders a reservation again");
+        require(entry.lines == hold.made->lines && entry.total == hold.made->total, entry,
+                "has other lines or prices than its reservation");
+        require(entry.key == hold.made->key, entry, "has another key than its reservation");
+        require(hold.made->checkout.has_value() != entry.payment_id.empty(), entry,
+                "orders a checkout without a payment");
+        was_reserved = hold.is_open();
+        require(was_reserved || hold.made->checkout.has_value(), entry, "orders a released reservation");
+        hold.ordered = &entry;
+    } else if (entry.checkout) {
+        require(entry.checkout->method == "later", entry, "orders a checkout without a payment");
+        holds[number(entry.number)] = {.made = &entry, .ordered = &entry};
+    }
+    require_deltas(entry, entry.lines, was_reserved ? 0 : -1);
+    if (was_reserved) count(entry, entry, &Copies::reserved, -1);
+    count(entry, entry, &Copies::sold, 1);
+
+    Order& order = orders[number(entry.order)];
+    order.placed = &entry;
+    OrderState& state = order.states.change(entry);
+    state.status = entry.checkout ? "open" : "completed";
+    if (!entry.checkout) return;
+    count(entry, entry, &Copies::unshipped, 1);
+    state.payment = entry.payment_id.empty() ? "unpaid" : "paid";
+    if (entry.payment_id.empty()) return;
+    require(!strays.contains(entry.payment_id) && paid.emplace(entry.payment_id, number(entry.order)).second,
+            entry, "uses a payment again");
+}
+
+void Ledger::change_order(const Entry& entry) {
+    const auto found = orders.find(number(entry.order));
+    require(found != orders.end(), entry, "names an unknown order");
+    Order& order = found->second;
+    OrderState& state = order.states.change(entry);
+    if (!entry.key.empty()) state.keys.insert(entry.key);
+    const bool cancels = entry.type == entry_type::order_cancelled;
+    if (entry.type == entry_type::order_returned)
+        take_back(entry, order, state);
+    else
+        require_deltas(entry, order.placed->lines, cancels ? 1 : 0);
+
+    if (entry.type == entry_type::order_paid) {
+        require(state.payment == "unpaid" && state.status != "cancelled", entry,
+                "pays an order that is not due");
+        state.payment = "paid";
+    } else if (cancels || entry.type == entry_type::order_shipped) {
+        require(state.status == "open", entry, "closes an order that is not open");
+        require(entry.refund == (cancels ? order.refundable(state) : 0), entry, "refunds a wrong amount");
+        state.status = cancels ? "cancelled" : "completed";
+        state.tracking = entry.tracking;
+        count(entry, *order.placed, &Copies::unshipped, -1);
+        if (cancels) count(entry, *order.placed, &Copies::sold, -1);
+    } else if (entry.type == entry_type::order_disputed) {
+        state.dispute = entry.dispute;
+    }
+
+    if (entry.type == entry_type::refund_failed) {
+        state.refunds.erase(entry.refund_id);
+    } else if (entry.refund > 0) {
+        require(entry.payment_id == order.placed->payment_id, entry, "refunds another payment");
+        const std::string id =
+            entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
+        require(state.refunds.emplace(id, entry.refund).second, entry, "counts a refund again");
+    }
+}
+
+void Ledger::take_back(const Entry& entry, const Order& order, OrderState& state) {
+    // A cancelled order has money left when its refund has failed.
+    require(state.status == "completed" || (state.status == "cancelled" && entry.returned.empty()), entry,
+            "takes back an order that is not completed");
+    require(entry.refund <= order.refundable(state), entry, "refunds more than is left");
+    auto left = order.left(state);
+    std::vector<shop::SoldLine> lines;
+    for (const shop::Line& line : entry.returned) {
+        require(line.quantity <= left[line.item], entry, "takes back more copies than are left");
+        state.returned[line.item] += line.quantity;
+        lines.push_back({line.item, "", line.quantity});
+    }
+    for (const auto& [item, delta] : entry.stock)
+        copies[item].change(entry).sold -= delta;
+    require_deltas(entry, lines, entry.stock.empty() ? 0 : 1);
+}
+
+void Ledger::change_stray(const Entry& entry) {
+    require(!paid.contains(entry.payment_id), entry, "treats the payment of an order as a stray one");
+    require_deltas(entry, {}, 0);
+    Stray& stray = strays[entry.payment_id].change(entry);
+    const bool refund_failed = entry.type == entry_type::refund_failed;
+    const bool unmatches = refund_failed || entry.type == entry_type::payment_unmatched;
+    const bool is_new = stray.status.empty();
+    require(refund_failed ? stray.status == "refunded"
+                          : is_new || (stray.status == "unmatched" && !unmatches),
+            entry, "decides about a payment again");
+    if (is_new) stray.amount = entry.total.value_or(0);
+    if (is_new || refund_failed) stray.reason = refund_failed ? "refund_failed" : entry.reason;
+    stray.status = unmatches                                    ? "unmatched"
+                   : entry.type == entry_type::payment_refunded ? "refunded"
+                                                                : "settled";
+}
+
+} // namespace bookstore::shopsim

@@ -1,0 +1,100 @@
+#pragma once
+
+/// \file
+/// The reservations, orders and payments that follow from a journal. It shares no logic with the shop.
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include <bookstore/shop/journal.hpp>
+
+namespace bookstore::shopsim {
+
+/// By number. Entries of the type order.placed have their key and lines.
+using Entries = std::map<std::uint64_t, shop::Entry>;
+
+/// The values of something after each entry that changed it.
+template <typename T>
+class Timeline {
+public:
+    /// Null before the first entry.
+    const T* at(std::uint64_t entry) const {
+        const auto later = values_.upper_bound(entry);
+        return later == values_.begin() ? nullptr : &std::prev(later)->second;
+    }
+    const T& last() const { return values_.rbegin()->second; }
+    /// The value for `entry`, which begins as the last one.
+    T& change(const shop::Entry& entry) {
+        return values_.try_emplace(number(entry.number), values_.empty() ? T{} : last()).first->second;
+    }
+
+private:
+    std::map<std::uint64_t, T> values_;
+};
+
+struct Ledger {
+    /// A reservation or a checkout.
+    struct Hold {
+        const shop::Entry* made = nullptr;
+        const shop::Entry* opened = nullptr; ///< gave it a session
+        const shop::Entry* released = nullptr;
+        const shop::Entry* ordered = nullptr; ///< follows `released` for a late payment
+
+        /// As the API names it; empty before it was made.
+        std::string_view status_at(std::uint64_t entry) const;
+        bool is_open() const { return released == nullptr && ordered == nullptr; }
+    };
+    struct OrderState {
+        std::string status, payment, tracking, dispute;
+        std::map<shop::ItemId, std::int64_t> returned;
+        std::map<std::string, std::int64_t> refunds; ///< by id; without those that have failed
+        std::set<std::string> keys;                  ///< of the changes so far
+
+        std::int64_t refunded() const;
+    };
+    struct Order {
+        const shop::Entry* placed = nullptr;
+        Timeline<OrderState> states;
+
+        std::int64_t refundable(const OrderState& state) const;
+        /// The copies that were not returned.
+        std::map<shop::ItemId, std::int64_t> left(const OrderState& state) const;
+    };
+    /// A payment without an order.
+    struct Stray {
+        std::string status, reason;
+        std::int64_t amount = 0;
+    };
+    /// Copies of one book that are not in stock.
+    struct Copies {
+        std::int64_t reserved = 0, sold = 0;
+        std::int64_t unshipped = 0; ///< a part of `sold`
+    };
+
+    /// Throws sim::Failure for an entry that the earlier ones do not allow. `entries` outlive the ledger.
+    explicit Ledger(const Entries& entries);
+
+    std::map<std::uint64_t, Hold> holds; ///< by id
+    std::map<std::uint64_t, Order> orders;
+    std::map<std::string, Timeline<Stray>> strays; ///< by payment
+    std::map<std::string, std::uint64_t> paid;     ///< the order of a payment
+    std::set<std::string> asked_refunds;           ///< the numbers of the entries that ask Stripe for one
+    std::map<shop::ItemId, Timeline<Copies>> copies;
+
+private:
+    void reserve(const shop::Entry& entry);
+    void change_hold(const shop::Entry& entry);
+    void place(const shop::Entry& entry);
+    void change_order(const shop::Entry& entry);
+    void take_back(const shop::Entry& entry, const Order& order, OrderState& state);
+    void change_stray(const shop::Entry& entry);
+    Hold& hold_of(const shop::Entry& entry);
+    void count(const shop::Entry& entry, const shop::Entry& made, std::int64_t Copies::* kind, int sign);
+};
+
+/// Throws sim::Failure with `problem` unless `holds`.
+void require(bool holds, const shop::Entry& entry, std::string_view problem);
+
+} // namespace bookstore::shopsim

@@ -1,0 +1,244 @@
+#include "sim/shop/payment_checker.hpp"
+
+#include <ranges>
+
+#include <boost/json/value.hpp>
+
+#include "sim/shop/checkout_clients.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+using Kind = Exchange::Kind;
+using Session = SimStripe::Session;
+using shop::Entry;
+using std::to_string;
+using Problem = std::optional<std::string>;
+
+// ---- Money ----
+
+/// By the entry that asked for each, or by Stripe's id for one from the dashboard or from a lost entry.
+/// Without those that have failed.
+std::multimap<std::string, std::int64_t> refunds_at_stripe(const Session& session, const Ledger& ledger) {
+    std::multimap<std::string, std::int64_t> refunds;
+    for (const auto& refund : session.refunds)
+        if (refund.status != "failed")
+            refunds.emplace(ledger.asked_refunds.contains(refund.ours) ? refund.ours : refund.id,
+                            refund.amount);
+    return refunds;
+}
+
+std::string text_of_refunds(const auto& refunds) {
+    std::string text;
+    for (const auto& [id, amount] : refunds)
+        text += (text.empty() ? "" : ", ") + id + ": " + to_string(amount);
+    return "{" + text + "}";
+}
+
+Problem compare_order(const Session& session, const Ledger& ledger, const Ledger::Order& order) {
+    if (order.placed->total != session.amount) return "is an order with another total";
+    const auto made = refunds_at_stripe(session, ledger);
+    const auto& known = order.states.last().refunds;
+    if (std::ranges::equal(made, known)) return std::nullopt;
+    return "has the refunds " + text_of_refunds(made) + ", but its order has " + text_of_refunds(known);
+}
+
+Problem compare_stray(const Session& session, const Ledger& ledger, const Ledger::Stray& stray,
+                      const Observations& seen) {
+    if (stray.amount != session.amount) return "is a stray payment with another amount";
+    std::int64_t refunded = 0;
+    bool was_disturbed = false; // the shop's refund of the whole amount cannot succeed
+    for (const auto& refund : session.refunds) {
+        refunded += refund.status == "failed" ? 0 : refund.amount;
+        was_disturbed = was_disturbed || refund.status == "failed" || refund.ours.empty();
+    }
+    if (stray.status == "refunded") {
+        if (refunded == session.amount) return std::nullopt;
+        return "counts as refunded, but has the refunds " +
+               text_of_refunds(refunds_at_stripe(session, ledger));
+    }
+    const bool refund_failed = stray.reason == "refund_failed";
+    if (refund_failed ? was_disturbed || !session.dispute.empty() : seen.catalog_recovered.has_value())
+        return std::nullopt;
+    return "was left to the staff without need: " + stray.reason;
+}
+
+Problem compare_session(const Session& session, const Ledger& ledger, const Observations& seen) {
+    std::set<std::string> ours;
+    for (const auto& refund : session.refunds) {
+        if (refund.ours.empty()) continue;
+        if (!ours.insert(refund.ours).second) return "has the refund " + refund.ours + " twice";
+        if (!ledger.asked_refunds.contains(refund.ours) && !seen.may_have_gap())
+            return "has the refund " + refund.ours + ", which no entry asks for";
+    }
+    if (const auto order = ledger.paid.find(session.payment_id); order != ledger.paid.end())
+        return compare_order(session, ledger, ledger.orders.at(order->second));
+    if (const auto stray = ledger.strays.find(session.payment_id); stray != ledger.strays.end())
+        return compare_stray(session, ledger, stray->second.last(), seen);
+    return "is neither an order nor refunded";
+}
+
+// ---- Decisions ----
+
+class DecisionChecker {
+public:
+    DecisionChecker(const Ledger& ledger, const SimStripe& stripe, const Observations& seen)
+        : ledger_(ledger), stripe_(stripe), seen_(seen), sessions_(stripe.sessions()) {
+        for (const Exchange& exchange : seen.exchanges)
+            if (exchange.kind == Kind::checkout || exchange.kind == Kind::reserve || exchange.changes_order())
+                by_key_.emplace(exchange.key, &exchange);
+    }
+
+    void check(const Entry& entry) {
+        namespace type = shop::entry_type;
+        if (entry.reservation == entry.number) check_new_hold(entry);
+        if (entry.type == type::reservation_released) check_release(entry);
+        if (entry.type == type::checkout_opened) check_session(entry);
+        if (!entry.payment_id.empty()) check_payment(entry);
+        if (entry.type == type::order_placed && entry.reservation != shop::EntryNumber{} && !entry.checkout) {
+            require(was_sent(Kind::buy, entry.key), entry, "buys a reservation without a request");
+            require(entry.at < *made_by(entry).expires_at, entry, "buys an expired reservation");
+        }
+        if (entry.type == type::order_paid) request_of(entry, Kind::pay);
+        if (entry.type == type::order_shipped)
+            require(request_of(entry, Kind::ship).key == entry.tracking, entry,
+                    "has another tracking number");
+        if (entry.type == type::order_cancelled) check_cancellation(entry);
+        if (entry.type == type::order_returned) check_return(entry);
+        if (entry.type == type::payment_settled)
+            require(was_sent(Kind::settle_payment, entry.payment_id), entry, "belongs to no request");
+    }
+
+private:
+    const Entry& made_by(const Entry& entry) const {
+        return *ledger_.holds.at(number(entry.reservation)).made;
+    }
+
+    bool was_sent(Kind kind, const std::string& key) const {
+        return std::ranges::any_of(
+            seen_.exchanges, [&](const Exchange& sent) { return sent.kind == kind && sent.key == key; });
+    }
+    bool was_sent(Kind kind, shop::EntryNumber id) const {
+        return std::ranges::any_of(seen_.exchanges, [&](const Exchange& sent) {
+            return sent.kind == kind && sent.id == number(id);
+        });
+    }
+
+    /// The request with the entry's key. It has no other entry, and was not refused.
+    const Exchange& request_of(const Entry& entry, Kind kind) {
+        const auto [first, last] = by_key_.equal_range(entry.key);
+        require(first != last && first->second->kind == kind, entry, "belongs to no request");
+        const Exchange& request = *first->second;
+        require(request.id == 0 || request.id == number(entry.order), entry, "changes another order");
+        if (seen_.may_forget_keys()) return request;
+        require(used_keys_.insert(entry.key).second, entry, "uses a key again");
+        for (auto sent = first; sent != last; ++sent) {
+            const bool refused = sent->second->status == 404 || sent->second->status == 409;
+            require(!refused || seen_.may_be_lost(sent->second->call), entry, "follows a refusal");
+        }
+        return request;
+    }
+
+    void check_new_hold(const Entry& entry) {
+        const Exchange& request = request_of(entry, entry.checkout ? Kind::checkout : Kind::reserve);
+        require(shop::lines_asked(entry.lines) == lines_in(request.body), entry,
+                "has other lines than its request");
+        if (!entry.checkout) return;
+        require(request.body.at("expected_total") == *entry.total, entry,
+                "has another total than the customer accepted");
+        require(request.body.at("payment").as_string() == entry.checkout->method &&
+                    entry.checkout->shipping == shipping_for(request.body),
+                entry, "has other terms than its request");
+    }
+
+    void check_session(const Entry& entry) const {
+        const auto session = std::ranges::find(sessions_, entry.session, &Session::id);
+        require(session != sessions_.end() && session->amount == made_by(entry).total, entry,
+                "names no session with the checkout's total");
+    }
+
+    void check_payment(const Entry& entry) const {
+        const auto session = std::ranges::find(sessions_, entry.payment_id, &Session::payment_id);
+        require(session != sessions_.end() && session->paid, entry, "names money that nobody has paid");
+        if (entry.type != shop::entry_type::order_placed) return;
+        require(session->checkout == to_string(number(entry.reservation)), entry,
+                "takes the payment of another checkout");
+    }
+
+    void check_release(const Entry& entry) const {
+        const Ledger::Hold& hold = ledger_.holds.at(number(entry.reservation));
+        if (!hold.made->checkout) {
+            const base::WallTime end = *hold.made->expires_at;
+            require(entry.at >= end || was_sent(Kind::release, hold.made->key), entry,
+                    "releases a reservation early");
+            require(seen_.clocks_jump || entry.at <= shop::later_by(std::max(end, seen_.calm_since), 3),
+                    entry, "releases a reservation more than 3 s late");
+        }
+        if (hold.opened == nullptr) return; // nobody can pay
+        if (entry.reason == "forced")
+            return require(was_sent(Kind::force_release, entry.reservation), entry, "belongs to no request");
+        const auto closed_after = stripe_.closed_after(hold.opened->session);
+        require(closed_after && *closed_after < number(entry.number), entry,
+                "releases copies that can still be paid");
+    }
+
+    void check_cancellation(const Entry& entry) {
+        if (entry.reason != "unpaid") {
+            request_of(entry, Kind::cancel);
+            return;
+        }
+        const Ledger::Order& order = ledger_.orders.at(number(entry.order));
+        require(order.states.at(number(entry.number))->payment == "unpaid" &&
+                    entry.at >= *order.placed->expires_at,
+                entry, "cancels an order that is not overdue");
+    }
+
+    void check_return(const Entry& entry) {
+        const boost::json::object& body = request_of(entry, Kind::take_back).body;
+        const Ledger::Order& order = ledger_.orders.at(number(entry.order));
+        const auto left = order.left(*order.states.at(number(entry.number))) | std::views::values;
+        const bool has_lines =
+            body.contains("lines")
+                ? entry.returned == lines_in(body)
+                : std::ranges::all_of(left, [](std::int64_t copies) { return copies == 0; });
+        const bool restocks = body.at("restock").as_bool() && !entry.returned.empty();
+        require(has_lines && body.at("refund") == entry.refund && restocks != entry.stock.empty(), entry,
+                "differs from its request");
+    }
+
+    const Ledger& ledger_;
+    const SimStripe& stripe_;
+    const Observations& seen_;
+    const std::vector<Session> sessions_;
+    std::multimap<std::string, const Exchange*> by_key_;
+    std::set<std::string> used_keys_;
+};
+
+} // namespace
+
+std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe& stripe,
+                                          const Observations& seen, base::WallTime now) {
+    for (const Session& session : stripe.sessions())
+        if (const Problem problem = session.paid ? compare_session(session, ledger, seen) : std::nullopt)
+            return "the payment of " + session.id + ", checkout " + session.checkout + ", " + *problem;
+    // Only a wrong clock sets a later deadline.
+    const base::WallTime horizon = shop::later_by(now, 30);
+    const auto is_due = [&](const Entry& made) { return !seen.clocks_jump || *made.expires_at < horizon; };
+    for (const auto& [id, hold] : ledger.holds)
+        if (hold.is_open() && is_due(*hold.made)) return "reservation " + to_string(id) + " is still open";
+    for (const auto& [id, order] : ledger.orders) {
+        const Ledger::OrderState& state = order.states.last();
+        if (state.status == "open" && state.payment == "unpaid" && is_due(*order.placed))
+            return "the unpaid order " + to_string(id) + " is still open";
+    }
+    return std::nullopt;
+}
+
+void check_decisions(const Entries& entries, const Ledger& ledger, const SimStripe& stripe,
+                     const Observations& seen) {
+    DecisionChecker checker(ledger, stripe, seen);
+    for (const Entry& entry : entries | std::views::values)
+        checker.check(entry);
+}
+
+} // namespace bookstore::shopsim

@@ -1,0 +1,123 @@
+// The part of a simulation that only shops with a checkout have.
+
+#include <ranges>
+
+#include "sim/shop/payment_checker.hpp"
+#include "sim/shop/simulation.hpp"
+
+namespace bookstore::shopsim {
+
+void Simulation::add_stripe() {
+    SimStripe::Hooks hooks;
+    hooks.post = [this](http::Request event, std::function<void(int)> done) {
+        spawn_task(
+            [this, event = std::move(event), done = std::move(done)] { return post_event(event, done); });
+    };
+    // The shop is least sure of a refund right after it asked for it.
+    hooks.on_refund = [this] {
+        if (one_in(3)) later(base::milliseconds(random_.below(20)), [this] { pass_a_day(); });
+    };
+    hooks.last_entry = [this] { return replica_checker_.last_entry(); };
+    if (options_.trace) hooks.trace = [this](const std::string& line) { trace(line); };
+    stripe_ = std::make_unique<SimStripe>(schedule_, random_, scenario_, clients_clock_, std::move(hooks));
+    context_.stripe = stripe_.get();
+    seen_.has_checkout = true;
+    seen_.short_keys = scenario_.payments->short_keys;
+    seen_.clocks_jump = scenario_.every(Fault::clock_jump) != base::Duration{};
+    seen_.has_quota = scenario_.config.checkout.open_per_client_max > 0;
+}
+
+void Simulation::start_checkout_clients() {
+    const unsigned count = scenario_.payments->customers + scenario_.payments->staff;
+    for (unsigned i = 0; i < count; ++i) {
+        auto& client = *checkout_clients_.emplace_back(
+            std::make_unique<CheckoutClient>(*client_context_, *stripe_, clients_.size() + 1 + i));
+        spawn_client([this, &client, is_staff = i < scenario_.payments->staff] {
+            return is_staff ? client.run_staff(clients_stopped_) : client.run_customer(clients_stopped_);
+        });
+    }
+    later(options_.fault_time * static_cast<int>(random_.below(300)) / 100, [this] { pass_a_day(); });
+}
+
+boost::asio::awaitable<void> Simulation::post_event(http::Request event, std::function<void(int)> done) {
+    const auto& frontends = client_context_->frontends;
+    const std::string body = options_.trace ? event.body : "";
+    const auto response = co_await fetch(
+        network_, client_context_->self, frontends.at(random_.below(frontends.size())), std::move(event),
+        scenario_.config.http.request_time, clients_loop_->now() + scenario_.client_timeout);
+    const int status = response ? response->status : 0;
+    trace("Stripe: event " + body + ": " + std::to_string(status));
+    const bool may_be_too_old = seen_.clocks_jump || seen_.day_passed; // its signature
+    if (status != 0 && status != 200 && status != 503 && (status != 400 || !may_be_too_old))
+        fail("status " + std::to_string(status) + " for an event of Stripe: " + response->body);
+    done(status);
+}
+
+/// Stripe forgets its idempotency keys after a day. No process and no request lives through that.
+void Simulation::pass_a_day() {
+    if (!scenario_.payments->day_passes || seen_.day_passed) return;
+    inject(Fault::blackout);
+    trace("a day passes");
+    seen_.day_passed = true;
+    stripe_->drop_requests();
+    constexpr base::Duration day = std::chrono::hours(25);
+    clients_clock_.leap(day);
+    for (const auto& host : hosts_)
+        host->clock.leap(day);
+}
+
+std::optional<std::string> Simulation::unsettled() {
+    if (!stripe_->idle()) return "Stripe cannot deliver its events";
+    const Entries entries = replica_checker_.entries();
+    return find_unsettled(Ledger(entries), *stripe_, seen_, clients_clock_.wall(schedule_.now()));
+}
+
+void Simulation::wait_until_settled() {
+    const auto end = schedule_.now() + base::seconds(60);
+    for (bool converged = false;;) {
+        const auto problem = unsettled();
+        if (!problem && converged) return;
+        if (problem && schedule_.now() >= end)
+            throw sim::Failure("a minute after the faults, " + *problem + describe());
+        converged = !problem;
+        converged ? wait_until_converged() : run_for(base::milliseconds(250));
+    }
+}
+
+void Simulation::settle_payments() {
+    wait_until_settled();
+    if (!one_in(2)) return;
+    trace("Stripe repeats its events");
+    stripe_->repeat_events();
+    wait_until_settled();
+}
+
+boost::asio::awaitable<void> Simulation::read_all_checkouts() {
+    std::vector<std::uint64_t> orders;
+    const Entries entries = replica_checker_.entries();
+    for (const shop::Entry& entry : entries | std::views::values)
+        if (entry.type == shop::entry_type::order_placed) orders.push_back(number(entry.order));
+    return checkout_clients_.front()->read_everything(std::move(orders));
+}
+
+std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& stats) {
+    const Entries entries = replica_checker_.entries();
+    const Ledger ledger(entries);
+    if (const auto problem = find_unsettled(ledger, *stripe_, seen_, clients_clock_.wall(schedule_.now())))
+        throw sim::Failure("in a quiet shop, " + *problem);
+    check_decisions(entries, ledger, *stripe_, seen_);
+    replica_checker_.compare_copies(ledger);
+
+    stats.with_payments = 1;
+    stats.paid_orders = ledger.paid.size();
+    stats.stray_payments = ledger.strays.size();
+    for (const Ledger::Hold& hold : ledger.holds | std::views::values) {
+        ++(hold.made->checkout ? stats.checkouts : stats.reservations);
+        stats.late_orders += hold.released != nullptr && hold.ordered != nullptr ? 1 : 0;
+    }
+    for (const SimStripe::Session& session : stripe_->sessions())
+        stats.refunds += session.refunds.size();
+    return check_books(journal, seen_, scenario_.config.timings, &ledger, claims_of(ledger, *stripe_, seen_));
+}
+
+} // namespace bookstore::shopsim

@@ -1,0 +1,233 @@
+"""Mail to a real mail server, and webhooks that the official package `standardwebhooks` verifies."""
+import base64
+import http.server
+import json
+import re
+import secrets
+import shutil
+import subprocess
+import threading
+import unittest
+import uuid
+
+from support.http import request
+from support.mail_server import PASSWORD, USER, MailServer
+from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
+
+BOOKS = [{'id': 1, 'title': 'Die Verwandlung', 'topic': 'novels', 'stock': 100, 'cost': 999}]
+ADDRESS = {'line1': 'Marktstraße 1', 'city': 'Köln', 'postal_code': '50667', 'country': 'DE'}
+STAFF = 'orders@books.example'
+CHECKOUT = UNHURRIED + '''
+[shop]
+name = Bücher & Co.
+currency = EUR
+locale = de-DE
+[checkout]
+payment = later
+delivery = post 3.90 DE
+tax = books 7
+url = https://books.example
+bank-details = IBAN DE00 0000
+unpaid-per-client-max = 100
+'''
+
+
+def private_file(shop, name, text):
+    file = shop.folder / name
+    file.touch(mode=0o600)
+    file.write_text(text + '\n')
+    return file
+
+
+def stuck(shop):
+    return ' '.join(text for replica in shop.get('/v1/status').json()['replicas'] for text in replica.get('stuck', []))
+
+
+def ctl(shop, command):
+    return subprocess.run([BIN / 'bookstorectl', f'--config={shop.config}', command], capture_output=True, text=True,
+                          timeout=TIMEOUT_S).stdout
+
+
+def decided(shop, method, target, body=None, key=None):
+    """Repeats the request while the answer is 503."""
+    headers = {**shop.administrator, 'Idempotency-Key': key or str(uuid.uuid4())}
+
+    def attempt():
+        answer = request(shop.frontend().address, method, target, body, headers)
+        return answer if answer.status != 503 else None
+    answer = wait_until(attempt, what=f'an answer to {target}')
+    assert answer.status < 300, answer.text
+    return answer
+
+
+class Mail(unittest.TestCase):
+    def open_shop(self, orders=1):
+        if not MailServer.installed():
+            self.skipTest('python3-aiosmtpd is not installed')
+        self.shop = self.enterContext(Shop(catalogs=1, orders=orders, settings=CHECKOUT, books=BOOKS, credentials=True))
+        self.shop.make_certificates()
+        self.server = MailServer(self.shop.folder, *free_ports(1))
+        self.addCleanup(self.server.stop)
+        self.settings = [f'--mail.server=smtp://127.0.0.1:{self.server.port}', '--mail.from=shop@books.example',
+                         f'--mail.staff={STAFF}', f'--mail.user={USER}',
+                         f'--mail.password-file={private_file(self.shop, "password", PASSWORD)}',
+                         f'--mail.ca-file={self.shop.folder}/ca.pem']
+
+    def check_out(self, email, name='A Reader'):
+        body = {'lines': [{'item': 1, 'quantity': 2}], 'delivery': 'post', 'payment': 'later', 'expected_total': 2388,
+                'customer': {'name': name, 'email': email, 'address': ADDRESS}}
+        return decided(self.shop, 'POST', '/v1/checkouts', body).json()
+
+    def change(self, checkout, action, body=None):
+        decided(self.shop, 'POST', f'/v1/orders/{checkout["order"]}/{action}', body or {})
+
+    def wait_mails(self, to, count=1):
+        wait_until(lambda: len(self.server.mails(to)) >= count, what=f'{count} mails for {to}')
+        return self.server.mails(to)
+
+    def wait_stuck(self, reason):
+        wait_until(lambda: re.search(f'mail is stuck .*{reason}', stuck(self.shop)), what=f'stuck mail: {reason}')
+
+    def test_customers_and_staff_get_their_mails_also_when_the_leader_is_killed(self):
+        self.open_shop(orders=3)
+        self.server.start()
+        self.shop.start(*self.settings)
+        first = self.check_out('reader@mail.example', 'Zoë "Z" <other@mail.example>, {}')
+        decided(self.shop, 'POST', '/v1/orders', {'lines': [{'item': 1}]})
+        self.change(first, 'payment')
+        self.change(first, 'shipment', {'tracking': 'JJD01'})
+        self.change(first, 'returns', {'lines': [{'item': 1, 'quantity': 1}], 'refund': 999})
+        self.check_out('nobody@mail.example')
+        self.change(self.check_out('other@mail.example'), 'cancellation')
+        self.assertIn('storniert', self.wait_mails('other@mail.example', 2)[1]['Subject'])
+
+        confirmation, shipment, refund = self.server.mails('reader@mail.example')
+        self.assertEqual({'from': 'shop@books.example', 'to': ['reader@mail.example'], 'tls': True,
+                          'authenticated': True}, confirmation.envelope)
+        self.assertEqual([('Zoë "Z" <other@mail.example>, {}', 'reader@mail.example')],
+                         [(to.display_name, to.addr_spec) for to in confirmation['To'].addresses])
+        self.assertEqual('Bücher & Co.', confirmation['From'].addresses[0].display_name)
+        for text in ('2 × Die Verwandlung', 'Summe: 23,88\xa0€', '1,56\xa0€', 'IBAN', '50667 Köln',
+                     f'\nhttps://books.example/#/order/{first["order"]}/{first["key"]}\n'):
+            self.assertIn(text, confirmation.get_content())
+        self.assertIn('JJD01', shipment.get_content())
+        self.assertIn('Wir erstatten Ihnen 9,99\xa0€', refund.get_content())
+        self.assertEqual(3, len({note['Message-ID'] for note in self.server.mails(STAFF)}))
+        self.assertEqual([], [defect for mail in self.server.mails() for defect in mail.defects])
+        self.assertIn('bookstored_mails_total{outcome="refused"}',
+                      ''.join(p.get('/metrics').text for p in self.shop.of('order')))
+
+        self.check_out('slow@mail.example')
+        self.wait_mails('slow@mail.example')
+        self.shop.wait_leader('order').kill()
+        self.check_out('later@mail.example')
+        self.wait_mails('later@mail.example')
+        unconfirmed, *repeated = [mail.as_string() for mail in self.server.mails('slow@mail.example')]
+        self.assertEqual({unconfirmed}, set(repeated))
+        for process in self.shop.processes.values():
+            self.assertNotRegex(process.log.read_text(), 'mail[.]example|Zoë|pass word')
+
+    def test_stuck_mail_is_shown_and_continues(self):
+        self.open_shop()
+        self.shop.start()
+        self.check_out('before@mail.example')
+        self.assertEqual(0, self.shop['order', 0].stop())
+        self.shop.restart('order', 0, *self.settings)
+        erased = self.check_out('erased@mail.example')
+        self.check_out('waiting@mail.example')
+        self.wait_stuck('connect')
+        self.assertIn('mail is stuck', ctl(self.shop, 'status'))
+        self.assertRegex(ctl(self.shop, 'doctor'), 'error +stuck work +order-0 .*mail is stuck')
+        self.assertRegex(self.shop['order', 0].get('/metrics').text, r'bookstored_stuck_seconds\{work="mail"\} [1-9]')
+        decided(self.shop, 'DELETE', f'/v1/orders/{erased["order"]}/customer')
+        self.server.start()
+        self.wait_mails('waiting@mail.example')
+        self.assertEqual([STAFF, STAFF, 'waiting@mail.example'], [m.envelope['to'][0] for m in self.server.mails()])
+        wait_until(lambda: not stuck(self.shop), what='a status without stuck work')
+
+        self.check_out('slow@mail.example')
+        self.wait_mails('slow@mail.example')
+        self.assertEqual(0, self.shop['order', 0].stop())
+
+    def test_nothing_is_sent_without_tls_a_trusted_certificate_and_the_password(self):
+        self.open_shop()
+        self.server.start(tls='none')
+        self.shop.start(*self.settings)
+        self.check_out('reader@mail.example')
+        order = self.shop['order', 0]
+
+        def fails(reason):
+            wait_until(lambda: re.search(f'will try again.*{reason}', order.log.read_text()), what=reason)
+            self.assertEqual([], self.server.mails())
+            self.assertEqual(0, order.stop())
+        fails('STARTTLS')
+        smtps = [setting.replace('smtp:', 'smtps:') for setting in self.settings]
+        self.server.start(tls='smtps', password='another')
+        order.start(*smtps[:-1])
+        fails('certificate')
+        order.start(*smtps)
+        fails('535')
+        self.server.start(tls='none')
+        order.start(*self.settings[:-1])
+        self.assertFalse(self.wait_mails('reader@mail.example')[0].envelope['tls'])     # loopback needs none
+
+
+VERIFY = '''
+const {Webhook} = require('standardwebhooks');
+const {secret, calls} = JSON.parse(require('fs').readFileSync(0));
+function verify({body, headers}) {
+    try { return new Webhook(secret).verify(body, headers); } catch { return null; }
+}
+console.log(JSON.stringify(calls.map(verify)));
+'''
+
+
+class Receiver(http.server.BaseHTTPRequestHandler):
+    """Redirects the first call, which must count as a failure."""
+
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers['Content-Length'])).decode()
+        self.server.calls.append({'path': self.path, 'headers': dict(self.headers), 'body': body})
+        self.send_response(307 if len(self.server.calls) == 1 else 204)
+        self.send_header('Location', '/elsewhere')
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Webhooks(unittest.TestCase):
+    def test_the_official_package_verifies_every_entry(self):
+        if not shutil.which('node') or not shutil.which('npm'):
+            self.skipTest('there is no Node with npm here')
+        shop = self.enterContext(Shop(catalogs=1, orders=1, settings=CHECKOUT, books=BOOKS, credentials=True))
+        (shop.folder / 'package.json').write_text('{"private": true}')
+        install = subprocess.run(['npm', 'install', '--no-audit', '--no-fund', '--ignore-scripts',
+                                  'standardwebhooks@1.1.1'], cwd=shop.folder, capture_output=True, text=True,
+                                 timeout=600)
+        if install.returncode != 0:
+            self.skipTest(f'npm cannot install standardwebhooks: {install.stderr.strip()[-300:]}')
+        receiver = self.enterContext(http.server.HTTPServer(('127.0.0.1', *free_ports(1)), Receiver))
+        receiver.calls = calls = []
+        threading.Thread(target=receiver.serve_forever).start()
+        self.addCleanup(receiver.shutdown)
+        secret = 'whsec_' + base64.b64encode(secrets.token_bytes(32)).decode()
+        shop.start(f'--webhook.endpoint=http://127.0.0.1:{receiver.server_port}/hook '
+                   f'{private_file(shop, "webhook-secret", secret)}')
+        decided(shop, 'POST', '/v1/books', {'title': 'Les Misérables', 'topic': 'novels', 'stock': 1, 'cost': 1})
+        decided(shop, 'POST', '/v1/orders', {'lines': [{'item': 1}]})
+        entries = decided(shop, 'GET', '/v1/journal?after=0').json()['entries']
+        wait_until(lambda: len(calls) > len(entries), what='all webhooks')
+
+        forged = {**calls[-1], 'body': calls[-1]['body'].replace('-1', '-2')}
+        verified = subprocess.run(['node', '-e', VERIFY], cwd=shop.folder, capture_output=True, text=True, check=True,
+                                  input=json.dumps({'secret': secret, 'calls': [*calls, forged]}), timeout=TIMEOUT_S)
+        sent = [entries[0], *entries]
+        self.assertEqual([*({'type': e['type'], 'timestamp': e['at'], 'data': e} for e in sent), None],
+                         json.loads(verified.stdout))
+        self.assertEqual([('/hook', f'entry_{e["number"]}') for e in sent],
+                         [(call['path'], call['headers']['webhook-id']) for call in calls])
+
+
+if __name__ == '__main__':
+    unittest.main()

@@ -1,0 +1,73 @@
+"""bookstorectl's commands for orders, and the limits for clients behind a proxy, in a running shop with a checkout."""
+import json
+import subprocess
+import unittest
+
+from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
+
+SETTINGS = STEADY + '''[frontend]
+client-header = X-Forwarded-For
+[checkout]
+payment = later
+delivery = post 3.90 DE
+tax = books 7
+unpaid-per-client-max = 1
+'''
+BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 750, 'stock': 100}]
+
+
+class OrderCommands(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.shop = cls.enterClassContext(Shop(1, 1, 1, SETTINGS, books=BOOKS, credentials=True))
+        cls.shop.start()
+        wait_until(lambda: cls.shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200,
+                   what='the newest feature level')
+
+    def ctl(self, *arguments, status=0, staff=True):
+        token = [f'--admin-secret-file={self.shop.admin_secret_file}'] if staff else []
+        command = [BIN / 'bookstorectl', f'--config={self.shop.config}', f'--timeout={TIMEOUT_S}', *token]
+        done = subprocess.run([*command, *map(str, arguments)], capture_output=True, text=True, timeout=2 * TIMEOUT_S)
+        self.assertEqual(status, done.returncode, done.stderr)
+        return done.stdout + done.stderr
+
+    def check_out(self, forwarded_for, email='test@books.example'):
+        customer = {'name': 'Test', 'email': email,
+                    'address': {'line1': 'Quay 1', 'line2': 'Shed 2', 'city': 'Kiel', 'country': 'DE'}}
+        return self.shop.post('/v1/checkouts', {'lines': [{'item': 1, 'quantity': 2}], 'customer': customer},
+                              headers={'X-Forwarded-For': forwarded_for})
+
+    def test_an_order_from_its_payment_to_its_erasure(self):
+        number = self.check_out('192.0.2.1', 'a+b@books.example').json()['order']
+        mine = '--email=a+b@books.example'
+        self.assertRegex(self.ctl('orders', '--unpaid', mine), rf'\n +{number} .* open, unpaid +post +18\.90 +Test\n$')
+        self.assertIn('Test, Quay 1, Bonn, DE\n', self.ctl('customer', number, 'line2=', 'city=Bonn'))
+        self.assertIn('open, paid\n', self.ctl('paid', number))
+        self.assertIn('completed, paid\n', self.ctl('ship', number, '--tracking=1Z'))
+        self.ctl('cancel', number, status=1)
+        for _ in range(2):
+            self.ctl('return', number, '1:1', '--refund=7.50', '--key=once')
+        self.ctl('return', number, '--money-only', '--refund=3.90')
+        self.assertRegex(self.ctl('receipt', number), r'(?s)Tides \(1 returned\).*7 % tax +1\.24\n +refunded +11\.40\n')
+        self.assertRegex(self.ctl('sales', '--by=tax', '--from=2020-01-01', status=1), '1,?100')
+        self.assertIn('1 of item 1 returned, refund 7.50, by alice\n', self.ctl('journal', f'--order={number}'))
+        self.ctl('erase', number)
+        self.assertNotIn('customer', json.loads(self.ctl('--output=json', 'order', number)))
+        self.assertEqual('no such orders\n', self.ctl('orders', mine))
+        self.assertEqual('every payment has its order\n', self.ctl('payments'))
+
+    def test_only_the_staff_buys_without_the_checkout(self):
+        self.assertIn('--admin-secret-file', self.ctl('buy', 1, status=1, staff=False))
+        self.assertRegex(self.ctl('buy', 1), r'total +7\.50\n')
+
+    def test_the_last_address_of_the_proxy_counts_for_the_limit(self):
+        first = self.check_out('192.0.2.2')
+        self.assertEqual(201, first.status)
+        self.assertEqual(429, self.check_out('192.0.2.3, 192.0.2.2').status)
+        self.assertEqual(201, self.check_out('192.0.2.2, 192.0.2.3').status)
+        self.assertIn('cancelled', self.ctl('cancel', first.json()['order'], '--reason=a test'))
+        self.assertEqual(201, self.check_out('192.0.2.2').status)
+
+
+if __name__ == '__main__':
+    unittest.main()

@@ -1,0 +1,95 @@
+"""A mail server on loopback: Debian's aiosmtpd, which only Debian's own Python has, so it runs as a program.
+
+It knows the user `shop`. It refuses mail for nobody@..., and takes the first mail for slow@... without ever saying so.
+"""
+import asyncio
+import email
+import email.policy
+import json
+import ssl
+import subprocess
+import sys
+from pathlib import Path
+
+PYTHON = '/usr/bin/python3'
+USER, PASSWORD = 'shop', 'pass word:@/'
+
+
+class MailServer:
+    """`folder` has cert.pem and key.pem. `tls`: starttls, smtps or none."""
+
+    def __init__(self, folder, port):
+        self.folder, self.port, self.popen = folder, port, None
+        self.inbox = folder / 'inbox.jsonl'
+        self.inbox.touch()
+
+    @staticmethod
+    def installed():
+        return subprocess.run([PYTHON, '-c', 'import aiosmtpd'], capture_output=True).returncode == 0
+
+    def start(self, tls='starttls', password=PASSWORD):
+        self.stop()
+        # -P: the modules of this folder must not hide those of the standard library.
+        self.popen = subprocess.Popen([PYTHON, '-P', __file__, self.folder, str(self.port), tls, password],
+                                      stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        assert self.popen.stdout.readline() == b'listening\n'
+
+    def stop(self):
+        if self.popen:
+            self.popen.kill()
+            self.popen.communicate()
+            self.popen = None
+
+    def mails(self, to=None):
+        """The parsed messages; each has an `envelope` with from, to, tls and authenticated."""
+        found = []
+        for line in self.inbox.read_text().split('\n')[:-1]:
+            envelope = json.loads(line)
+            message = email.message_from_string(envelope.pop('content'), policy=email.policy.default)
+            message.envelope = envelope
+            found.append(message)
+        return [message for message in found if to is None or message.envelope['to'] == [to]]
+
+
+class Handler:
+    def __init__(self, inbox):
+        self.inbox, self.was_slow = inbox, False
+
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        if address.startswith('nobody@'):
+            return f'550 5.1.1 <{address}>: no such user'
+        envelope.rcpt_tos.append(address)
+        return '250 OK'
+
+    async def handle_DATA(self, server, session, envelope):
+        with self.inbox.open('a') as inbox:
+            print(json.dumps({'from': envelope.mail_from, 'to': envelope.rcpt_tos,
+                              'tls': server.transport.get_extra_info('ssl_object') is not None,
+                              'authenticated': bool(session.authenticated),
+                              'content': envelope.content.decode('ascii').replace('\r\n', '\n')}), file=inbox)
+        if envelope.rcpt_tos[0].startswith('slow@') and not self.was_slow:
+            self.was_slow = True
+            await asyncio.Event().wait()
+        return '250 OK'
+
+
+async def serve(folder, port, tls, password):
+    from aiosmtpd.smtp import SMTP, AuthResult
+
+    def authenticate(server, session, envelope, mechanism, given):
+        return AuthResult(success=(given.login, given.password) == (USER.encode(), password.encode()), handled=False)
+
+    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    context.load_cert_chain(folder / 'cert.pem', folder / 'key.pem')
+    handler = Handler(folder / 'inbox.jsonl')
+    starttls = tls == 'starttls'
+    server = await asyncio.get_running_loop().create_server(
+        lambda: SMTP(handler, hostname='localhost', tls_context=context if starttls else None,
+                     auth_require_tls=starttls, authenticator=authenticate),
+        '127.0.0.1', port, ssl=context if tls == 'smtps' else None)
+    print('listening', flush=True)
+    await server.serve_forever()
+
+
+if __name__ == '__main__':
+    asyncio.run(serve(Path(sys.argv[1]), int(sys.argv[2]), *sys.argv[3:]))

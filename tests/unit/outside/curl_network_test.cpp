@@ -1,0 +1,126 @@
+#include <bookstore/outside/network.hpp>
+
+#include "unit/http/server_fixture.hpp"
+
+namespace bookstore::outside {
+namespace {
+
+using boost::asio::awaitable;
+using Catch::Contains;
+
+struct CurlFixture : http::test::ServerFixture {
+    CurlFixture() : ServerFixture({}, Cache::off) {}
+
+    std::string url(const std::string& path) const { return "http://" + net::to_string(where) + path; }
+
+    Reply wait(awaitable<Reply> pending) {
+        Reply reply;
+        const auto scenario = [&]() -> awaitable<void> { reply = co_await std::move(pending); };
+        run(scenario);
+        return reply;
+    }
+    Reply call(HttpCall request, base::Duration time = base::seconds(50)) {
+        return wait(network->call(std::move(request), in(time)));
+    }
+    void begin(awaitable<Reply> pending) {
+        boost::asio::co_spawn(loop, std::move(pending), [this](const std::exception_ptr&, Reply reply) {
+            replies.push_back(std::move(reply));
+        });
+    }
+    void run_until(const std::function<bool()>& condition) {
+        const auto scenario = [&]() -> awaitable<void> { co_await eventually(condition); };
+        run(scenario);
+        REQUIRE(condition());
+    }
+    /// A mail server that accepts connections and never says a word.
+    cluster::MailSettings silent_server() const {
+        cluster::MailSettings settings;
+        settings.server = "smtp://127.0.0.1:" + std::to_string(silent.local_endpoint().port());
+        settings.from = "shop@books.example";
+        return settings;
+    }
+
+    boost::asio::ip::tcp::acceptor silent{loop, {boost::asio::ip::address_v4::loopback(), 0}};
+    std::vector<Reply> replies;
+    std::unique_ptr<Network> network = make_curl_network(*scheduler);
+};
+
+TEST_CASE_METHOD(CurlFixture, "a call returns the status and the body", "[outside][curl]") {
+    const std::string body("a\0b", 3);
+    CHECK(call({.url = url("/echo"), .body = body}).body == body);
+    CHECK(call({.url = url("/echo")}).status == 200);
+    CHECK(call({.verb = http::Verb::get, .url = url("/hello")}).body == "hello");
+    CHECK(call({.verb = http::Verb::get, .url = url("/nothing")}).status == 404);
+}
+
+TEST_CASE_METHOD(CurlFixture, "an answer has a limit", "[outside][curl][limits]") {
+    large_bytes = Network::body_bytes_max;
+    CHECK(call({.verb = http::Verb::get, .url = url("/large")}).body.size() == large_bytes);
+    ++large_bytes;
+    const Reply reply = call({.verb = http::Verb::get, .url = url("/large")});
+    CHECK(reply.status == 0);
+    CHECK(reply.problem == "the answer is too long");
+}
+
+TEST_CASE_METHOD(CurlFixture, "other protocols and line breaks are refused", "[outside][curl]") {
+    CHECK_THAT(call({.url = silent_server().server}).problem, Contains("Protocol \"smtp\""));
+    CHECK(call({.url = url("/echo"), .headers = {{"A", "b\r\nC: d"}}}).problem ==
+          "a header has a line break");
+    cluster::MailSettings settings = silent_server();
+    CHECK(
+        wait(network->send(settings, {"a@books.example>\r\nRSET", "text"}, in(base::seconds(50)))).problem ==
+        "an address is not one mailbox");
+    settings.server = url("/echo");
+    CHECK_THAT(wait(network->send(settings, {"a@books.example", "text"}, in(base::seconds(50)))).problem,
+               Contains("Protocol \"http\""));
+}
+
+TEST_CASE_METHOD(CurlFixture, "a call without an answer ends at its deadline", "[outside][curl]") {
+    const Reply reply = call({.url = url("/wait")}, base::milliseconds(20));
+    CHECK(reply.status == 0);
+    CHECK_FALSE(reply.problem.empty());
+    CHECK(call({.url = url("/echo")}, {}).problem == "no time is left for the call");
+}
+
+TEST_CASE_METHOD(CurlFixture, "pending calls have a limit, and delay no others", "[outside][curl][limits]") {
+    begin(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(50))));
+    for (std::size_t i = 1; i < calls_max; ++i)
+        begin(network->call({.url = url("/wait")}, in(base::seconds(50))));
+    CHECK(call({.url = url("/echo")}).status == 200);
+    begin(network->call({.url = url("/wait")}, in(base::seconds(50))));
+    CHECK(call({.url = url("/echo")}).problem == "too many calls are pending");
+    release.open();
+    run_until([this] { return replies.size() == calls_max; });
+    CHECK(call({.url = url("/echo")}).status == 200);
+}
+
+TEST_CASE_METHOD(CurlFixture, "pending calls end with the network", "[outside][curl]") {
+    begin(network->send(silent_server(), {"a@books.example", "text"}, in(std::chrono::hours(1))));
+    begin(network->call({.url = url("/wait")}, in(std::chrono::hours(1))));
+    run_until([this] { return waiting == 1; });
+    network.reset();
+    release.open();
+    loop.restart();
+    loop.poll();
+    CHECK(replies.empty());
+}
+
+TEST_CASE("mail is plain text only on loopback", "[outside][curl]") {
+    cluster::MailSettings settings;
+    for (const char* server : {"smtp://127.0.0.1:25", "smtp://localhost", "smtp://[::1]:587"}) {
+        settings.server = server;
+        CHECK_FALSE(requires_tls(settings));
+    }
+    for (const char* server :
+         {"smtp://mail.example", "smtp://192.0.2.1:25", "smtp://localhost.example",
+          "smtp://127.0.0.1@mail.example", "smtp://127.0.0.1.example", "localhost", ""}) {
+        settings.server = server;
+        CHECK(requires_tls(settings));
+    }
+    settings.server = "smtp://127.0.0.1:25";
+    settings.ca_file = "ca.pem";
+    CHECK(requires_tls(settings));
+}
+
+} // namespace
+} // namespace bookstore::outside

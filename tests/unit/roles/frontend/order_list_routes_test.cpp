@@ -1,0 +1,66 @@
+#include "roles/order/order_queries.hpp"
+#include "unit/roles/frontend/shop_fixture.hpp"
+
+namespace bookstore::roles::frontend::test {
+namespace {
+
+Pending begin_report(Shop& shop) {
+    return shop.begin(Verb::get, "/v1/reports/sales?from=2026-12-01&to=2026-12-01&by=book", {},
+                      {{"Authorization", "Bearer admin"}});
+}
+
+/// Order replicas that have `pages` pages, each with `rows` rows and `books` further books.
+void serve_sales(Shop& shop, std::uint64_t pages, std::uint64_t rows, std::uint64_t books,
+                 std::int64_t takings = 1) {
+    shop.transport.answerers[method::read_sales] = [=](const Call& call) -> Answer {
+        const std::uint64_t done = call.as<ReadSales>().rest.value_or(SalesSpans{}).orders.after;
+        SalesPage page{{}, {{done + 1, pages}, {}}, rows};
+        for (std::uint64_t book = 1; book <= books; ++book)
+            page.parts.push_back({.item = shop::ItemId{done * books + book}, .figures = {1, takings}});
+        return encode(page);
+    };
+}
+
+void check_too_large(const http::Response& response, const std::string& reason) {
+    CHECK(response.status == 422);
+    CHECK_THAT(response.body, Catch::Contains("report-too-large") && Catch::Contains(reason));
+}
+
+TEST_CASE("a report is limited in the rows that it reads and shows", "[frontend][sales][limits]") {
+    const auto shop = Shop::open();
+    serve_sales(*shop, 10, 200'000, 5'000);
+    CHECK_THAT(shop->finish(begin_report(*shop)).body,
+               Catch::EndsWith(R"("total":{"copies":50000,"takings":50000,"refunds":0,"tax":0}})"));
+    serve_sales(*shop, 3, 666'667, 1);
+    check_too_large(shop->finish(begin_report(*shop)), "2000000 orders and journal entries");
+    serve_sales(*shop, 3, 1, 16'667);
+    check_too_large(shop->finish(begin_report(*shop)), "50000 rows");
+    serve_sales(*shop, 2, 1, 1, INT64_MAX);
+    check_too_large(shop->finish(begin_report(*shop)), "64 bits");
+}
+
+TEST_CASE("a report may take longer than other requests, up to a minute", "[frontend][sales][limits]") {
+    const auto shop = Shop::open();
+    const base::TimePoint began = shop->scheduler.now();
+    const Pending report = begin_report(*shop);
+    const std::string endless = encode(SalesPage{{}, {{0, 1}, {}}, 1});
+    while (!report->has_value() && shop->scheduler.now() < began + seconds(70)) {
+        shop->scheduler.run_for(milliseconds(100));
+        shop->transport.made(method::read_sales).back()->answer.set(endless);
+    }
+    CHECK(shop->scheduler.now() >= began + seconds(60));
+    CHECK(report->value().status == 503);
+    CHECK_THAT(report->value().body, Catch::Contains("Ask for fewer days"));
+}
+
+TEST_CASE("a report is never made of some of its pages", "[frontend][sales]") {
+    const auto shop = Shop::open();
+    shop->transport.answerers[method::read_sales] = [](const Call& call) -> Answer {
+        if (call.as<ReadSales>().rest) return Errc::storage_failed;
+        return encode(SalesPage{{{.item = shop::ItemId{1}, .figures = {1, 5}}}, {{0, 1}, {}}, 1});
+    };
+    CHECK(shop->finish(begin_report(*shop)).status == 503);
+}
+
+} // namespace
+} // namespace bookstore::roles::frontend::test

@@ -1,0 +1,148 @@
+#include "roles/order/customer_service.hpp"
+
+#include "support/captured_stderr.hpp"
+#include "support/catch_result.hpp"
+#include "unit/roles/shop_cluster.hpp"
+
+namespace bookstore::roles {
+namespace {
+
+using base::seconds;
+using cluster::Role;
+
+const shop::Customer first_customer{"A. Reader", "reader@example.org",
+                                    shop::Address{"1 High Street", "Rear", "Town", "12345", "", "DE"}};
+
+/// Keeps personal data for a minute, and that of a checkout without an order for 8 s.
+cluster::Config short_retention() {
+    cluster::Config config;
+    config.checkout.keep_customers = seconds(60);
+    config.checkout.erase_within = seconds(8);
+    return config;
+}
+
+class ShopWithCustomers : public ShopCluster {
+public:
+    ShopWithCustomers() : ShopCluster(1, 2, std::chrono::hours(24), shop::feature_level, short_retention()) {
+        REQUIRE(run_until_ready());
+        scheduler.run_for(seconds(3)); // for the feature level and the journal
+    }
+
+    std::uint64_t store(base::WallTime at = {}) {
+        if (at == base::WallTime{}) at = scheduler.wall_now();
+        const shop::OrderCommand command = shop::StoreCustomer{++keys_, first_customer, at};
+        const auto answer =
+            test::begin(scheduler, client.call(endpoint(Role::order, 1), method::store_customer,
+                                               encode(command), scheduler.now() + seconds(3)));
+        REQUIRE(scheduler.run_until([&] { return answer->has_value(); }, seconds(5)));
+        return std::get<shop::CustomerStored>(shop::decode_order_outcome(answer->value().value()).value()).id;
+    }
+
+    /// An order that is open until it is cancelled after `open_seconds`. Returns its customer.
+    std::uint64_t order(std::int64_t open_seconds, base::WallTime stored_at = {}) {
+        const std::uint64_t id = store(stored_at);
+        shop::Reserve command{"key-" + std::to_string(id), {{shop::ItemId{1}, 1}}};
+        command.checkout = shop::NewCheckout{"later", "pickup", {}, "EUR", "", id, open_seconds};
+        command.author.at = scheduler.wall_now();
+        const auto applied = propose_to_catalog({encode(shop::CatalogCommand{command})});
+        REQUIRE(applied);
+        REQUIRE(
+            std::holds_alternative<shop::Reserved>(*shop::decode_catalog_outcome(applied->outcomes.front())));
+        return id;
+    }
+
+    EditCustomerAnswer edit(std::uint64_t id, std::optional<std::string> patch, unsigned replica = 0) {
+        const EditCustomer request{id, std::move(patch)};
+        return call<EditCustomerAnswer>(endpoint(Role::order, replica), method::edit_customer,
+                                        encode(request))
+            .value();
+    }
+    std::optional<shop::Customer> read(std::uint64_t id, unsigned replica = 0) {
+        return edit(id, "{}", replica).customer;
+    }
+
+private:
+    std::uint64_t keys_ = 0;
+};
+
+TEST_CASE("a merge patch corrects personal data, or is refused as a whole", "[roles][customers]") {
+    ShopWithCustomers shop;
+    const std::uint64_t id = shop.order(999);
+    shop::Customer expected{"B. Buyer", first_customer.email,
+                            shop::Address{"1 High Street", "", "Town", "12345", "", "AT"}};
+    CHECK(shop.edit(id, R"({"name": " B. Buyer", "address": {"line2": null, "country": "at"}})").customer ==
+          expected);
+    for (const char* patch : {"", "[]", "null", R"({"name": null})", R"({"name": "C", "email": "c"})",
+                              R"({"phone": "1"})", R"({"address": {"city": null}})"}) {
+        CAPTURE(patch);
+        CHECK_FALSE(shop.edit(id, patch).problem.empty());
+    }
+    CHECK(shop.read(id, 1) == expected);
+    expected.address.reset();
+    CHECK(shop.edit(id, R"({"address": null})", 1).customer == expected);
+}
+
+TEST_CASE("erased data is never shown, although the disk still has it", "[roles][customers]") {
+    ShopWithCustomers shop;
+    const std::uint64_t id = shop.order(999);
+    shop.scheduler.run_for(seconds(GENERATE(0, 4)));
+    if (GENERATE(false, true)) CHECK(shop.edit(id, R"({"name": "B. Buyer"})").customer);
+    CHECK_FALSE(shop.edit(id, std::nullopt).customer);
+    for (int step = 0; step < 5; ++step) {
+        CHECK_FALSE(shop.read(id, 0));
+        CHECK_FALSE(shop.edit(id, R"({"name": "Back"})", 1).customer);
+        shop.scheduler.run_for(seconds(1));
+    }
+    const test::StateDisk& disk = shop.stored_orders(1);
+    CHECK(disk.written.sum(disk.tables) == disk.written.digest);
+}
+
+TEST_CASE("two corrections at once both count", "[roles][customers]") {
+    ShopWithCustomers shop;
+    const std::uint64_t id = shop.order(999);
+    const auto other =
+        test::begin(shop.scheduler, shop.client.call(shop.endpoint(Role::order, 1), method::edit_customer,
+                                                     encode(EditCustomer{id, R"({"name": "B. Buyer"})"}),
+                                                     shop.scheduler.now() + seconds(3)));
+    shop.edit(id, R"({"email": "buyer@example.org"})");
+    REQUIRE(shop.scheduler.run_until([&] { return other->has_value(); }, seconds(5)));
+    CHECK(shop.read(id) == shop::Customer{"B. Buyer", "buyer@example.org", first_customer.address});
+}
+
+TEST_CASE("data is erased by its age, but not that of an open order", "[roles][customers]") {
+    ShopWithCustomers shop;
+    const std::uint64_t from_the_future = shop.order(1, shop::later_by(shop.scheduler.wall_now(), 999));
+    const std::uint64_t open = shop.order(80);
+    const std::uint64_t corrected = shop.order(1);
+    const std::uint64_t unused = shop.store();
+    shop.scheduler.run_for(seconds(6));
+    CHECK(shop.read(unused));
+    shop.scheduler.run_for(seconds(34));
+    CHECK_FALSE(shop.read(unused));
+    const std::uint64_t recent = shop.order(1);
+    CHECK(shop.edit(corrected, R"({"name": "B. Buyer"})").customer);
+
+    shop.scheduler.run_for(seconds(30));
+    CHECK_FALSE(shop.read(corrected));
+    CHECK(shop.read(open));
+    shop.scheduler.run_for(seconds(20));
+    CHECK_FALSE(shop.read(open));
+    CHECK(shop.read(recent));
+    CHECK(shop.read(from_the_future));
+}
+
+TEST_CASE("a clock that jumps ahead and is set right erases nothing", "[roles][customers]") {
+    const test::CapturedStderr quiet;
+    ShopWithCustomers shop;
+    const std::uint64_t id = shop.order(1);
+    shop.scheduler.run_for(seconds(5));
+    const bool set_right = GENERATE(false, true);
+    shop.scheduler.move_wall_clock(std::chrono::days(999));
+    shop.scheduler.run_for(seconds(6));
+    if (set_right) shop.scheduler.move_wall_clock(-std::chrono::days(999));
+    shop.scheduler.run_for(seconds(10));
+    CHECK(shop.read(id).has_value() == set_right);
+}
+
+} // namespace
+} // namespace bookstore::roles

@@ -1,0 +1,322 @@
+#include "unit/roles/shop_cluster.hpp"
+
+#include <prometheus/gauge.h>
+
+#include <bookstore/outside/stand_in.hpp>
+
+#include "roles/order/journal_follower.hpp"
+#include "roles/payments/cashier.hpp"
+#include "roles/payments/sweep.hpp"
+
+namespace bookstore::roles::payments {
+namespace {
+
+using base::Errc;
+using boost::asio::awaitable;
+using cluster::Role;
+using outside::StripeStandIn;
+using shop::Reservation;
+
+constexpr base::Duration hold = base::seconds(20);
+
+cluster::Config with_stripe() {
+    cluster::Config config;
+    config.checkout.payments = {"stripe"};
+    config.checkout.url = "https://books.example";
+    config.checkout.hold = hold;
+    config.stripe = {.secret_key = StripeStandIn::Options{}.secret_key,
+                     .webhook_secret = StripeStandIn::Options{}.webhook_secret,
+                     .api_url = "http://127.0.0.1:1"};
+    return config;
+}
+
+/// The stand-in behind a network that fails on request. Events arrive only when a test delivers them.
+struct FaultyStripe : outside::Network {
+    awaitable<outside::Reply> call(outside::HttpCall request, base::TimePoint /*deadline*/) override {
+        ++calls;
+        const auto key = http::find_header(request.headers, "Idempotency-Key");
+        if (key && std::exchange(fails_next_key, false)) failed_key = *key;
+        if (key == failed_key) co_return outside::Reply{500};
+        if (is_down) co_return outside::Reply{0, "", "no route"};
+        outside::Reply reply = stripe.answer(request, clock->wall_now());
+        if (key && std::exchange(falls_after_next_key, false)) is_down = true;
+        co_return is_down ? outside::Reply{} : reply;
+    }
+    awaitable<outside::Reply> send(cluster::MailSettings /*server*/, outside::Mail /*mail*/,
+                                   base::TimePoint /*deadline*/) override {
+        co_return outside::Reply{};
+    }
+
+    StripeStandIn stripe{{.key_time = base::seconds(10)}};
+    base::Scheduler* clock = nullptr;
+    bool is_down = false, fails_next_key = false, falls_after_next_key = false;
+    std::string failed_key = "none";
+    int calls = 0;
+};
+
+/// Plays a frontend. Book 1 costs 100 and has five copies.
+struct PayingShop : FaultyStripe, ShopCluster {
+    PayingShop() : ShopCluster(1, 1, std::chrono::hours(24), shop::feature_level, with_stripe(), this) {
+        clock = &scheduler;
+        REQUIRE(run_until_ready());
+        scheduler.run_for(base::seconds(2));
+    }
+
+    base::TimePoint deadline() { return scheduler.now() + base::seconds(3); }
+    base::WallTime now() { return scheduler.wall_now(); }
+    template <typename T>
+    T finish(awaitable<T> started) {
+        const auto result = test::begin(scheduler, std::move(started));
+        REQUIRE(scheduler.run_until([&] { return result->has_value(); }, base::seconds(10)));
+        return std::move(**result);
+    }
+
+    Reservation reserve(std::int64_t copies = 1) {
+        shop::Reserve command{.key = "checkout-" + std::to_string(++checkouts),
+                              .lines = {{shop::ItemId{1}, copies}}};
+        command.checkout = {"stripe", "pickup", {}, "USD", config.checkout.url, 1, hold / base::seconds(1)};
+        command.author.at = now();
+        return std::get<shop::Reserved>(finish(link.propose(command, deadline())).value()).reservation;
+    }
+    base::result<Reservation> open(const Reservation& checkout) {
+        return finish(cashier.open(checkout, "a@example.org", deadline()));
+    }
+    Reservation current(const Reservation& checkout) {
+        return finish(link.find({checkout.id}, deadline()))->at(0);
+    }
+    Reservation paid() {
+        const Reservation checkout = open(reserve()).value();
+        REQUIRE(stripe.pay(checkout.session, now()));
+        return finish(cashier.check(checkout, false, deadline())).value();
+    }
+    void force_release(const Reservation& checkout) {
+        const auto command = shop::ChangeReservation::of(shop::ChangeReservation::Action::force_release,
+                                                         checkout, {"", now()});
+        REQUIRE_FALSE(finish(link.change(command, deadline()))->is_open());
+    }
+    shop::OrderView order(const Reservation& checkout) {
+        return finish(link.read({current(checkout).order}, deadline()))->order.value();
+    }
+    void change(const Reservation& checkout, shop::ChangeOrder::Action action, std::int64_t refund = 0) {
+        shop::ChangeOrder command{action, checkout.order};
+        command.returned.refund = refund;
+        REQUIRE(std::holds_alternative<shop::OrderChanged>(finish(link.change(command, deadline())).value()));
+    }
+    shop::StrayPayment stray() {
+        auto found = link.ask_catalog(method::find_stray_payments, encode(FindStrayPayments{}), deadline());
+        return decode_answer<FoundStrayPayments>(finish(std::move(found)))->payments.at(0);
+    }
+    std::vector<StripeStandIn::Refund> refunds(const Reservation& checkout) const {
+        return stripe.find(checkout.session)->refunds;
+    }
+    int deliver(const std::string& event) {
+        http::Request request;
+        request.headers = {{"Stripe-Signature", stripe.signature(event, now())}};
+        request.body = event;
+        request.deadline = deadline();
+        return finish(cashier.receive(request)).status;
+    }
+    double stuck_seconds(const std::string& work) {
+        return order::stuck_gauge(metrics(Role::order, 0), work).Value();
+    }
+
+    cluster::LeaderClient group(Role role) {
+        cluster::Group members;
+        members.slots.push_back({endpoint(role, 0), false});
+        return {client, scheduler, members};
+    }
+    cluster::Config config = with_stripe();
+    base::Random random{1};
+    base::Metrics own_metrics;
+    cluster::LeaderClient catalog = group(Role::catalog), orders = group(Role::order);
+    ShopLink link{{config, scheduler.executor(), scheduler, random, own_metrics, client, {}, this},
+                  catalog,
+                  [this](rpc::Method method, std::string request, base::TimePoint until) {
+                      return orders.call(method, std::move(request), until, cluster::Repeat::always);
+                  }};
+    Cashier cashier{link};
+    int checkouts = 0;
+};
+
+TEST_CASE("a repeated checkout gets the session whose answer was lost", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.reserve();
+    shop.falls_after_next_key = true;
+    CHECK(shop.open(checkout).error() == Errc::timed_out);
+    shop.is_down = false;
+    CHECK(shop.open(checkout)->session == shop.stripe.sessions().at(0).id);
+    CHECK(shop.stripe.sessions().size() == 1);
+}
+
+TEST_CASE("a failure that Stripe replays does not block a checkout", "[roles][payments]") {
+    PayingShop shop;
+    shop.fails_next_key = true;
+    CHECK_FALSE(shop.open(shop.reserve())->payment_url.empty());
+}
+
+TEST_CASE("copies are held after their time until Stripe says that nobody can pay", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    shop.scheduler.run_for(hold - base::seconds(1));
+    CHECK(shop.current(checkout).is_open());
+    shop.is_down = true;
+    shop.scheduler.run_for(base::seconds(31));
+    CHECK(shop.current(checkout).is_open());
+    CHECK(shop.stuck_seconds("checkouts") == Approx(30).margin(2));
+
+    const bool is_paid = GENERATE(false, true);
+    if (is_paid) REQUIRE(shop.stripe.pay(checkout.session, shop.now()));
+    shop.is_down = false;
+    shop.scheduler.run_for(hold);
+    CHECK(shop.current(checkout).status == (is_paid ? "ordered" : "expired"));
+    CHECK(shop.stripe.find(checkout.session)->status == (is_paid ? "complete" : "expired"));
+    CHECK(shop.stuck_seconds("checkouts") == 0);
+}
+
+TEST_CASE("a slow payment holds its copies until it ends", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    REQUIRE(shop.stripe.pay(checkout.session, shop.now(), true));
+    shop.scheduler.run_for(2 * hold);
+    CHECK(shop.finish(shop.cashier.check(checkout, true, shop.deadline()))->is_open());
+    CHECK(shop.stuck_seconds("checkouts") == 0);
+    const bool succeeds = GENERATE(false, true);
+    REQUIRE(shop.stripe.settle(checkout.session, succeeds, shop.now()));
+    shop.scheduler.run_for(hold);
+    CHECK(shop.current(checkout).status == (succeeds ? "ordered" : "expired"));
+}
+
+TEST_CASE("browsers that poll cause one call a second", "[roles][payments][limits]") {
+    PayingShop shop;
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    shop.calls = 0;
+    for (int i = 0; i < 30; ++i) {
+        CHECK(shop.finish(shop.cashier.check(checkout, false, shop.deadline()))->is_open());
+        shop.scheduler.run_for(base::milliseconds(50));
+    }
+    CHECK(shop.calls == 2);
+}
+
+TEST_CASE("without events, a payment after a forced release becomes an order or a refund",
+          "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    shop.force_release(checkout);
+    const bool is_sold_out = GENERATE(false, true);
+    if (is_sold_out) shop.reserve(5);
+    REQUIRE(shop.stripe.pay(checkout.session, shop.now()));
+    shop.scheduler.run_for(hold * 3 / 4);
+    CHECK(shop.current(checkout).status == (is_sold_out ? "expired" : "ordered"));
+    REQUIRE(shop.refunds(checkout).size() == (is_sold_out ? 1 : 0));
+    if (!is_sold_out) return;
+    CHECK(shop.stray().status == "refunded");
+    REQUIRE(shop.stripe.fail_refund(checkout.session, shop.refunds(checkout)[0].id, shop.now()));
+    shop.scheduler.run_for(hold);
+    CHECK(shop.stray().status == "unmatched");
+
+    REQUIRE(shop.stripe.refund(checkout.session, 30, shop.now()));
+    const shop::ChangeStrayPayment again{shop::ChangeStrayPayment::Action::refund, shop.stray().payment_id};
+    REQUIRE(shop.finish(shop.link.propose(again, shop.deadline())));
+    shop.scheduler.run_for(hold);
+    CHECK(shop.refunds(checkout).at(2).amount == 70);
+    CHECK(shop.stray().status == "refunded");
+}
+
+TEST_CASE("a new leader does not repeat a refund whose answer and key are lost", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.paid();
+    shop.change(checkout, shop::ChangeOrder::Action::ship);
+    shop.falls_after_next_key = true;
+    shop.change(checkout, shop::ChangeOrder::Action::take_back, 30);
+    shop.scheduler.run_for(base::seconds(20));
+    CHECK(shop.stuck_seconds("refunds") > 15);
+    shop.restart(Role::order, 0);
+    shop.is_down = false;
+    shop.scheduler.run_for(hold);
+    REQUIRE(shop.refunds(checkout).size() == 1);
+    CHECK(shop.order(checkout).refunds == std::vector<shop::Refund>{{shop.refunds(checkout)[0].ours, 30}});
+    CHECK(shop.stuck_seconds("refunds") == 0);
+}
+
+TEST_CASE("a refund that Stripe refuses is marked as failed, and later ones go on", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation disputed = shop.paid(), other = shop.paid();
+    REQUIRE(shop.stripe.dispute(disputed.session, "needs_response", shop.now()));
+    shop.change(disputed, shop::ChangeOrder::Action::cancel);
+    shop.change(other, shop::ChangeOrder::Action::cancel);
+    shop.scheduler.run_for(hold);
+    CHECK(shop.order(disputed).refunds.at(0).failed);
+    CHECK(shop.order(disputed).refunded == 0);
+    CHECK(shop.order(disputed).dispute == "needs_response");
+    CHECK(shop.refunds(other).at(0).amount == 100);
+}
+
+TEST_CASE("events count in any order and any number", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    const std::string& id = checkout.session;
+    REQUIRE((shop.stripe.pay(id, shop.now()) && shop.stripe.refund(id, 10, shop.now()) &&
+             shop.stripe.refund(id, 20, shop.now()) &&
+             shop.stripe.fail_refund(id, shop.refunds(checkout)[0].id, shop.now()) &&
+             shop.stripe.dispute(id, "needs_response", shop.now()) &&
+             shop.stripe.dispute(id, "under_review", shop.now())));
+    std::vector<std::string> events = shop.stripe.take_events(shop.now());
+    std::ranges::reverse(events);
+    shop.is_down = true;
+    CHECK(shop.deliver(events.front()) == 503);
+    shop.is_down = false;
+    for (int round = 0; round < 2; ++round) {
+        for (const std::string& event : events) {
+            CHECK(shop.deliver(event) == 200);
+            const shop::OrderView order = shop.order(checkout);
+            CHECK(order.refunded == 20);
+            CHECK(order.refunds.size() == 2);
+            CHECK(order.dispute == "under_review");
+        }
+    }
+}
+
+TEST_CASE("a sweep reads three days of sessions, and after a restore as many as it is told",
+          "[roles][payments][limits]") {
+    PayingShop shop;
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    shop.force_release(checkout);
+    REQUIRE(shop.stripe.pay(checkout.session, shop.now()));
+    Reservation foreign = checkout;
+    foreign.checkout->url = "https://other.example";
+    foreign.expires_at = shop::later_by(shop.now(), Sweep::first_seconds + 2);
+    for (std::uint64_t id = 1; id <= 150; ++id) { // more than a page
+        foreign.id = shop::EntryNumber{id};
+        const auto request = stripe::create_session(foreign, "a@example.org", 1).value();
+        const base::WallTime time = shop::later_by(foreign.expires_at, static_cast<std::int64_t>(id));
+        shop.stripe.answer(stripe::to_call(request, shop.config.stripe), time);
+        REQUIRE(shop.stripe.pay(shop.stripe.sessions().back().id, time));
+    }
+    shop.scheduler.run_for(hold);
+    CHECK(shop.current(checkout).status == "expired");
+
+    StripeLink link(shop.link, {});
+    Sweep sweep(shop.link.context(), link, checkout.at);
+    REQUIRE(shop.finish(sweep.run([] { return true; })));
+    CHECK(shop.current(checkout).status == "ordered");
+}
+
+TEST_CASE("payments of another shop on the same account are left alone", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation own = shop.reserve();
+    Reservation foreign = own; // with the same number
+    foreign.checkout->url = "https://other.example";
+    const auto request = stripe::create_session(foreign, "a@example.org", 1).value();
+    shop.stripe.answer(stripe::to_call(request, shop.config.stripe), shop.now());
+    const std::string id = shop.stripe.sessions().at(0).id;
+    REQUIRE((shop.stripe.pay(id, shop.now()) && shop.stripe.refund(id, 10, shop.now())));
+    for (const std::string& event : shop.stripe.take_events(shop.now()))
+        CHECK(shop.deliver(event) == 200);
+    shop.scheduler.run_for(hold * 3 / 4);
+    const ReadOrder wanted{.payment_id = shop.stripe.find(id)->payment_id};
+    CHECK_FALSE(shop.finish(shop.link.read(wanted, shop.deadline()))->payment_known);
+    CHECK(shop.current(own).is_open());
+}
+
+} // namespace
+} // namespace bookstore::roles::payments

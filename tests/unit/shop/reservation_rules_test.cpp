@@ -1,0 +1,225 @@
+// Reservations, checkouts and their payments.
+
+#include "unit/shop/checkout_fixture.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+using namespace test;
+using Copies = std::vector<std::int64_t>;
+
+TEST_CASE_METHOD(CheckoutShop, "a reservation fixes the prices, and becomes one order", "[shop][checkout]") {
+    const Reservation held = reserved(reservation("k", 2));
+    CHECK(held.expires_at == later_by(noon, 900));
+    CHECK(copies() == Copies{3, 2, 0});
+    CHECK(reserved(reservation("\"k\"", 2)) == held);
+    CHECK(state.apply(reservation("k", 1)) == CatalogOutcome(KeyReused{}));
+    CHECK(state.apply(sell("k", {{ItemId{2}, 2}})) == CatalogOutcome(KeyReused{}));
+    CHECK(std::get<Updated>(state.apply(Update{ItemId{2}, {}, 999, {"u", noon, {}, {"a", noon}}}))
+              .book.reserved == 2);
+
+    const Reservation bought = act(ReservationAction::buy, held);
+    CHECK(order(bought.order).total == 400);
+    CHECK(order(bought.order).status == "completed");
+    CHECK(act(ReservationAction::buy, held) == bought);
+    CHECK(act(ReservationAction::release, held) == bought);
+    CHECK(copies() == Copies{3, 0, 2});
+    CHECK(std::get<Updated>(state.apply(Update{ItemId{2}, {}, 999, {"u", noon, {}, {"a", noon}}}))
+              .book.reserved == 2);
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a reservation ends when its time is over", "[shop][checkout]") {
+    const Reservation held = reserved(reservation("k", 5));
+    CHECK(state.expiries(later_by(noon, 899), 10).empty());
+    CHECK(act(ReservationAction::expire, held, 899).is_open());
+    SECTION("by the leader's command") {
+        state.apply(state.expiries(later_by(noon, 900), 10).at(0));
+    }
+    SECTION("by a late purchase") {
+        act(ReservationAction::buy, held, 900);
+    }
+    CHECK(act(ReservationAction::buy, held).status == "expired");
+    CHECK(copies() == Copies{5, 0, 0});
+    CHECK(entries().back().reason == "expired");
+    forget();
+    CHECK(state.find_reservation("k") == nullptr);
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a refused reservation stays refused", "[shop][checkout]") {
+    const Reservation held = reserved(reservation("first", 5));
+    const CatalogOutcome sold_out = OutOfStock{{{ItemId{2}, 0}}};
+    CHECK(state.apply(checkout("second", "later")) == sold_out);
+    act(ReservationAction::release, held);
+    CHECK(state.apply(checkout("second", "later")) == sold_out);
+
+    Reserve dearer = checkout("third", "later");
+    dearer.expected_total = 200; // without the shipping
+    CHECK(std::holds_alternative<TotalChanged>(state.apply(dearer)));
+    dearer.key = "fourth";
+    dearer.expected_total = 250;
+    CHECK(reserved(dearer).status == "ordered");
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a command must name the books whose copies it moves", "[shop][checkout]") {
+    const Reservation held = payable("k");
+    CHECK(state.apply(ChangeReservation{ReservationAction::force_release, held.id}) ==
+          CatalogOutcome(InvalidCommand{}));
+    ConfirmPayment payment = payment_for(held);
+    payment.items.clear();
+    CHECK(state.apply(payment) == CatalogOutcome(Outdated{}));
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a checkout without its customer takes nothing", "[shop][checkout]") {
+    Reserve trial = checkout("k", "later");
+    trial.checkout->customer = 0;
+    CHECK(state.apply(trial) == CatalogOutcome(Outdated{}));
+    CHECK(copies() == Copies{5, 0, 0});
+    const Reservation made = reserved(checkout("k", "later"));
+    trial.checkout->tariff.shipping = 60; // another frontend has another configuration
+    CHECK(reserved(trial) == made);
+}
+
+TEST_CASE_METHOD(CheckoutShop, "strangers have a quota of checkouts that are not paid", "[shop][checkout]") {
+    const std::string method = GENERATE("later", "stripe");
+    const auto by = [&](std::uint32_t client, const std::string& key) {
+        Reserve command = checkout(key, method);
+        command.checkout->quota = {client, 1, 2};
+        return command;
+    };
+    const Reservation first = reserved(by(1, "a"));
+    CHECK(state.apply(by(1, "b")) == refused(Refused::Reason::client_limit));
+    reserved(by(2, "c"));
+    CHECK(state.apply(by(3, "d")) == refused(Refused::Reason::shop_limit));
+    if (method == "later")
+        CHECK(changes(command(OrderAction::pay, first.order)));
+    else
+        act(ReservationAction::release, first);
+    CHECK(reserved(by(1, "b")).key == "b");
+}
+
+TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop][checkout]") {
+    Reserve command = reservation("");
+    command.lines.clear();
+    for (std::uint64_t id = 100; id < 200; ++id) {
+        state.apply(AddBook{{ItemId{id}, std::string(500, 't'), "ds", 1, 1'000'000}});
+        command.lines.push_back({ItemId{id}, 1});
+    }
+    CatalogOutcome outcome = Reserved{};
+    std::size_t count = 0;
+    for (; std::holds_alternative<Reserved>(outcome) && count < 3'000; ++count) {
+        command.key = std::to_string(count);
+        outcome = state.apply(command);
+        state.apply(ConfirmJournal{state.journal().head});
+        state.take_changes();
+    }
+    CHECK(outcome == CatalogOutcome(MemoryFull{}));
+    CHECK(count > CatalogState::holdings_bytes_max / 70'000);
+    CHECK(std::holds_alternative<Sold>(state.apply(sell("plain", {{ItemId{2}, 1}}))));
+}
+
+TEST_CASE_METHOD(CheckoutShop, "only Stripe or the staff releases copies that can be paid",
+                 "[shop][checkout]") {
+    const Reservation held = payable("k");
+    CHECK(state.expiries(later_by(noon, 1'000'000), 10).empty());
+    CHECK(state.payable({}, 10) == std::vector{held});
+    for (const auto action : {ReservationAction::expire, ReservationAction::release, ReservationAction::buy})
+        CHECK(act(action, held, 1'000'000).is_open());
+    Reservation other = held;
+    other.session = "cs_other";
+    CHECK(act(ReservationAction::open_session, other) == held);
+    CHECK(act(ReservationAction::session_closed, other).is_open());
+    CHECK(act(GENERATE(ReservationAction::session_closed, ReservationAction::force_release), held).status ==
+          "expired");
+    CHECK(copies() == Copies{5, 0, 0});
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a released checkout gets no session", "[shop][checkout]") {
+    Reservation held = reserved(checkout("k", "stripe"));
+    state.apply(state.expiries(later_by(noon, 1'800), 10).at(0));
+    held.session = "cs";
+    CHECK(act(ReservationAction::open_session, held).session.empty());
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a payment becomes one order", "[shop][checkout]") {
+    const ConfirmPayment payment = payment_for(payable("k", 2));
+    const Reservation paid = reserved(payment);
+    CHECK(reserved(payment) == paid);
+    const OrderView made = order(paid.order);
+    CHECK(std::tuple(made.status, made.payment, made.total, made.payment_id) ==
+          std::tuple("open", "paid", 450, "pi_k"));
+    CHECK(copies() == Copies{3, 0, 2});
+    forget();
+    CHECK(state.apply(payment) == CatalogOutcome(Outdated{})); // not a refund
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a late payment takes free copies, or is refunded once", "[shop][checkout]") {
+    const Reservation held = payable("k", 3);
+    act(ReservationAction::force_release, held);
+    ConfirmPayment payment = payment_for(held);
+    SECTION("there are copies") {
+        CHECK(reserved(payment).status == "ordered");
+        CHECK(copies() == Copies{2, 0, 3});
+        return;
+    }
+    SECTION("they are sold") {
+        state.apply(sell("other", {{ItemId{2}, 3}}));
+    }
+    SECTION("the customer's data may be gone") {
+        payment.at = later_by(noon, ConfirmPayment::late_seconds_max + 1);
+    }
+    const StrayPayment stray = std::get<PaymentNoted>(state.apply(payment)).payment;
+    CHECK(std::tuple(stray.status, stray.reason) == std::tuple("refunded", "late"));
+    state.apply(Update{ItemId{2}, 10, {}});
+    CHECK(std::get<PaymentNoted>(state.apply(payment)).payment == stray);
+    CHECK(std::ranges::count(entries(), 650, &Entry::refund) == 1);
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a payment of another amount or currency is refunded", "[shop][checkout]") {
+    ConfirmPayment payment = payment_for(payable("k"));
+    GENERATE(false, true) ? void(payment.currency = "USD") : void(--payment.amount);
+    CHECK(std::get<PaymentNoted>(state.apply(payment)).payment.reason == "other_amount");
+    CHECK(entries().back().refund == payment.amount);
+    CHECK(copies() == Copies{5, 0, 0});
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a payment that a restore has lost waits for the staff", "[shop][checkout]") {
+    using Action = ChangeStrayPayment::Action;
+    const auto status_after = [&](const CatalogCommand& command) {
+        return std::get<PaymentNoted>(state.apply(command)).payment.status;
+    };
+    ConfirmPayment payment{EntryNumber{99}, {}, "cs", "pi", 500, "EUR", {}, true, noon};
+    CHECK(status_after(payment) == "unmatched");
+    payment.hold = false;
+    CHECK(status_after(payment) == "unmatched");
+    CHECK(status_after(ChangeStrayPayment{Action::refund, "pi"}) == "refunded");
+    const EntryNumber first = entries().back().number;
+    CHECK(status_after(ChangeStrayPayment{Action::settle, "pi"}) == "refunded");
+    CHECK(status_after(ChangeStrayPayment{Action::refund_failed, "pi", first}) == "unmatched");
+    CHECK(status_after(ChangeStrayPayment{Action::refund, "pi"}) == "refunded");
+    CHECK(status_after(ChangeStrayPayment{Action::refund_failed, "pi", first}) ==
+          "refunded"); // a repeated event
+    CHECK(copies() == Copies{5, 0, 0});
+
+    for (int i = 0; i < 1'000; ++i)
+        state.apply(ConfirmPayment{{}, {}, "cs", std::to_string(i), 1, "EUR", state.journal().head.number});
+    CHECK(state.stray_payments({}, SIZE_MAX).size() == 1'000);
+    CHECK(state.apply(payment) == CatalogOutcome(Outdated{})); // the order group has to be asked
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a count includes the copies that still stand on the shelf",
+                 "[shop][checkout]") {
+    reserved(reservation("r"));
+    const OrderNumber open_order = reserved(checkout("c", "later", 2)).order;
+    const auto count = [&](std::int64_t counted) {
+        return state.apply(ChangeStock{"", {{ItemId{2}, "", "", {}, counted}}});
+    };
+    CHECK(std::holds_alternative<StockShort>(count(2)));
+    count(4);
+    CHECK(copies() == Copies{1, 1, 2});
+    CHECK(changes(command(OrderAction::ship, open_order)));
+    count(4);
+    CHECK(copies() == Copies{3, 1, 2});
+}
+
+} // namespace
+} // namespace bookstore::shop
