@@ -52,12 +52,27 @@ base::Duration cpu_time() {
     return sum(usage.ru_utime) + sum(usage.ru_stime);
 }
 
+/// Repeats `listen` while its port is taken: a port that is free on one address may be in use on another.
+template <class Listen>
+auto with_free_port(Listen listen) {
+    for (int attempts_left = 20;; --attempts_left) {
+        try {
+            return listen();
+        } catch (const std::system_error& error) {
+            if (error.code() != std::errc::address_in_use || attempts_left == 0) throw;
+        }
+    }
+}
+
 } // namespace
 
 TEST_CASE("a server listens on IPv6, and there only", "[http][listener]") {
     ServerFixture shop;
-    const auto six = shop.server.listen({"::1", 0});
-    const auto four = shop.server.listen({"127.0.0.1", six.port}); // the same port is free there
+    net::Endpoint six;
+    const auto four = with_free_port([&] {
+        six = shop.server.listen({"::1", 0});
+        return shop.server.listen({"127.0.0.1", six.port});
+    });
     CHECK(six.port != 0);
     CHECK(four.port == six.port);
     const auto scenario = [&]() -> awaitable<void> {
@@ -73,7 +88,7 @@ TEST_CASE("a server listens on IPv6, and there only", "[http][listener]") {
 TEST_CASE("a server with a host name listens on every local address, without resolving it",
           "[http][listener]") {
     ServerFixture shop;
-    const auto named = shop.server.listen({"no-such-host.invalid", 0});
+    const auto named = with_free_port([&] { return shop.server.listen({"no-such-host.invalid", 0}); });
     CHECK(named.host == "no-such-host.invalid");
     const auto scenario = [&]() -> awaitable<void> {
         for (const std::string host : {"127.0.0.1", "127.0.1.1", "::1"}) {
@@ -87,7 +102,7 @@ TEST_CASE("a server with a host name listens on every local address, without res
 
 TEST_CASE("a server lists the addresses of its sockets", "[http][listener]") {
     ServerFixture shop;
-    const auto named = shop.server.listen({"localhost", 0});
+    const auto named = with_free_port([&] { return shop.server.listen({"localhost", 0}); });
     const auto addresses = shop.server.addresses();
     CHECK(std::ranges::count(addresses, net::Endpoint{"127.0.0.1", named.port}) == 1);
     CHECK(std::ranges::count(addresses, net::Endpoint{"::1", named.port}) == 1);
