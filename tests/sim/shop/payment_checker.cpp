@@ -157,9 +157,18 @@ private:
                 "names no session with the checkout's total");
     }
 
+    /// A refund from the dashboard or from a lost entry may leave too little money.
+    bool may_refuse_refunds(const Session& session) const {
+        return !session.dispute.empty() || std::ranges::any_of(session.refunds, [&](const auto& refund) {
+            return refund.status == "failed" || !ledger_.asked_refunds.contains(refund.ours);
+        });
+    }
+
     void check_payment(const Entry& entry) const {
         const auto session = std::ranges::find(sessions_, entry.payment_id, &Session::payment_id);
         require(session != sessions_.end() && session->paid, entry, "names money that nobody has paid");
+        if (entry.type == shop::entry_type::refund_failed)
+            require(may_refuse_refunds(*session), entry, "gives up a refund that Stripe would make");
         if (entry.type != shop::entry_type::order_placed) return;
         require(session->checkout == to_string(number(entry.reservation)), entry,
                 "takes the payment of another checkout");

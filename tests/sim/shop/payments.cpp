@@ -42,9 +42,10 @@ void Simulation::start_checkout_clients() {
 boost::asio::awaitable<void> Simulation::post_event(http::Request event, std::function<void(int)> done) {
     const auto& frontends = client_context_->frontends;
     const std::string body = options_.trace ? event.body : "";
+    const base::Duration request_time = scenario_.config.http.request_time;
     const auto response = co_await fetch(
         network_, client_context_->self, frontends.at(random_.below(frontends.size())), std::move(event),
-        scenario_.config.http.request_time, clients_loop_->now() + scenario_.client_timeout);
+        request_time, clients_loop_->now() + 2 * request_time); // Stripe waits longer than the shop works
     const int status = response ? response->status : 0;
     trace("Stripe: event " + body + ": " + std::to_string(status));
     const bool may_be_too_old = seen_.clocks_jump || seen_.day_passed; // its signature
