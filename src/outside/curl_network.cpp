@@ -120,9 +120,12 @@ private:
     Reply finish_mail(CURLcode code, int status, const std::string& error) {
         if (code == CURLE_OK) return {.status = 250};
         if (status < 400) return {.problem = error};
+        const bool has_message = uploaded_ == upload_.size();
         return {.status = status,
                 .body = error.starts_with("RCPT failed") ? boost::trim_copy(smtp_refusal_) : "",
-                .problem = "the mail server answers " + std::to_string(status) + " (" + error + ")"};
+                .problem = "the mail server answers " + std::to_string(status) +
+                           (has_message ? " to the message" : " (" + error + ")"),
+                .has_message = has_message};
     }
 
     void set(CURLoption option, auto value) {

@@ -71,6 +71,8 @@ Mail make_mail(const cluster::Config& config, const shop::Entry& entry, const Le
 
 MailResult result_of_mail(const Reply& reply) {
     if (reply.status == 250) return MailResult::sent;
+    // A content filter may refuse a customer's text.
+    if (reply.has_message && reply.status >= 500) return MailResult::deferred;
     if (reply.body.size() < 3) return MailResult::failed;
     // Servers also refuse the sender, or relaying, only when they see the recipient. RFC 3463 tells these
     // apart: "550 5.1.1 ...".

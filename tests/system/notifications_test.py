@@ -145,6 +145,10 @@ class Mail(unittest.TestCase):
         self.assertEqual([STAFF, STAFF, 'waiting@mail.example'], [m.envelope['to'][0] for m in self.server.mails()])
         wait_until(lambda: not stuck(self.shop), what='a status without stuck work')
 
+        filtered = self.check_out('filtered@mail.example')
+        self.wait_stuck('554 to the message')
+        decided(self.shop, 'DELETE', f'/v1/orders/{filtered["order"]}/customer')
+
         self.check_out('slow@mail.example')
         self.wait_mails('slow@mail.example')
         self.assertEqual(0, self.shop['order', 0].stop())

@@ -34,6 +34,7 @@ struct Reply {
     std::string body = {};
     std::string problem = {};        ///< for the log, when there was no answer or a mail was refused
     base::Duration retry_after = {}; ///< of HTTP
+    bool has_message = false;        ///< the mail server has answered after it received the message
 };
 
 /// Thread: the loop. Calls end by their deadline. Redirects are not followed.

@@ -19,8 +19,8 @@ class Mailer {
 public:
     /// Otherwise a shop that switches mail off and on again would send all mails of the time between.
     static constexpr std::int64_t age_seconds_max = std::int64_t{7} * 86'400;
-    /// Otherwise one misspelt domain would stop all mail.
-    static constexpr base::Duration deferral_max = std::chrono::minutes(15);
+    /// Otherwise one misspelt domain would stop all mail. It counts from the entry, so delays do not add up.
+    static constexpr std::int64_t deferral_seconds_max = 900;
 
     explicit Mailer(const ServiceContext& context) : node_(context.node), link_(context.link) {}
 
@@ -69,13 +69,10 @@ private:
         const outside::Reply reply =
             co_await node_.outside->send(node_.config.mail, std::move(mail), deadline);
         MailResult result = outside::result_of_mail(reply);
-        const base::TimePoint now = node_.scheduler.now();
-        if (result == MailResult::deferred) {
-            if (std::exchange(deferred_, entry.number) != entry.number) deferred_since_ = now;
-            if (now - deferred_since_ >= deferral_max) result = MailResult::refused;
-        }
+        if (result == MailResult::deferred &&
+            shop::later_by(entry.at, deferral_seconds_max) <= node_.scheduler.wall_now())
+            result = MailResult::refused;
         if (result != MailResult::sent && result != MailResult::refused) co_return reply.problem;
-        deferred_ = {};
         result == MailResult::sent ? count("sent") : skip(entry, "refused");
         co_return std::nullopt;
     }
@@ -97,8 +94,6 @@ private:
     NodeContext node_;
     ShopLink& link_;
     shop::EntryNumber told_staff_{}; ///< the note is not repeated while the customer's mail fails
-    shop::EntryNumber deferred_{};
-    base::TimePoint deferred_since_{};
     base::LogLimit log_limit_{};
 };
 

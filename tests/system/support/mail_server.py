@@ -62,6 +62,8 @@ class Handler:
         return '250 OK'
 
     async def handle_DATA(self, server, session, envelope):
+        if envelope.rcpt_tos[0].startswith('filtered@'):
+            return '554 5.7.1 message refused'
         with self.inbox.open('a') as inbox:
             print(json.dumps({'from': envelope.mail_from, 'to': envelope.rcpt_tos,
                               'tls': server.transport.get_extra_info('ssl_object') is not None,

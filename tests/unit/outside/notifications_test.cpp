@@ -203,6 +203,8 @@ TEST_CASE("a mail is given up only when its recipient is the cause", "[outside][
           "530 Authentication required", "451 4.3.0 try later", "450 busy"})
         CHECK(at_recipient(line) == MailResult::failed);
     CHECK(at_recipient("450 4.1.2 Domain not found") == MailResult::deferred);
+    CHECK(result_of_mail({.status = 554, .has_message = true}) == MailResult::deferred);
+    CHECK(result_of_mail({.status = 451, .has_message = true}) == MailResult::failed);
 }
 
 TEST_CASE_METHOD(MailedOrder, "a webhook has the entry, without its key", "[outside][webhook]") {

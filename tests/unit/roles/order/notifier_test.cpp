@@ -214,20 +214,23 @@ TEST_CASE("a shop without the settings has no follower", "[roles][notifier]") {
     CHECK(shop.stored_cursor() == UINT64_MAX);
 }
 
-TEST_CASE("a misspelt domain stops the mail only for a while", "[roles][notifier][limits]") {
+TEST_CASE("misspelt domains stop the mail only for a while", "[roles][notifier][limits]") {
     NotifyingShop shop(with_mail());
     shop.refusals["a@typo.example"] = {.status = 450, .body = "450 4.1.2 Domain not found"};
+    shop.check_out("a@typo.example");
     shop.check_out("a@typo.example");
     shop.check_out("b@mail.example");
     shop.scheduler.pause_for(std::chrono::minutes(14));
     shop.settle();
     CHECK(shop.mails.back() == "a@typo.example");
     CHECK(std::ranges::count(shop.mails, "staff@books.example") == 1);
-    shop.scheduler.pause_for(std::chrono::minutes(1));
-    shop.settle();
+    for (int minute = 0; minute < 2; ++minute) {
+        shop.scheduler.pause_for(std::chrono::minutes(1));
+        shop.settle();
+    }
     CHECK(shop.mails.back() == "b@mail.example");
-    CHECK(shop.mails_that_were("refused") == 1);
-    CHECK(shop.mails_that_were("sent") == 3);
+    CHECK(shop.mails_that_were("refused") == 2);
+    CHECK(shop.mails_that_were("sent") == 4);
 }
 
 TEST_CASE("mails wait for their server for a week", "[roles][notifier][limits]") {
