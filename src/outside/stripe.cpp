@@ -101,8 +101,8 @@ std::int64_t amount_of(const json::value& object, std::string_view name) {
     return amount != nullptr && *amount > 0 ? from_stripe_amount(*amount, currency_of(object)) : 0;
 }
 
-base::WallTime creation_of(const json::value& object) {
-    const std::int64_t* seconds = member(object, "created").if_int64();
+base::WallTime time_of(const json::value& object, std::string_view name) {
+    const std::int64_t* seconds = member(object, name).if_int64();
     return shop::later_by(base::WallTime{}, seconds != nullptr ? *seconds : 0);
 }
 
@@ -124,7 +124,7 @@ Session::State state_of(const json::value& session) {
 
 bool read_object(const json::value& from, Session& into) {
     into.id = text_of(from, "id");
-    into.created = creation_of(from);
+    into.created = time_of(from, "created");
     into.url = text_of(from, "url");
     into.state = state_of(from);
     into.shop = text_of(member(from, "metadata"), "shop");
@@ -132,12 +132,13 @@ bool read_object(const json::value& from, Session& into) {
     into.payment_id = payment_of(from);
     into.currency = currency_of(from);
     into.amount = amount_of(from, "amount_total");
+    into.deadline = shop::later_by(time_of(from, "expires_at"), -session_margin_seconds);
     return !into.id.empty() && text_of(from, "object") == "checkout.session";
 }
 
 bool read_object(const json::value& from, Refund& into) {
     into.id = text_of(from, "id");
-    into.created = creation_of(from);
+    into.created = time_of(from, "created");
     into.payment_id = payment_of(from);
     into.entry = entry_in_metadata(from, "refund");
     into.currency = currency_of(from);
@@ -148,7 +149,7 @@ bool read_object(const json::value& from, Refund& into) {
 }
 
 bool read_object(const json::value& from, Dispute& into) {
-    into = {text_of(from, "id"), payment_of(from), text_of(from, "status"), creation_of(from)};
+    into = {text_of(from, "id"), payment_of(from), text_of(from, "status"), time_of(from, "created")};
     return !into.id.empty() && text_of(from, "object") == "dispute";
 }
 

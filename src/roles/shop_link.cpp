@@ -1,6 +1,7 @@
 #include "roles/shop_link.hpp"
 
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/record/json_reader.hpp>
 
 #include "roles/group_member.hpp"
 
@@ -9,6 +10,13 @@ namespace {
 
 /// A command is outdated only if the catalog forgets entries between the read and the proposal.
 constexpr int reads_before_proposal_max = 5;
+
+struct EntryDeadline {
+    base::WallTime expires_at{};
+    static constexpr auto fields() {
+        return record::list(record::field("expires_at", &EntryDeadline::expires_at, {.optional = true}));
+    }
+};
 
 } // namespace
 
@@ -80,7 +88,19 @@ ShopLink::Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command,
     co_return base::Errc::not_ready;
 }
 
-ShopLink::Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::TimePoint deadline) {
+ShopLink::Call<base::WallTime> ShopLink::expiry_of(shop::EntryNumber id, base::TimePoint deadline) {
+    const ReadJournal wanted{shop::EntryNumber{number(id) - 1}, 1};
+    const auto found =
+        decode_answer<ReadJournalAnswer>(co_await ask_orders(method::read_journal, encode(wanted), deadline));
+    if (!found) co_return found.error();
+    if (found->entries.empty() || found->entries.front().number != id) co_return base::WallTime{};
+    const auto entry = record::parse_json<EntryDeadline>(found->entries.front().json, record::Source::own);
+    co_return entry.value&& entry.value->expires_at >= expires_at&& entry.value->expires_at <
+        shop::later_by(expires_at, 1);
+}
+
+ShopLink::Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallTime expires_at,
+                                       base::TimePoint deadline) {
     const FindReservations reservation{payment.reservation};
     const ReadOrder history{{}, payment.payment_id};
     const base::result<void> confirmed;
@@ -98,6 +118,11 @@ ShopLink::Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::TimeP
             if (!known) co_return known.error();
             if (known->payment_known && !MUTANT("forgets-payments")) co_return confirmed;
             payment.seen = known->seen;
+        }
+        if (!own && !payment.hold) {
+            const auto made_here = co_await has_checkout(payment.reservation, expires_at, deadline);
+            if (!made_here) co_return made_here.error();
+            payment.hold = !*made_here;
         }
         payment.at = context_.scheduler.wall_now();
         shop::CatalogCommand proposed = payment;

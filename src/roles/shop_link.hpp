@@ -40,10 +40,14 @@ public:
     Call<shop::CatalogOutcome> change(shop::ChangeOrder command, base::TimePoint deadline);
 
     /// Sets `items`, `seen` and `at`, and proposes the command unless the payment is known. Afterwards the
-    /// payment is an order or a stray payment.
-    Call<void> confirm(shop::ConfirmPayment payment, base::TimePoint deadline);
+    /// payment is an order or a stray payment. Also sets `hold` unless the journal has the checkout, which
+    /// expires in the second `expires_at`: an earlier shop with this URL may have delivered the books.
+    Call<void> confirm(shop::ConfirmPayment payment, base::WallTime expires_at, base::TimePoint deadline);
 
 private:
+    /// The `expires_at` of an entry; 0 when it has none, or does not exist.
+    Call<base::WallTime> expiry_of(shop::EntryNumber id, base::TimePoint deadline);
+
     NodeContext context_;
     cluster::LeaderClient& catalog_;
     AskOrders ask_orders_;

@@ -51,7 +51,7 @@ void release(Catalog& catalog, const Reservation& reservation, std::string_view 
     publish(catalog, entry);
 }
 
-/// A reservation that is not open takes free copies, which there are.
+/// For a released reservation, the caller has checked that enough copies are free.
 void place_order(Catalog& catalog, const Reservation& reservation, const std::string& payment_id,
                  const Author& author) {
     Entry entry = entry_by(author, entry_type::order_placed);
@@ -272,6 +272,7 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
         books_total = *command.expected_total - tariff.shipping;
     auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at}, books_total);
     if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) return std::move(*refusal);
+    catalog.holdings.make_room();
     if (catalog.holdings.is_full() || catalog.journal.is_full() ||
         catalog.sales.bytes() >= catalog.memory_max())
         return MemoryFull{};
@@ -333,22 +334,27 @@ CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command) {
 CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment) {
     if (!decides_checkouts(catalog)) return NotReady{};
     if (record::check(payment)) return InvalidCommand{};
-    if (const StrayPayment* known = catalog.holdings.payment(payment.payment_id)) return PaymentNoted{*known};
     std::optional<Reservation> own;
     if (const Reservation* found = catalog.holdings.reservation(payment.reservation))
         if (found->checkout && found->session == payment.session) own = *found;
     if (own && own->status == reservation_status::ordered) return Reserved{*own};
     if (own && !names_books(payment.items, *own)) return Outdated{};
+    const Author nobody{"", payment.at};
+    if (const StrayPayment* known = catalog.holdings.payment(payment.payment_id)) {
+        // After a restore, a checkout can get its paid session again. The staff has that payment already.
+        if (own && own->is_open()) release(catalog, *own, "released", nobody);
+        return PaymentNoted{*known};
+    }
     if (!(own && own->is_open()) && payment.seen < catalog.shop.dropped) return Outdated{};
     if (own && !own->is_open() && MUTANT("ignores-late-payment")) return Reserved{*own};
 
-    const Author nobody{"", payment.at};
     const bool fits =
         own && own->checkout && payment.amount == own->total && payment.currency == own->checkout->currency;
     if (own && fits && (own->is_open() || can_order_late(catalog, *own, payment.at))) {
         place_order(catalog, *own, payment.payment_id, nobody);
         return Reserved{*catalog.holdings.reservation(own->id)};
     }
+    if (!own) catalog.holdings.make_room();
     if (!own && (catalog.holdings.is_full() || catalog.journal.is_full())) return MemoryFull{};
     if (own && own->is_open()) release(catalog, *own, "other_amount", nobody);
     const std::string reason = !own ? "unknown_checkout" : fits ? "late" : "other_amount";
@@ -365,8 +371,9 @@ CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command) {
     const StrayPayment* found = catalog.holdings.payment(command.payment_id);
     if (found == nullptr) return Refused{Reason::unknown};
     const StrayPayment payment = *found;
+    const bool is_last_refund = command.refund == payment.refund || command.refund == EntryNumber{};
     const bool allowed = command.action == refund_failed
-                             ? payment.status == stray_status::refunded && payment.refund == command.refund
+                             ? payment.status == stray_status::refunded && is_last_refund
                              : payment.status == stray_status::unmatched;
     if (!allowed) return PaymentNoted{payment};
     if (catalog.journal.is_full()) return MemoryFull{};

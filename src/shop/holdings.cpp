@@ -98,10 +98,13 @@ void Holdings::put(HeldOrder row) {
 void Holdings::put(StrayPayment row) {
     if (record::check(row)) return;
     erase_payment(row.id);
+    const base::WallTime old = later_by(row.at, -closed_payment_seconds_min);
     index(payments_.put(std::move(row)), 1);
-    if (closed_payments_.size() <= closed_payments_max) return;
-    note_dropped(closed_payments_.begin()->first);
-    erase_payment(closed_payments_.begin()->second);
+    while (closed_payments_.size() > closed_payments_max &&
+           payments_.find(closed_payments_.begin()->second)->at <= old) {
+        note_dropped(closed_payments_.begin()->first);
+        erase_payment(closed_payments_.begin()->second);
+    }
 }
 
 void Holdings::erase_reservation(EntryNumber id) {
@@ -127,12 +130,21 @@ void Holdings::forget(EntryNumber last) {
     }
 }
 
+void Holdings::make_room() {
+    while (is_full() && !released_.empty()) {
+        note_dropped(released_.begin()->first);
+        erase_reservation(released_.begin()->second);
+    }
+}
+
 // ---- Indexes ----
 
 void Holdings::index(const Reservation& row, std::int64_t sign) {
     bytes_ += sign * bytes_with(row.lines, 2 * row.key.size() + row.payment_url.size());
     sign > 0 ? void(by_key_.emplace(unquoted_key(row.key), row.id))
              : void(by_key_.erase(unquoted_key(row.key)));
+    if (row.status == reservation_status::expired)
+        enter_or_leave(released_, std::pair(row.closed, row.id), sign);
     if (!row.is_open()) return enter_or_leave(closed_reservations_, std::pair(row.closed, row.id), sign);
     if (row.checkout) open_checkouts_.add(row.client, sign);
     if (!row.session.empty()) enter_or_leave(payable_, row.id, sign);

@@ -32,6 +32,8 @@ class Holdings {
 public:
     static constexpr std::size_t closed_orders_max = 10'000;
     static constexpr std::size_t closed_payments_max = 1'000;
+    /// Younger ones stay beyond that number, because their refunds may still fail.
+    static constexpr std::int64_t closed_payment_seconds_min = 60 * std::int64_t{86'400};
 
     /// The number of open checkouts, or of open and unpaid orders.
     struct Count {
@@ -62,6 +64,8 @@ public:
 
     /// Drops the reservations and orders that were closed up to this entry.
     void forget(EntryNumber last);
+    /// Drops the oldest released reservations while the memory is full, because no quota counts them.
+    void make_room();
     /// The catalog does not hold the subject of this entry.
     void note_dropped(EntryNumber entry) { shop_.dropped = std::max(shop_.dropped, entry); }
 
@@ -94,7 +98,7 @@ private:
     std::set<EntryNumber> payable_;
     std::set<std::pair<base::WallTime, OrderNumber>> unpaid_;
     // By their last entry.
-    std::set<std::pair<EntryNumber, EntryNumber>> closed_reservations_, closed_payments_;
+    std::set<std::pair<EntryNumber, EntryNumber>> closed_reservations_, released_, closed_payments_;
     std::set<std::pair<EntryNumber, OrderNumber>> closed_orders_;
     Count open_checkouts_, unpaid_orders_;
     std::map<ItemId, std::int64_t> ordered_copies_;

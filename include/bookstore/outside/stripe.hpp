@@ -43,6 +43,7 @@ struct Session {
     shop::EntryNumber checkout{}; ///< 0 for other users of the account
     std::string payment_id, currency;
     std::int64_t amount = 0;
+    base::WallTime deadline{}; ///< of its checkout, in whole seconds
 };
 
 struct Refund {

@@ -126,7 +126,7 @@ struct ChangeStrayPayment {
     enum class Action : std::uint8_t {
         refund,        ///< an unmatched one
         settle,        ///< an unmatched one
-        refund_failed, ///< the refund of the entry `refund`; the payment is unmatched again
+        refund_failed, ///< the refund of the entry `refund`, or with 0 any; the payment is unmatched again
     };
 
     Action action = Action::refund;

@@ -14,7 +14,7 @@ using base::Errc;
 
 struct Cashier::Impl {
     /// All frontends together. Stripe allows about 25 for each endpoint, and the order leader needs a part
-    /// of all but the first.
+    /// of that, except for new sessions.
     static constexpr int new_sessions_per_second = 20, others_per_second = 10;
     static constexpr int idempotency_keys_max = 3; ///< for the session of one checkout
     /// A frontend asks Stripe about a checkout once in this time, however often browsers ask.

@@ -27,7 +27,8 @@ public:
           shop_(context.link),
           stripe_(context.link, {call_spacing, call_spacing}),
           refunds_(context, follower_options()),
-          stuck_seconds_(stuck_gauge(node_.metrics, "checkouts")) {}
+          stuck_seconds_(stuck_gauge(node_.metrics, "checkouts")),
+          sweep_stuck_seconds_(stuck_gauge(node_.metrics, "sweep")) {}
 
     void start() override {
         timer_ = node_.scheduler.after(interval(base::seconds(1)) / 2, [this] { tick(); });
@@ -46,6 +47,9 @@ public:
         if (count > 0 && active())
             all.push_back("checkouts are stuck: " + std::to_string(count) +
                           " hold copies after their time, until Stripe closes them: " + reason_);
+        if (sweep_failures_ >= stuck_failures && active())
+            all.push_back("sweep is stuck: payments and refunds whose events were lost may be missing: " +
+                          sweep_reason_);
         return all;
     }
 
@@ -83,12 +87,15 @@ private:
             term_ = replica_.term();
             watched_.clear();
             sweep_.reset();
+            sweep_failures_ = 0;
             next_sweep_ = next_round_ = now();
         }
         base::TimePoint failing_since = now();
         for (const auto& [id, one] : watched_)
             if (one.failures > 0) failing_since = std::min(failing_since, one.failing_since);
         stuck_seconds_.Set(std::chrono::duration<double>(now() - failing_since).count());
+        if (sweep_failures_ == 0) sweep_failing_since_ = now();
+        sweep_stuck_seconds_.Set(std::chrono::duration<double>(now() - sweep_failing_since_).count());
         if (!active()) return;
         if (!watching_ && now() >= next_round_) run(watching_, &PaymentService::watch_checkouts);
         if (!sweeping_ && now() >= next_sweep_) run(sweeping_, &PaymentService::sweep);
@@ -189,7 +196,10 @@ private:
         if (!sweep_) sweep_ = std::make_unique<payments::Sweep>(node_, stripe_);
         const std::function<bool()> goes_on = [this] { return active(); };
         const auto swept = co_await sweep_->run(goes_on);
-        if (swept) next_sweep_ = now() + interval(base::seconds(300));
+        sweep_failures_ = swept ? 0 : sweep_failures_ + 1;
+        if (!swept) sweep_reason_ = stripe_.describe(swept.error());
+        const int pause_seconds = swept ? 300 : sweep_failures_ < stuck_failures ? 5 : 60;
+        next_sweep_ = now() + interval(base::seconds(pause_seconds));
     }
 
     // The journal
@@ -252,7 +262,7 @@ private:
     ShopLink& shop_;
     StripeLink stripe_;
     JournalFollower refunds_;
-    prometheus::Gauge& stuck_seconds_;
+    prometheus::Gauge &stuck_seconds_, &sweep_stuck_seconds_;
     std::unique_ptr<base::Timer> timer_;
     bool stopped_ = false, watching_ = false, sweeping_ = false;
     std::uint64_t term_ = 0;
@@ -261,6 +271,9 @@ private:
     std::map<shop::EntryNumber, Watched> watched_;
     std::string reason_; ///< of the last failure for a checkout whose time is over
     std::unique_ptr<payments::Sweep> sweep_, restore_sweep_;
+    unsigned sweep_failures_ = 0; ///< in a row
+    base::TimePoint sweep_failing_since_{};
+    std::string sweep_reason_;
     shop::EntryNumber swept_restore_{}; ///< the entry that restore_sweep_ is for
     /// A follower without a cursor begins here at the latest, so that it meets the last restore. Nothing:
     /// the follower has not started.

@@ -71,7 +71,7 @@ StripeLink::Call<void> StripeLink::record(stripe::Session session, base::TimePoi
                                      .currency = session.currency};
         // Stripe repeats events for days, so a payment that a restore has lost may come by any path.
         payment.hold = session.checkout < journal->restored || session.checkout > journal->head.number;
-        co_return co_await shop_.confirm(std::move(payment), deadline);
+        co_return co_await shop_.confirm(std::move(payment), session.deadline, deadline);
     }
     if (session.state != State::closed) co_return base::result<void>();
     const FindReservations wanted{session.checkout};
@@ -88,18 +88,39 @@ StripeLink::Call<void> StripeLink::record(stripe::Session session, base::TimePoi
 
 // Refunds and disputes
 
+StripeLink::Call<std::optional<stripe::Session>> StripeLink::find_session(std::string payment_id,
+                                                                          base::TimePoint deadline) {
+    const stripe::Filter filter{std::move(payment_id)};
+    const auto sessions = co_await client_.page<stripe::Session>(filter, deadline);
+    if (!sessions && sessions.error() != Errc::invalid_argument) co_return sessions.error();
+    std::optional<stripe::Session> found;
+    if (sessions && !sessions->objects.empty() && is_ours(sessions->objects.front()))
+        found = sessions->objects.front();
+    co_return found;
+}
+
 /// The event of a refund may come before that of its payment, so an unknown payment is confirmed first.
 StripeLink::Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_id, base::TimePoint deadline) {
     const ReadOrder wanted{.payment_id = payment_id};
     auto known = co_await shop_.read(wanted, deadline);
     if (!known || known->payment_known) co_return known;
-    const stripe::Filter filter{payment_id};
-    const auto sessions = co_await client_.page<stripe::Session>(filter, deadline);
-    if (!sessions && sessions.error() != Errc::invalid_argument) co_return sessions.error();
-    if (!sessions || sessions->objects.empty() || !is_ours(sessions->objects.front())) co_return known;
-    const auto recorded = co_await record(sessions->objects.front(), deadline);
+    const auto session = co_await find_session(payment_id, deadline);
+    if (!session) co_return session.error();
+    if (!session->has_value()) co_return known;
+    const auto recorded = co_await record(session->value_or(stripe::Session()), deadline);
     if (!recorded) co_return recorded.error();
     co_return co_await shop_.read(wanted, deadline);
+}
+
+StripeLink::Call<std::int64_t> StripeLink::money_left(std::string payment_id,
+                                                      std::vector<stripe::Refund> refunds,
+                                                      base::TimePoint deadline) {
+    const auto session = co_await find_session(std::move(payment_id), deadline);
+    if (!session) co_return session.error();
+    std::int64_t left = session->value_or(stripe::Session()).amount;
+    for (const stripe::Refund& refund : refunds)
+        left -= refund.failed ? 0 : refund.amount;
+    co_return left;
 }
 
 StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
@@ -109,11 +130,16 @@ StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoin
     const stripe::Filter filter{payment_id};
     auto refunds = co_await client_.all<stripe::Refund>(filter, deadline);
     if (!refunds) co_return refunds.error();
-    // This read has every entry that asked for one of the refunds. The first one may be older than they are.
+    // Read the order again: the first read may lack the entries of refunds that Stripe has just listed.
     const ReadOrder wanted{.payment_id = payment_id};
     const auto current = co_await shop_.read(wanted, deadline);
     if (!current) co_return current.error();
     const std::optional<shop::OrderView>& order = current->order;
+    if (!order && std::ranges::any_of(*refunds, &stripe::Refund::failed)) {
+        const auto left = co_await money_left(payment_id, *refunds, deadline);
+        if (!left) co_return left.error();
+        if (*left <= 0) co_return base::result<void>();
+    }
     std::ranges::reverse(*refunds);
     for (const stripe::Refund& refund : *refunds) {
         const auto noted = co_await note_refund(order, refund, deadline);
@@ -133,7 +159,7 @@ StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoin
 StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
                                                base::TimePoint deadline) {
     if (!order) {
-        if (!refund.failed || refund.entry == shop::EntryNumber{}) co_return base::result<void>();
+        if (!refund.failed) co_return base::result<void>();
         shop::CatalogCommand command = shop::ChangeStrayPayment{
             shop::ChangeStrayPayment::Action::refund_failed, refund.payment_id, refund.entry, author()};
         const auto outcome = co_await shop_.propose(std::move(command), deadline);
@@ -170,6 +196,15 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
     refund.currency = is_stray ? entry.currency : shop_.context().config.currency;
     refund.amount = entry.refund;
 
+    const std::string id = std::to_string(number(entry.number));
+    const ReadOrder wanted{.payment_id = entry.payment_id};
+    const auto known = co_await shop_.read(wanted, deadline);
+    if (!known) co_return known.error();
+    const std::optional<shop::OrderView>& order = known->order;
+    // The staff returns the money of a failed refund, so a new leader must not try it again.
+    const auto has_failed = [&](const shop::Refund& one) { return one.id == id && one.failed; };
+    if (order && std::ranges::any_of(order->refunds, has_failed)) co_return base::result<void>();
+
     // Stripe forgets idempotency keys after a day, but not the metadata.
     const stripe::Filter filter{entry.payment_id};
     auto earlier = co_await client_.all<stripe::Refund>(filter, deadline);
@@ -184,7 +219,6 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
             if (is_stray && !other.failed) refund.amount -= other.amount;
         if (refund.amount <= 0) co_return base::result<void>();
         std::optional<stripe::Request> request = stripe::create_refund(refund);
-        if (request && MUTANT("refunds-again")) request->idempotency_key = shop_.context().random.uuid();
         base::result<std::string> answer = Errc::invalid_argument;
         if (request) answer = co_await client_.send(*request, deadline);
         if (!answer && answer.error() != Errc::invalid_argument) co_return answer.error();
@@ -196,11 +230,8 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
 
     base::log::warning("Stripe has refused a refund; the staff has to return the money",
                        {{"entry", number(entry.number)}, {"reason", client_.problem()}});
-    const ReadOrder wanted{.payment_id = entry.payment_id};
-    const auto known = co_await shop_.read(wanted, deadline);
-    if (!known) co_return known.error();
-    refund.id = std::to_string(number(entry.number));
-    co_return co_await note_refund(known->order, refund, deadline);
+    refund.id = id;
+    co_return co_await note_refund(order, refund, deadline);
 }
 
 } // namespace bookstore::roles::payments

@@ -43,6 +43,11 @@ public:
 
 private:
     Call<ReadOrderAnswer> find_payment(std::string payment_id, base::TimePoint deadline);
+    /// Nothing: the payment is not of a session of this shop.
+    Call<std::optional<stripe::Session>> find_session(std::string payment_id, base::TimePoint deadline);
+    /// The amount of the payment, less those of `refunds` that have not failed.
+    Call<std::int64_t> money_left(std::string payment_id, std::vector<stripe::Refund> refunds,
+                                  base::TimePoint deadline);
     /// `order`: nothing for a stray payment.
     Call<void> note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
                            base::TimePoint deadline);

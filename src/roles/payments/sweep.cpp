@@ -41,7 +41,7 @@ ShopLink::Call<void> Sweep::commit(Object of_payment) {
 /// The next run begins `seconds_back` before the newest object.
 template <typename Object>
 ShopLink::Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::function<bool()> active) {
-    while (!list.finished) {
+    for (;;) {
         if (!active()) co_return base::Errc::not_leader;
         const auto page = co_await link_.client().page<Object>(list.filter, deadline());
         if (!page) co_return page.error();
@@ -59,22 +59,22 @@ ShopLink::Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::fun
             list.done.insert(hash);
         }
         list.filter.after = page->more ? page->objects.back().id : "";
-        list.finished = !page->more;
         if (page->more) continue;
         list.done_before = std::exchange(list.done, {});
         if (list.newest) list.filter.since = shop::later_by(*list.newest, -seconds_back);
+        co_return base::result<void>();
     }
-    co_return base::result<void>();
 }
 
 ShopLink::Call<void> Sweep::run(std::function<bool()> active) {
     // A session that is older than the newest one by more than its own life cannot be paid any more.
     const std::int64_t life = std::chrono::ceil<base::seconds>(context_.config.checkout.hold).count() +
                               stripe::session_margin_seconds;
-    auto result = co_await read<stripe::Session>(sessions_, 2 * life, active);
-    if (result) result = co_await read<stripe::Refund>(refunds_, refund_seconds, active);
-    if (result) result = co_await read<stripe::Dispute>(disputes_, refund_seconds, active);
-    if (result) sessions_.finished = refunds_.finished = disputes_.finished = false;
+    // One list may fail for good, for example when a restricted key lacks the right to read it.
+    const auto sessions = co_await read<stripe::Session>(sessions_, 2 * life, active);
+    const auto refunds = co_await read<stripe::Refund>(refunds_, refund_seconds, active);
+    const auto disputes = co_await read<stripe::Dispute>(disputes_, refund_seconds, active);
+    const base::result<void> result = !sessions ? sessions : !refunds ? refunds : disputes;
     co_return result;
 }
 

@@ -23,7 +23,7 @@ public:
     /// With `since`, the first run reads exactly the objects that were created from then on.
     Sweep(const NodeContext& context, StripeLink& link, std::optional<base::WallTime> since = {});
 
-    /// After a failure, the next run continues at the same page. Ends with not_leader unless `active()`.
+    /// A list that has failed continues at the same page next time. Ends with not_leader unless `active()`.
     ShopLink::Call<void> run(std::function<bool()> active);
 
 private:
@@ -32,7 +32,6 @@ private:
         std::optional<base::WallTime> newest; ///< of all objects so far
         /// Hashes of the objects that are committed, with their state: of this run, and of the one before.
         std::set<std::uint64_t> done, done_before;
-        bool finished = false; ///< in this run
     };
 
     template <typename Object>

@@ -115,6 +115,13 @@ TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop
     CHECK(outcome == CatalogOutcome(MemoryFull{}));
     CHECK(count > CatalogState::holdings_bytes_max / 70'000);
     CHECK(std::holds_alternative<Sold>(state.apply(sell("plain", {{ItemId{2}, 1}}))));
+
+    for (const char* key : {"0", "1", "2"}) { // released ones make room
+        Reserve earlier = command;
+        earlier.key = key;
+        state.apply(ChangeReservation::of(ReservationAction::release, reserved(earlier), {"", noon}));
+    }
+    CHECK(std::holds_alternative<Reserved>(state.apply(command)));
 }
 
 TEST_CASE_METHOD(CheckoutShop, "only Stripe or the staff releases copies that can be paid",
@@ -200,10 +207,26 @@ TEST_CASE_METHOD(CheckoutShop, "a payment that a restore has lost waits for the 
           "refunded"); // a repeated event
     CHECK(copies() == Copies{5, 0, 0});
 
+    const auto pay = [&](int id, base::WallTime at) {
+        state.apply(ConfirmPayment{
+            {}, {}, "cs", std::to_string(id), 1, "EUR", state.journal().head.number, false, at});
+    };
     for (int i = 0; i < 1'000; ++i)
-        state.apply(ConfirmPayment{{}, {}, "cs", std::to_string(i), 1, "EUR", state.journal().head.number});
+        pay(i, later_by(noon, 1));
+    CHECK(state.stray_payments({}, SIZE_MAX).size() == 1'001); // their refunds may still fail
+    pay(1'000, later_by(noon, 1 + std::int64_t{60} * 86'400));
     CHECK(state.stray_payments({}, SIZE_MAX).size() == 1'000);
     CHECK(state.apply(payment) == CatalogOutcome(Outdated{})); // the order group has to be asked
+}
+
+TEST_CASE_METHOD(CheckoutShop, "a checkout ends when the staff has its payment", "[shop][checkout]") {
+    const ConfirmPayment payment = payment_for(payable("k"));
+    ConfirmPayment lost = payment; // a restore had lost the session
+    lost.reservation = EntryNumber{99};
+    lost.hold = true;
+    state.apply(lost);
+    CHECK(std::get<PaymentNoted>(state.apply(payment)).payment.status == "unmatched");
+    CHECK(copies() == Copies{5, 0, 0});
 }
 
 TEST_CASE_METHOD(CheckoutShop, "a count includes the copies that still stand on the shelf",

@@ -37,6 +37,7 @@ struct FaultyStripe : outside::Network {
         const auto key = http::find_header(request.headers, "Idempotency-Key");
         if (key && std::exchange(fails_next_key, false)) failed_key = *key;
         if (key == failed_key) co_return outside::Reply{500};
+        if (request.url.find(forbidden) != std::string::npos) co_return outside::Reply{403};
         if (is_down) co_return outside::Reply{0, "", "no route"};
         outside::Reply reply = stripe.answer(request, clock->wall_now());
         if (key && std::exchange(falls_after_next_key, false)) is_down = true;
@@ -50,7 +51,7 @@ struct FaultyStripe : outside::Network {
     StripeStandIn stripe{{.key_time = base::seconds(10)}};
     base::Scheduler* clock = nullptr;
     bool is_down = false, fails_next_key = false, falls_after_next_key = false;
-    std::string failed_key = "none";
+    std::string failed_key = "none", forbidden = "no path";
     int calls = 0;
 };
 
@@ -220,6 +221,54 @@ TEST_CASE("without events, a payment after a forced release becomes an order or 
     shop.scheduler.run_for(hold);
     CHECK(shop.refunds(checkout).at(2).amount == 70);
     CHECK(shop.stray().status == "refunded");
+
+    REQUIRE(shop.stripe.fail_refund(checkout.session, shop.refunds(checkout)[1].id, shop.now()));
+    shop.scheduler.run_for(hold);
+    CHECK(shop.stray().status == "unmatched"); // the dashboard's part is missing
+}
+
+TEST_CASE("a list that Stripe refuses does not stop the others", "[roles][payments]") {
+    PayingShop shop;
+    shop.forbidden = "/v1/disputes";
+    shop.scheduler.run_for(2 * hold);
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    shop.force_release(checkout);
+    REQUIRE(shop.stripe.pay(checkout.session, shop.now()));
+    shop.scheduler.run_for(hold);
+    CHECK(shop.current(checkout).status == "ordered");
+    CHECK(shop.stuck_seconds("sweep") > 40);
+    shop.forbidden = "no path";
+    shop.scheduler.run_for(hold);
+    CHECK(shop.stuck_seconds("sweep") == 0);
+}
+
+TEST_CASE("only a payment for a checkout of this journal is refunded unasked", "[roles][payments]") {
+    PayingShop shop;
+    Reservation checkout = shop.reserve(); // it gets no session, so the catalog cannot match the payment
+    const bool of_earlier_shop = GENERATE(false, true);
+    if (of_earlier_shop) checkout.expires_at = shop::later_by(checkout.expires_at, -1);
+    const auto request = stripe::create_session(checkout, "a@example.org", 1).value();
+    shop.stripe.answer(stripe::to_call(request, shop.config.stripe), shop.now());
+    checkout.session = shop.stripe.sessions().at(0).id;
+    REQUIRE(shop.stripe.pay(checkout.session, shop.now()));
+    shop.scheduler.run_for(hold);
+    CHECK(shop.stray().status == (of_earlier_shop ? "unmatched" : "refunded"));
+    CHECK(shop.refunds(checkout).size() == (of_earlier_shop ? 0 : 1));
+}
+
+TEST_CASE("a refund that is marked as failed is not tried again", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.paid();
+    shop.is_down = true;
+    shop.change(checkout, shop::ChangeOrder::Action::cancel);
+    shop::ChangeOrder failure{shop::ChangeOrder::Action::note_refund, checkout.order};
+    failure.refund = shop::Refund{shop.order(checkout).refunds.at(0).id, 100, true};
+    REQUIRE(shop.finish(shop.link.change(failure, shop.deadline())));
+    shop.scheduler.run_for(base::seconds(1));
+    shop.is_down = false;
+    shop.scheduler.run_for(hold);
+    CHECK(shop.refunds(checkout).empty());
+    CHECK(shop.stuck_seconds("refunds") == 0);
 }
 
 TEST_CASE("a new leader does not repeat a refund whose answer and key are lost", "[roles][payments]") {
