@@ -355,6 +355,9 @@ Config ConfigReader::reread(const Config& running) const {
         const Key& key = all_keys()[i];
         const auto &before = running.keys[i].values, &now = config.keys[i].values;
         const bool other_count = key.name == "replica" && before.size() != now.size();
+        const bool may_hold_token = key.option() == "webhook.endpoint" || key.option() == "mail.user";
+        if (before != now && may_hold_token)
+            throw ConfigError(key.option() + " has changed; restart to change it");
         if (before != now && (!key.is_reloadable() || other_count))
             throw ConfigError(key.option() + " = " + boost::join(now, ", ") + ": it was " +
                               boost::join(before, ", ") + " at the start; restart to change it");

@@ -367,11 +367,12 @@ void Router::handle(Request& request, Responder responder) const {
     if (route.access == Access::administrator && changes(route)) {
         const auto log_change = [name = administrator(credentials_, request.headers).value_or(""),
                                  method = to_string(request.verb), path = request.path](Response& response) {
-            base::log::info("change by an administrator",
-                            {{"administrator", name},
-                             {"method", method},
-                             {"path", response.header("Location").value_or(path)},
-                             {"status", response.status}});
+            std::string changed(response.header("Location").value_or(path));
+            if (changed.starts_with("/v1/reservations/")) changed = "/v1/reservations/{key}"; // a secret
+            base::log::info("change by an administrator", {{"administrator", name},
+                                                           {"method", method},
+                                                           {"path", changed},
+                                                           {"status", response.status}});
         };
         responder = std::move(responder).edited_by(log_change);
     }

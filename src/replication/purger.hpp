@@ -11,8 +11,8 @@ namespace bookstore::replication {
 struct Node;
 
 /// Loop thread only. Each round makes a checkpoint, which empties SQLite's write-ahead log, compacts the log
-/// up to where it ended in the round before, and begins a new segment. Two rounds remove an entry, so of the
-/// four in the allowed time two may fail.
+/// up to where it ended in the round before, and begins a new segment. The allowed time has four rounds and
+/// an entry needs two, so two may fail.
 class Purger {
 public:
     explicit Purger(Node& node) : node_(node) {}

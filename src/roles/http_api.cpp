@@ -125,12 +125,6 @@ std::variant<FindOrderRequest, http::Response> parse_find_order(const http::Requ
     return FindOrderRequest{*number};
 }
 
-http::Response find_order_response(const base::result<FindOrderAnswer>& answer) {
-    if (!answer) return http::problem_from(answer.error());
-    if (!answer->order) return http::problem(404, "There is no order with this number.", "unknown-order");
-    return http::json_response(record::to_json(shop::OrderView::of(*answer->order)));
-}
-
 namespace {
 
 /// The change numbers in If-Match. Weak and foreign tags match nothing.

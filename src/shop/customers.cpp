@@ -15,9 +15,12 @@ constexpr std::int64_t customer_rows_per_ms = 1'000;
 constexpr std::int64_t customer_id_ms_max = 8'000'000'000'000;
 constexpr std::int64_t address_limit_seconds = 86'400;
 
-/// Never 0, which is not indexed.
+/// Never 0, which is not indexed. Leaves out a subaddress ("+tag"), which reaches the same mailbox.
 std::uint64_t hash_of_email(std::string_view email) {
-    return base::hash64(base::lower_ascii(email)) | 1U;
+    std::string mailbox = base::lower_ascii(email);
+    if (const auto plus = mailbox.find('+'), at = mailbox.find('@'); plus < at)
+        mailbox.erase(plus, at - plus);
+    return base::hash64(mailbox) | 1U;
 }
 
 } // namespace

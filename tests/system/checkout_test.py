@@ -1,5 +1,6 @@
 """Reservations, quotes and checkouts over HTTP: who may make them, what caches show, and the limits for strangers."""
 import itertools
+import re
 import unittest
 import uuid
 
@@ -76,6 +77,8 @@ class Checkouts(unittest.TestCase):
         self.assertEqual(bought.json(), self.staff('GET', bought.headers['Location']).json())
         self.assertEqual(409, self.staff('DELETE', made.headers['Location']).status)
         self.assertEqual((3, 0), self.copies(item))
+        logged = re.findall(r'path="?(/v1/reservations/[^ "]*)', self.shop.frontend().log.read_text())
+        self.assertEqual({'/v1/reservations/{key}'}, set(logged))
 
     def test_a_released_reservation_cannot_be_bought(self):
         item = self.book()

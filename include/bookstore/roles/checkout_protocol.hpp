@@ -87,6 +87,14 @@ struct ShownOrder : shop::OrderView {
                               list(field("customer", &ShownOrder::person, {.optional = true}),
                                    field("gross_by_rate", &ShownOrder::gross_by_rate, {.optional = true})));
     }
+
+    static ShownOrder of(shop::OrderView order, std::optional<shop::Customer> person) {
+        ShownOrder shown{std::move(order), std::move(person)};
+        if (shown.tax && shown.tax->size() > 1)
+            for (const shop::TaxPart& part : *shown.tax)
+                shown.gross_by_rate.push_back(part.gross);
+        return shown;
+    }
 };
 
 } // namespace bookstore::roles

@@ -70,7 +70,6 @@ http::Response order_response(const base::result<PurchaseAnswer>& answer);
 
 /// GET /v1/orders/{number}.
 std::variant<FindOrderRequest, http::Response> parse_find_order(const http::Request& request);
-http::Response find_order_response(const base::result<FindOrderAnswer>& answer);
 
 // Changes to books. The entity tag of a book is its change number.
 

@@ -142,7 +142,7 @@ private:
     std::set<std::tuple<std::uint64_t, base::WallTime, std::uint64_t>> by_email_; ///< and by Key::at
     std::set<std::pair<base::WallTime, std::uint64_t>> by_need_;                  ///< Key::needed_until()
 
-    std::unordered_map<std::uint64_t, Use> restored_uses_; ///< by id; empty outside a restore
+    std::unordered_map<std::uint64_t, Use> restored_uses_; ///< by id; only restore() fills it
 };
 
 } // namespace bookstore::shop

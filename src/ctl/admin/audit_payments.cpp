@@ -69,7 +69,7 @@ namespace {
 
 std::string read_stripe_key(const std::filesystem::path& file) {
     try {
-        return cluster::read_secret(file);
+        return cluster::read_one_secret(file);
     } catch (const std::invalid_argument& problem) {
         throw CommandFailed(file.string() + ": " + problem.what());
     }

@@ -106,9 +106,8 @@ std::vector<http::Route> order_change_routes(const RouteContext& context) {
 }
 
 http::Response shown_order(ReadOrderAnswer found, int status) {
-    ShownOrder order{std::move(found.order).value_or(shop::OrderView()), std::move(found.customer)};
-    if (order.tax && order.tax->size() > 1)
-        std::ranges::transform(*order.tax, std::back_inserter(order.gross_by_rate), &shop::TaxPart::gross);
+    const auto order =
+        ShownOrder::of(std::move(found.order).value_or(shop::OrderView()), std::move(found.customer));
     return http::json_response(record::to_json(order), status).with("ETag", entity_tag(order.version));
 }
 

@@ -17,7 +17,8 @@ using boost::asio::awaitable;
 
 awaitable<http::Response> guard_checkout_route(const RouteContext& context, CheckoutHandler handler,
                                                http::Request request) {
-    if (request.verb == http::Verb::post && !request.body.empty())
+    // The signature alone decides about an event.
+    if (request.verb == http::Verb::post && !request.body.empty() && request.path != "/v1/stripe/events")
         if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
     const bool has_level = co_await context.has_level(request.deadline);
     if (!has_level) co_return feature_level_response(shop::checkout_level);

@@ -22,6 +22,8 @@ using shop::Customers;
 
 constexpr std::size_t customer_rows_at_once = 500;
 constexpr base::Duration erasure_interval_max = base::seconds(60);
+/// A new leader begins soon, so frequent changes of leader do not put off the work.
+constexpr base::Duration leader_check_interval = base::seconds(2);
 constexpr base::Duration erasure_step_time = base::seconds(10);
 /// A wall clock that jumps ahead by more may be wrong, and an erasure cannot be undone.
 constexpr base::Duration trusted_clock_step = std::chrono::hours(1);
@@ -203,9 +205,10 @@ awaitable<void> CustomerService::erase_when_due() {
     // A shop that has given up its checkout may still have personal data.
     if ((settings_.enabled() || !customers().empty()) && !std::exchange(purging_, true))
         replica_.purge_within(settings_.erase_within);
+    const bool leads = replica_.leading();
     std::string failure;
     try {
-        if (trusts_clock() && replica_.leading() && !customers().empty()) {
+        if (trusts_clock() && leads && !customers().empty()) {
             auto done = co_await forget_keys();
             if (done) done = co_await erase_old_rows();
             if (!done) failure = done.error().message();
@@ -215,7 +218,7 @@ awaitable<void> CustomerService::erase_when_due() {
     }
     if (!failure.empty() && replica_.leading() && !stopped_)
         base::log::warning("cannot erase old personal data; will try again", {{"cause", failure}});
-    schedule(std::min(settings_.erase_within / 4, erasure_interval_max));
+    schedule(std::min(settings_.erase_within / 4, leads ? erasure_interval_max : leader_check_interval));
 }
 
 awaitable<base::result<void>> CustomerService::forget_keys() {

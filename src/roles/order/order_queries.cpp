@@ -125,9 +125,7 @@ OrderQueries::Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrd
         if (!customer) co_return customer.error();
         person = std::move(*customer);
     }
-    shown = ShownOrder{std::move(*order), std::move(person)};
-    if (shown->tax && shown->tax->size() > 1)
-        std::ranges::transform(*shown->tax, std::back_inserter(shown->gross_by_rate), &shop::TaxPart::gross);
+    shown = ShownOrder::of(std::move(*order), std::move(person));
     co_return shown;
 }
 

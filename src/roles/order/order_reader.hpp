@@ -28,7 +28,7 @@ public:
                                            bool falling = false) const;
     /// The rows of recorded orders, in the order of `numbers`, which rise or fall.
     Call<std::vector<shop::Order>> rows(std::vector<shop::OrderNumber> numbers, base::TimePoint deadline);
-    /// The entries of an order, without the order.placed of a plain purchase: that changes nothing.
+    /// The entries of an order, without the order.placed of a plain purchase, which only repeats the row.
     Call<std::vector<shop::Entry>> history(shop::Order row, base::TimePoint deadline);
     Call<shop::OrderView> state(shop::Order row, base::TimePoint deadline);
 

@@ -183,6 +183,10 @@ TEST_CASE("a reload does not pretend to apply a new key or secret of the checkou
                       "stripe.secret-key-file: the secret has changed; restart to change it");
     std::ofstream(file.name(), std::ios::app) << "tax = books 7\n";
     CHECK_THROWS_WITH(reader.reread(running), Catch::StartsWith("checkout.tax = books 7: it was"));
+    std::ofstream(file.name()) << one_host << secrets.sections() << with_pickup
+                               << "[webhook]\nendpoint = http://127.0.0.1:1/token " << secrets.hook.name()
+                               << "\n";
+    CHECK_THROWS_WITH(reader.reread(running), "webhook.endpoint has changed; restart to change it");
 }
 
 } // namespace

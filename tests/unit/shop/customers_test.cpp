@@ -205,6 +205,7 @@ TEST_CASE("one e-mail address has a limited number of checkouts in a day", "[sho
     CHECK_FALSE(refused(2, "A@B.de", hours_later(2)));
     shop.data(1);
     CHECK(refused(3, "a@b.DE", hours_later(23)));
+    CHECK(refused(3, "a+tag@b.de", hours_later(23)));
     CHECK_FALSE(refused(2, "A@B.de", hours_later(23)));
     CHECK_FALSE(refused(4, "c@b.de", hours_later(23)));
     CHECK_FALSE(refused(3, "a@b.de", hours_later(25)));
