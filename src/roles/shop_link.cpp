@@ -95,8 +95,7 @@ ShopLink::Call<base::WallTime> ShopLink::expiry_of(shop::EntryNumber id, base::T
     if (!found) co_return found.error();
     if (found->entries.empty() || found->entries.front().number != id) co_return base::WallTime{};
     const auto entry = record::parse_json<EntryDeadline>(found->entries.front().json, record::Source::own);
-    co_return entry.value&& entry.value->expires_at >= expires_at&& entry.value->expires_at <
-        shop::later_by(expires_at, 1);
+    co_return entry.value.value_or(EntryDeadline()).expires_at;
 }
 
 ShopLink::Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallTime expires_at,
@@ -120,9 +119,9 @@ ShopLink::Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallT
             payment.seen = known->seen;
         }
         if (!own && !payment.hold) {
-            const auto made_here = co_await has_checkout(payment.reservation, expires_at, deadline);
-            if (!made_here) co_return made_here.error();
-            payment.hold = !*made_here;
+            const auto expiry = co_await expiry_of(payment.reservation, deadline);
+            if (!expiry) co_return expiry.error();
+            payment.hold = *expiry < expires_at || *expiry >= shop::later_by(expires_at, 1);
         }
         payment.at = context_.scheduler.wall_now();
         shop::CatalogCommand proposed = payment;
