@@ -1,5 +1,6 @@
 #include <bookstore/base/metrics.hpp>
 
+#include <algorithm>
 #include <map>
 
 #include <prometheus/counter.h>
@@ -40,8 +41,22 @@ prometheus::Histogram& Metrics::histogram(const std::string& name, const std::st
         .Add(to_map(labels), bounds);
 }
 
+void Metrics::set_hidden(const Labels::value_type& label, bool hidden) {
+    std::erase(hidden_, label);
+    if (hidden) hidden_.push_back(label);
+}
+
 std::string Metrics::expose() const {
-    return prometheus::TextSerializer().Serialize(registry_->Collect());
+    auto families = registry_->Collect();
+    for (const auto& hidden : hidden_) {
+        const auto is_hidden = [&](const auto& label) {
+            return label.name == hidden.first && label.value == hidden.second;
+        };
+        for (auto& family : families)
+            std::erase_if(family.metric,
+                          [&](const auto& one) { return std::ranges::any_of(one.label, is_hidden); });
+    }
+    return prometheus::TextSerializer().Serialize(families);
 }
 
 } // namespace bookstore::base

@@ -133,7 +133,16 @@ void check_replicas(const Config& config, const AsWritten& as_written) {
                               ".replica: none is given; allowed is one HOST:PORT or more, e.g. a line "
                               "\"replica = 127.0.0.1:3211\" in section [" +
                               section + "] of the file that --config names");
-        for (const net::Endpoint& endpoint : config.of(role)) {
+        if (config.ids(role).empty())
+            throw ConfigError(as_written(section + ".replica") +
+                              ": all are retired; allowed is one HOST:PORT or more");
+        const std::size_t lines =
+            role == Role::frontend ? config.ids(role).front() + 1 : config.of(role).size();
+        if (lines > group_lines_max)
+            throw ConfigError(section + ".replica: too many lines; allowed are " +
+                              std::to_string(group_lines_max) +
+                              (role == Role::frontend ? " up to the first that is not retired" : ""));
+        for (const net::Endpoint& endpoint : config.addresses(role)) {
             const auto [other, fresh] = taken.emplace(endpoint, role);
             if (!fresh)
                 throw ConfigError(as_written(section + ".replica") + ": " + net::to_string(endpoint) +
@@ -148,7 +157,7 @@ void check_replicas(const Config& config, const AsWritten& as_written) {
 std::optional<std::string> reachable_address(const Config& config) {
     if (config.listen && !net::is_loopback(*config.listen)) return "process.listen = " + config.listen->host;
     for (const Role role : all_roles)
-        for (const net::Endpoint& endpoint : config.of(role))
+        for (const net::Endpoint& endpoint : config.addresses(role))
             if (!net::is_loopback(endpoint))
                 return "[" + std::string(to_string(role)) + "] " + net::to_string(endpoint);
     for (const net::Endpoint& endpoint : config.public_addresses)
@@ -258,6 +267,19 @@ std::string Config::name() const {
     return std::string(to_string(role)) + "-" + std::to_string(id);
 }
 
+std::vector<unsigned> Config::ids(Role r) const {
+    std::vector<unsigned> found;
+    for (unsigned line = 0; line < of(r).size(); ++line)
+        if (!is_retired(of(r)[line])) found.push_back(line);
+    return found;
+}
+
+std::vector<net::Endpoint> Config::addresses(Role r) const {
+    std::vector<net::Endpoint> found = of(r);
+    std::erase_if(found, is_retired);
+    return found;
+}
+
 net::Endpoint Config::listens_on() const {
     net::Endpoint where = listen.value_or(self());
     if (where.port == 0) where.port = self().port;
@@ -274,19 +296,28 @@ void require_credentials(const Config& config, std::string_view address) {
                           "; name a file that holds a token, or listen on loopback only");
 }
 
-Group group_of(const Config& config, Role role) {
+Group group_of(const Replicas& replicas, Role role) {
     INVARIANT(role != Role::frontend); // frontends have no replicated state
     Group group{role, {}};
-    for (const net::Endpoint& endpoint : config.of(role))
+    std::size_t voters = 0;
+    for (const net::Endpoint& endpoint : replicas[static_cast<std::size_t>(role)]) {
         group.slots.push_back({endpoint, false});
-    if (group.slots.size() % 2 == 0 && !group.slots.empty() && !config.of(Role::frontend).empty())
-        group.slots.push_back({config.of(Role::frontend).front(), true});
+        if (!is_retired(endpoint)) ++voters;
+    }
+    const auto& frontends = replicas[static_cast<std::size_t>(Role::frontend)];
+    const auto first = std::ranges::find_if_not(frontends, is_retired);
+    if (voters % 2 == 0 && voters > 0 && first != frontends.end()) group.slots.push_back({*first, true});
     return group;
+}
+
+Group group_of(const Config& config, Role role) {
+    return group_of(config.replicas, role);
 }
 
 int slot_of(const Config& config, const Group& group) {
     if (config.role == group.role) return static_cast<int>(config.id);
-    const bool hosts_tie_breaker = config.role == Role::frontend && config.id == 0 && group.has_tie_breaker();
+    const bool hosts_tie_breaker = config.role == Role::frontend && group.has_tie_breaker() &&
+                                   config.id == config.ids(Role::frontend).front();
     return hosts_tie_breaker ? static_cast<int>(group.slots.size()) - 1 : -1;
 }
 
@@ -354,15 +385,15 @@ Config ConfigReader::reread(const Config& running) const {
     for (std::size_t i = 0; i < config.keys.size(); ++i) {
         const Key& key = all_keys()[i];
         const auto &before = running.keys[i].values, &now = config.keys[i].values;
-        const bool other_count = key.name == "replica" && before.size() != now.size();
         const bool may_hold_token = key.option() == "webhook.endpoint" || key.option() == "mail.user";
         if (before != now && may_hold_token)
             throw ConfigError(key.option() + " has changed; restart to change it");
-        if (before != now && (!key.is_reloadable() || other_count))
+        if (before != now && !key.is_reloadable())
             throw ConfigError(key.option() + " = " + boost::join(now, ", ") + ": it was " +
                               boost::join(before, ", ") + " at the start; restart to change it");
     }
     require_same_secrets(config, running);
+    config.former_address = running.self();
     if (listening_addresses(config.listens_on()) != listening_addresses(running.listens_on()))
         throw ConfigError("this process would listen on " + net::to_string(config.listens_on()) +
                           " instead of " + net::to_string(running.listens_on()) + "; restart to change it");

@@ -74,6 +74,10 @@ template <Role role>
 void set_replicas(Config& config, const std::vector<std::string>& values) {
     std::vector<net::Endpoint> endpoints;
     for (const std::string& value : values) {
+        if (value == "retired") {
+            endpoints.emplace_back();
+            continue;
+        }
         const auto endpoint = net::parse_endpoint(value);
         if (!endpoint || endpoint->port == 0) throw std::invalid_argument(value);
         endpoints.push_back(*endpoint);
@@ -188,7 +192,7 @@ void set_no_invalidation(Config& config, const std::string& text) {
 }
 
 constexpr std::string_view endpoints_allowed =
-    "HOST:PORT, e.g. 127.0.0.1:3211, [::1]:3211 or books.example:3211";
+    "HOST:PORT, e.g. 127.0.0.1:3211, [::1]:3211 or books.example:3211; or retired";
 
 // clang-format off
 const std::array keys{
@@ -216,12 +220,12 @@ const std::array keys{
         [](Config& c, uint64_t v) { c.drain_time = ms(v); }},
 
     Key{"catalog", "replica", "HOST:PORT", "", "", {}, endpoints_allowed,
-        "The address that others use for a catalog replica; one line each, in id order.", &set_replicas<Role::catalog>},
+        "The address that others use for a catalog replica, or retired; one line each, in id order.", &set_replicas<Role::catalog>},
     Key{"order", "replica", "HOST:PORT", "", "", {}, endpoints_allowed,
-        "The address that others use for an order replica; one line each, in id order.", &set_replicas<Role::order>},
+        "The address that others use for an order replica, or retired; one line each, in id order.", &set_replicas<Role::order>},
     Key{"frontend", "replica", "HOST:PORT", "", "", {}, endpoints_allowed,
-        "The address that others use for a frontend; one line each, in id order. Frontend 0 holds the tie-breaking vote of a group "
-        "with an even number of replicas.", &set_replicas<Role::frontend>},
+        "The address that others use for a frontend, or retired; one line each, in id order. The first that is not retired "
+        "holds the tie-breaking vote of a group with an even number of replicas.", &set_replicas<Role::frontend>},
     Key{"frontend", "public", "ADDRESS:PORT", "", "", {}, "a local IP address and a port, e.g. 0.0.0.0:8080 or [::]:8080",
         "An additional listener for customers, with the public routes only. Frontends on one host may share it. It is "
         "closed while the frontend cannot serve.", &set_public},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
@@ -63,22 +64,46 @@ void ReplicaHealth::refused() {
 struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
     struct Watched {
         ReplicaHealth health;
+        bool retired = false;
         bool polling = false;                 ///< a heartbeat is pending
         std::unique_ptr<base::Timer> timer{}; ///< for the next one
     };
 
     Impl(boost::asio::any_io_executor on, base::Scheduler& s, const Config& config, Probe p)
         : executor(std::move(on)), scheduler(s), settings(config.health), probe(std::move(p)) {
-        for (const Role role : {Role::catalog, Role::order, Role::frontend})
-            for (unsigned id = 0; id < config.of(role).size(); ++id)
-                of(role).push_back(
-                    {ReplicaHealth(settings.rise, settings.fall, {role, id, config.of(role)[id]})});
+        set_replicas(config.replicas);
     }
 
-    std::vector<Watched>& of(Role role) { return watched[static_cast<std::size_t>(role)]; }
+    void set_replicas(const Replicas& replicas) {
+        for (const Role role : {Role::catalog, Role::order, Role::frontend}) {
+            const auto& lines = replicas[static_cast<std::size_t>(role)];
+            for (unsigned id = 0; id < std::max(lines.size(), of(role).size()); ++id) {
+                if (id == of(role).size()) {
+                    of(role).push_back({ReplicaHealth(settings.rise, settings.fall, {role, id, {}}), true});
+                    of(role).back().health.refused();
+                }
+                set_address(of(role)[id], id < lines.size() ? lines[id] : net::Endpoint{});
+            }
+        }
+    }
+
+    void set_address(Watched& replica, const net::Endpoint& address) {
+        ReplicaView view = replica.health.view();
+        if (is_retired(address)) {
+            replica.retired = true;
+            return replica.health.refused();
+        }
+        if (!replica.retired && view.endpoint == address) return;
+        if (std::exchange(replica.retired, false)) view = {view.role, view.id, {}};
+        view.endpoint = address;
+        replica.health = ReplicaHealth(settings.rise, settings.fall, std::move(view));
+        poll(replica);
+    }
+
+    std::deque<Watched>& of(Role role) { return watched[static_cast<std::size_t>(role)]; }
 
     void poll(Watched& replica) {
-        if (!running || replica.polling) return;
+        if (!running || replica.polling || replica.retired) return;
         replica.polling = true;
         const base::TimePoint started = scheduler.now();
         auto task = [self = shared_from_this(), &replica, started]() -> boost::asio::awaitable<void> {
@@ -91,7 +116,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
 
     void finish(Watched& replica, const base::result<Heartbeat>& answer, base::TimePoint started) {
         replica.polling = false;
-        if (!running) return;
+        if (!running || replica.retired) return;
         const ReplicaView before = replica.health.view();
         if (answer) {
             Heartbeat heartbeat = *answer;
@@ -121,8 +146,8 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
     base::Scheduler& scheduler;
     const Health settings;
     const Probe probe;
-    std::array<std::vector<Watched>, 3> watched; ///< by role and id; never grows after construction
-    std::array<std::size_t, 3> turn{};           ///< round-robin, by role
+    std::array<std::deque<Watched>, 3> watched; ///< by role and id; pending heartbeats refer to them
+    std::array<std::size_t, 3> turn{};          ///< round-robin, by role
     std::vector<std::function<void(const ReplicaView&)>> handlers;
     bool running = false;
 };
@@ -149,6 +174,14 @@ void HealthMonitor::stop() {
             replica.timer.reset();
 }
 
+void HealthMonitor::set_replicas(const Replicas& replicas) {
+    impl_->set_replicas(replicas);
+}
+
+std::size_t HealthMonitor::ids(Role role) const {
+    return impl_->of(role).size();
+}
+
 void HealthMonitor::on_change(std::function<void(const ReplicaView&)> handler) {
     impl_->handlers.push_back(std::move(handler));
 }
@@ -166,7 +199,7 @@ std::vector<ReplicaView> HealthMonitor::views() const {
     std::vector<ReplicaView> all;
     for (const auto& replicas : impl_->watched)
         for (const auto& replica : replicas)
-            all.push_back(replica.health.view());
+            if (!replica.retired) all.push_back(replica.health.view());
     return all;
 }
 

@@ -57,11 +57,18 @@ private:
 };
 
 LeaderClient::LeaderClient(rpc::Transport& transport, base::Scheduler& scheduler, Group group)
-    : transport_(transport),
-      scheduler_(scheduler),
-      group_(std::move(group)),
-      search_(std::make_shared<Search>()) {
+    : transport_(transport), scheduler_(scheduler), search_(std::make_shared<Search>()) {
+    set_group(std::move(group));
     INVARIANT(!group_.slots.empty());
+}
+
+void LeaderClient::set_group(Group group) {
+    std::erase_if(group.slots, [](const Slot& slot) { return is_retired(slot.endpoint); });
+    if (group.slots.empty()) return;
+    const net::Endpoint leader = group_.slots.empty() ? net::Endpoint{} : group_.slots[leader_].endpoint;
+    group_ = std::move(group);
+    const auto found = std::ranges::find(group_.slots, leader, &Slot::endpoint);
+    leader_ = found == group_.slots.end() ? 0 : static_cast<std::size_t>(found - group_.slots.begin());
 }
 
 boost::asio::awaitable<base::result<std::string>>
@@ -77,13 +84,16 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
         for (auto member = next_member(asked); member; member = next_member(asked)) {
             const base::TimePoint now = scheduler_.now();
             if (now >= deadline) break;
+            const bool tie_breaker = group_.slots[*member].tie_breaker;
             auto answer = co_await transport_.call(group_.slots[*member].endpoint, method, request,
                                                    retry.attempt_deadline(now));
             if (answer) {
-                leader_ = *member;
+                leader_ = *member % group_.slots.size();
                 search_->found();
                 co_return answer;
             }
+            // A frontend knows the group's methods only while it runs the tie-breaker.
+            if (tie_breaker && answer.error() == base::Errc::protocol_error) answer = base::Errc::not_leader;
             retry.record(answer.error());
             // An earlier release that does not know the method need not be the leader.
             if (answer.error() == base::Errc::protocol_error && leader_ == *member)
@@ -106,6 +116,7 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
 
 /// The believed leader first, even if that changes during the round, then the members after it; each once.
 std::optional<std::size_t> LeaderClient::next_member(std::vector<bool>& asked) const {
+    asked.resize(group_.slots.size());
     for (std::size_t step = 0; step < asked.size(); ++step) {
         const std::size_t member = (leader_ + step) % asked.size();
         if (asked[member]) continue;

@@ -8,8 +8,10 @@
 namespace bookstore::cluster {
 
 LeaseTable::LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin)
-    : frontends_(frontends), lease_(lease), margin_(margin) {
+    : first_frontends_(frontends), lease_(lease), margin_(margin) {
     INVARIANT(lease > base::Duration::zero() && margin >= base::Duration::zero());
+    for (unsigned id = 0; id < first_frontends_; ++id)
+        frontends_.insert(id);
 }
 
 void LeaseTable::lead(std::uint64_t term, base::TimePoint now) {
@@ -40,7 +42,7 @@ std::uint64_t LeaseTable::term() const {
 
 std::optional<LeaseGrant> LeaseTable::ask(FrontendSession who, std::uint64_t known_term, std::uint64_t fence,
                                           base::TimePoint now, base::TimePoint authority) {
-    if (!leading_ || known_term > term_ || now >= authority || who.frontend >= frontends_)
+    if (!leading_ || known_term > term_ || now >= authority || !frontends_.contains(who.frontend))
         return std::nullopt;
     forget_expired(now);
     registered_.insert(who.frontend);
@@ -99,7 +101,8 @@ void LeaseTable::end() {
 }
 
 bool LeaseTable::predecessors_gone(base::TimePoint now) const {
-    return now >= predecessor_until_ || registered_.size() == frontends_;
+    if (MUTANT("forgets-added-frontends") && registered_.size() >= first_frontends_) return true;
+    return now >= predecessor_until_ || std::ranges::includes(registered_, frontends_);
 }
 
 void LeaseTable::forget_expired(base::TimePoint now) {

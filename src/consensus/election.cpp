@@ -60,6 +60,9 @@ void Core::request_votes(VoteRequest request, Term term, DurabilityNeeded needed
     request.last_term = log.last_term();
     for (const auto voter : configuration().voters)
         if (voter != options.self) send(voter, term, request, needed);
+    if (MUTANT("counts-early-votes"))
+        for (const auto learner : configuration().learners)
+            send(learner, term, request, needed);
 }
 
 // The candidate need not be in this node's configuration, which may be older or newer than its own (4.1).
@@ -102,7 +105,7 @@ void Core::receive(NodeId from, Term term, const VoteReply& reply) {
     }
     const bool current = reply.pre ? role == Role::pre_candidate && term == next(hard_state.term)
                                    : role == Role::candidate && term == hard_state.term;
-    if (!current || !is_voter(from)) return;
+    if (!current || (!is_voter(from) && !MUTANT("counts-early-votes"))) return;
     if (std::find(votes.begin(), votes.end(), from) == votes.end()) votes.push_back(from);
     count_votes();
 }
@@ -110,8 +113,9 @@ void Core::receive(NodeId from, Term term, const VoteReply& reply) {
 void Core::count_votes() {
     const bool own_counts =
         is_voter() && (role == Role::pre_candidate || disk.is_durable(disk.hard_state_sequence()));
-    const auto granted =
-        std::count_if(votes.begin(), votes.end(), [&](NodeId node) { return is_voter(node); });
+    const auto granted = std::count_if(votes.begin(), votes.end(), [&](NodeId node) {
+        return is_voter(node) || MUTANT("counts-early-votes");
+    });
     if (static_cast<std::size_t>(granted) + own_counts < majority_of(configuration().voters.size())) return;
     if (role == Role::pre_candidate)
         campaign(false);

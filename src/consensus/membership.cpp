@@ -111,6 +111,9 @@ std::optional<ChangeError> Core::check_subject(const Change& change) const {
     case Change::Kind::raise_level:
         if (common_feature_level() <= configuration().feature_level) return ChangeError::no_effect;
         return std::nullopt;
+    case Change::Kind::set_roster:
+        if (change.roster == configuration().roster) return ChangeError::no_effect;
+        return std::nullopt;
     }
     return ChangeError::unknown_node;
 }
@@ -119,6 +122,10 @@ Configuration Core::changed_by(const Change& change) const {
     auto next = configuration();
     if (change.kind == Change::Kind::raise_level) {
         next.feature_level = common_feature_level();
+        return next;
+    }
+    if (change.kind == Change::Kind::set_roster) {
+        next.roster = change.roster;
         return next;
     }
     std::erase(next.learners, change.node);

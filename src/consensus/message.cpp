@@ -184,6 +184,7 @@ std::string encode(const Configuration& configuration) {
     write_nodes(out, configuration.voters);
     write_nodes(out, configuration.learners);
     out.varint(configuration.feature_level);
+    if (!configuration.roster.empty()) out.string(configuration.roster);
     return out.take();
 }
 
@@ -193,6 +194,10 @@ base::result<Configuration> decode_configuration(std::string_view bytes) {
     configuration.voters = read_nodes(in);
     configuration.learners = read_nodes(in);
     configuration.feature_level = in.varint();
+    if (in.remaining() > 0) {
+        configuration.roster = in.string();
+        if (configuration.roster.empty()) in.fail();
+    }
     if (!in.complete()) return base::Errc::corrupt;
     return configuration;
 }

@@ -211,7 +211,7 @@ bool find_shop(Options& options, const std::vector<std::string>& environment,
     if (endpoints) {
         options.endpoints = parse_endpoints("--endpoints=", *endpoints);
     } else if (!options.config.empty()) {
-        options.endpoints = options.shop.of(cluster::Role::frontend);
+        options.endpoints = options.shop.addresses(cluster::Role::frontend);
         if (options.endpoints.empty())
             throw UsageError("--config=" + options.config.string() +
                              ": names no frontend; allowed is a file with a [frontend] section");

@@ -46,8 +46,8 @@ awaitable<std::vector<ReplicaAddress>> find_processes(Context& context) {
     }
     std::vector<ReplicaAddress> found;
     for (const auto role : {cluster::Role::catalog, cluster::Role::order, cluster::Role::frontend})
-        for (unsigned id = 0; const net::Endpoint& endpoint : context.options.shop.of(role))
-            found.push_back({std::string(to_string(role)), id++, endpoint});
+        for (const unsigned id : context.options.shop.ids(role))
+            found.push_back({std::string(to_string(role)), id, context.options.shop.of(role)[id]});
     co_return found;
 }
 

@@ -169,7 +169,7 @@ struct Client::Impl {
     ConnectionPool pool;
 
     bool has_moved(const net::Endpoint& to, net::Stream& stream) {
-        return net::has_moved(loop, options, to, net::remote_address(stream), scheduler.now());
+        return net::has_moved(loop, to, net::remote_address(stream), scheduler.now());
     }
 
     asio::awaitable<Exchange> on(net::Stream stream, net::Endpoint to, const ClientRequest& request,

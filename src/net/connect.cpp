@@ -16,11 +16,6 @@ namespace {
 constexpr base::Duration attempt_delay_min = base::milliseconds(10);
 constexpr base::Duration attempt_delay_max = base::milliseconds(250);
 
-const Endpoint& current_place(const ConnectOptions& options, const Endpoint& to) {
-    const auto moved = options.moved.find(to);
-    return moved == options.moved.end() ? to : moved->second;
-}
-
 /// Attempts to connect that run side by side. Its end closes their sockets.
 struct Race {
     explicit Race(asio::io_context& loop) : pause(loop) {}
@@ -84,7 +79,6 @@ asio::awaitable<base::result<Stream>> connect_tcp(asio::io_context& loop, base::
 asio::awaitable<base::result<Stream>> connect(asio::io_context& loop, base::Scheduler& scheduler,
                                               const ConnectOptions& options, Endpoint to,
                                               base::TimePoint deadline) {
-    to = current_place(options, to);
     auto stream = co_await connect_tcp(loop, scheduler, to, deadline);
     if (!stream) co_return stream.error();
     error_code ignored;
@@ -103,10 +97,9 @@ asio::ip::address remote_address(Stream& stream) {
     return stream.socket().remote_endpoint(ignored).address();
 }
 
-bool has_moved(asio::io_context& loop, const ConnectOptions& options, const Endpoint& to,
-               const asio::ip::address& address, base::TimePoint now) {
-    const Endpoint& place = current_place(options, to);
-    return !is_numeric(place) && asio::use_service<Resolver>(loop).is_outdated(place.host, address, now);
+bool has_moved(asio::io_context& loop, const Endpoint& to, const asio::ip::address& address,
+               base::TimePoint now) {
+    return !is_numeric(to) && asio::use_service<Resolver>(loop).is_outdated(to.host, address, now);
 }
 
 } // namespace bookstore::net

@@ -25,8 +25,8 @@ asio::ip::address remote_address(Stream& stream);
 /// Whether the name of `to` has lost the `address` that connect() has used. Another host may have that
 /// address by now, so whoever keeps a connection asks this now and then. Does not block. A name is
 /// looked up after each connect() until a look-up succeeds, so a later change shows only after the next one.
-bool has_moved(asio::io_context& loop, const ConnectOptions& options, const Endpoint& to,
-               const asio::ip::address& address, base::TimePoint now);
+bool has_moved(asio::io_context& loop, const Endpoint& to, const asio::ip::address& address,
+               base::TimePoint now);
 
 /// Closes the stream at `when`: the operation under way ends, and later ones fail at once. Lives in the frame
 /// that owns the stream, and no longer than it.

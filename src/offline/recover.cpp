@@ -62,15 +62,22 @@ ReplicaInfo describe(const GroupFolder& folder, const replication::Identity& ide
     ReplicaInfo info;
     info.group = folder.group;
     info.node = base::hex(number(identity.node));
-    info.slot = replication::slot_in(identity.node);
+    const auto configuration = last_configuration(log, identity);
+    info.roster = replication::roster_in(configuration);
+    const auto slot_of = [&frontends = info.roster.frontends](consensus::NodeId node) {
+        const auto seat = std::ranges::find(frontends, node, &replication::Seat::first_node);
+        if (seat == frontends.end()) return replication::slot_in(node);
+        return replication::first_frontend_slot + static_cast<unsigned>(seat - frontends.begin());
+    };
+    info.slot = slot_of(identity.node);
     info.slots = identity.initial_members.size();
     info.generation = identity.generation;
     info.provisional = identity.provisional;
     info.vote_term = log.vote.term;
     info.last_term = log.entries.empty() ? log.base_term : log.entries.back().term;
     info.last_index = log.entries.empty() ? log.base_index : log.entries.back().index;
-    for (const auto voter : last_configuration(log, identity).voters)
-        info.voters.push_back({base::hex(number(voter)), replication::slot_in(voter)});
+    for (const auto voter : configuration.voters)
+        info.voters.push_back({base::hex(number(voter)), slot_of(voter)});
     return info;
 }
 

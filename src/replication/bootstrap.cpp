@@ -38,7 +38,7 @@ void check_first_start(const ReplicaOptions& options, bool has_data) {
 }
 
 void require_other_members(const ReplicaOptions& options, const std::string& damage) {
-    if (options.members.size() == 1)
+    if (std::ranges::count_if(options.members, &Member::wanted) == 1 && !options.frontend_slot)
         refuse(options, damage + ". There is no other replica to join: restore a backup");
     check_first_start(options, true);
 }
@@ -124,6 +124,32 @@ Identity identity_without_log(const ReplicaOptions& options, const Environment& 
     return new_identity(options, environment.log, environment.random, true);
 }
 
+/// A tie-breaker that is older than the first roster keeps its node id. One that has received nothing may
+/// have taken its slot from an outdated file.
+bool is_own_node(const ReplicaOptions& options, consensus::NodeId node, const Roster& roster, bool has_log) {
+    if (!options.frontend_slot) return slot_in(node) == options.slot;
+    if (slot_in(node) == *options.frontend_slot || !has_log) return true;
+    if (roster.empty()) return slot_in(node) == options.slot;
+    const unsigned frontend = *options.frontend_slot - first_frontend_slot;
+    return frontend < roster.frontends.size() && roster.frontends[frontend].first_node == node;
+}
+
+/// Without a roster only the configuration says where the members are, so it has to describe them.
+void check_founding_layout(const ReplicaOptions& options, const Identity& identity,
+                           const consensus::Configuration& configuration) {
+    if (!configuration.roster.empty() || !configuration.contains(identity.node)) return;
+    const std::string advice =
+        ". Start it with the former replica lines, and reload the new ones when it runs";
+    if (identity.initial_members.size() != options.members.size())
+        refuse(options, "the configuration names " + std::to_string(options.members.size()) +
+                            " members, but this replica's group was formed with " +
+                            std::to_string(identity.initial_members.size()) + advice);
+    for (const auto voter : configuration.voters)
+        if (slot_in(voter) < options.members.size() && options.members[slot_in(voter)].vacant())
+            refuse(options, "the configuration retires replica " + std::to_string(slot_in(voter)) +
+                                ", whose address this replica has not stored yet" + advice);
+}
+
 Identity known_identity(const ReplicaOptions& options, const storage::LoadedLog& log) {
     auto identity = decode_identity(log.metadata);
     if (identity.has_error() && identity.error() == base::Errc::protocol_error)
@@ -133,15 +159,14 @@ Identity known_identity(const ReplicaOptions& options, const storage::LoadedLog&
     if (!identity)
         refuse(options, "the log's metadata is damaged. Move the data directory away and start with "
                         "--first-start=0");
-    if (slot_in(identity->node) != options.slot)
-        refuse(options, "the data directory is that of replica " + std::to_string(slot_in(identity->node)) +
-                            ", or of an earlier format");
-    if (identity->formed() && identity->initial_members.size() != options.members.size())
-        refuse(options, "the configuration names " + std::to_string(options.members.size()) +
-                            " members, but this replica's group was formed with " +
-                            std::to_string(identity->initial_members.size()));
     if (const auto used = feature_level(log, *identity); used > options.feature_level)
         refuse(options, feature_level_refusal(used, options.feature_level));
+    const auto configuration = last_configuration(log, *identity);
+    const bool has_log = log.base_index > 0 || !log.entries.empty();
+    if (!is_own_node(options, identity->node, roster_in(configuration), has_log))
+        refuse(options, "the data directory is that of replica " + std::to_string(slot_in(identity->node)) +
+                            ", or of an earlier format");
+    check_founding_layout(options, *identity, configuration);
     return std::move(*identity);
 }
 
@@ -180,8 +205,9 @@ LoadedDisk load_from_disk(const ReplicaOptions& options, const Environment& envi
         loaded.contents_lost = true;
         loaded.state = {log.base_index, log.base_term};
     }
-    loaded.identity.only_voter =
-        last_configuration(log, loaded.identity).voters == std::vector{loaded.identity.node};
+    const auto configuration = last_configuration(log, loaded.identity);
+    loaded.identity.only_voter = configuration.voters == std::vector{loaded.identity.node};
+    loaded.roster = roster_in(configuration);
     loaded.restored = to_core(std::move(log), loaded.state, loaded.identity);
     return loaded;
 }
@@ -205,6 +231,18 @@ OnDisk inspect_disk(const ReplicaOptions& options, const std::string& folder) {
     if (continuity(log, state, identity) == Continuity::lost_entries) return must_join(missing_entry(state));
     if (identity.must_join) return OnDisk::must_join;
     return identity.formed() ? OnDisk::member : OnDisk::nothing;
+}
+
+Roster inspect_roster(const std::string& folder) {
+    if (!std::filesystem::exists(std::filesystem::path(folder) / "log")) return {};
+    try {
+        const storage::LoadedLog log = storage::inspect_log(folder);
+        const auto identity = decode_identity(log.metadata);
+        if (!identity || identity->removed) return {};
+        return roster_in(last_configuration(log, *identity));
+    } catch (const storage::CorruptionError&) {
+        return {};
+    }
 }
 
 std::string encode(const PeerInfo& info) {
@@ -239,13 +277,14 @@ base::result<PeerInfo> decode_peer_info(std::string_view bytes) {
     return info;
 }
 
-Bootstrap::Bootstrap(Node& node) : node_(node), others_(node.options.members.size()) {}
+Bootstrap::Bootstrap(Node& node) : node_(node), others_(slots_max) {}
 
 void Bootstrap::listen() {
     node_.serve(GroupMethod::peer_info, *this, &Bootstrap::serve);
 }
 
 void Bootstrap::start() {
+    started_at_ = node_.env.scheduler.now();
     decided_ = node_.identity.formed();
     for (Other& other : others_)
         other.heard_at = node_.env.scheduler.now();
@@ -257,13 +296,37 @@ void Bootstrap::start() {
     ask_all();
 }
 
+/// Not at once: the caller may be in the middle of an event.
+void Bootstrap::slots_changed() {
+    if (started_at_ && !node_.ended()) timer_ = node_.env.scheduler.after({}, [this] { ask_all(); });
+}
+
+std::vector<unsigned> Bootstrap::other_slots() const {
+    std::vector<unsigned> slots;
+    for (unsigned slot = 0; slot < node_.options.members.size(); ++slot) {
+        const Member& member = node_.options.members[slot];
+        if (slot != node_.options.slot && !member.vacant() && (member.wanted || !member.tie_breaker))
+            slots.push_back(slot);
+    }
+    return slots;
+}
+
+std::size_t Bootstrap::wanted_slots() const {
+    return static_cast<std::size_t>(std::ranges::count_if(node_.options.members, &Member::wanted));
+}
+
+bool Bootstrap::listens() const {
+    return wanted_slots() == 1 && node_.env.scheduler.now() < started_at_.value() + node_.options.listen_time;
+}
+
 bool Bootstrap::may_form() const {
-    return !node_.identity.formed() && !node_.identity.must_join && node_.options.first_start.value_or(true);
+    return !node_.options.has_roster && !node_.identity.formed() && !node_.identity.must_join &&
+           node_.options.first_start.value_or(true);
 }
 
 bool Bootstrap::is_initial_member() const {
     const auto& identity = node_.identity;
-    return identity.formed() && identity.initial_members[node_.options.slot] == identity.node;
+    return std::ranges::count(identity.initial_members, identity.node) > 0;
 }
 
 /// Or it will in a moment: it needs no other vote.
@@ -288,22 +351,22 @@ bool Bootstrap::has_nothing() const {
 PeerInfo Bootstrap::own_info() const {
     PeerInfo info;
     info.group = node_.options.group;
-    info.member_count = node_.options.members.size();
-    info.slot = node_.options.slot;
+    info.member_count = node_.options.has_roster ? 0 : node_.options.members.size();
+    info.slot = slot_in(node_.identity.node);
     info.node = node_.identity.node;
     info.may_form = may_form();
     info.initial_members = node_.identity.initial_members;
     info.generation = node_.identity.generation;
     info.candidates = candidates();
     if (held_ && node_.identity.only_voter && node_.identity.superseded_by == 0)
-        info.candidates[node_.options.slot] = node_.identity.node;
+        info.candidates[info.slot] = node_.identity.node;
     info.has_leader = group_has_leader();
     return info;
 }
 
 std::vector<consensus::NodeId> Bootstrap::candidates() const {
     std::vector<consensus::NodeId> nodes;
-    for (unsigned slot = 0; slot < others_.size(); ++slot) {
+    for (unsigned slot = 0; slot < node_.options.members.size(); ++slot) {
         const auto& info = others_[slot].info;
         if (slot == node_.options.slot)
             nodes.push_back(may_form() ? node_.identity.node : consensus::no_node);
@@ -317,14 +380,16 @@ std::vector<consensus::NodeId> Bootstrap::candidates() const {
 /// later generation. One that leads alone keeps asking, because no election would tell it of a rival.
 void Bootstrap::ask_all() {
     if (node_.ended()) return;
+    if (wanted_slots() == 1 && !decided_) form_if_agreed(); // no answer of another slot leads there
+    if (wanted_slots() == 1 && held_) release_if_decided();
     const bool undecided = !decided_ || held_;
     bool all_known = true;
-    for (unsigned slot = 0; slot < others_.size(); ++slot) {
-        if (slot == node_.options.slot || (!undecided && !leads_alone() && others_[slot].info)) continue;
+    for (const unsigned slot : other_slots()) {
+        if (!undecided && !leads_alone() && others_[slot].info) continue;
         all_known = false;
         if (!others_[slot].asking) ask(slot);
     }
-    if (decided_ && all_known) return timer_.reset();
+    if (!undecided && all_known) return timer_.reset();
     timer_ =
         node_.env.scheduler.after(undecided ? fast_ask_interval : slow_ask_interval, [this] { ask_all(); });
 }
@@ -371,10 +436,11 @@ boost::asio::awaitable<base::result<std::string>> Bootstrap::serve(std::string r
 
 bool Bootstrap::is_plausible(const PeerInfo& info, std::optional<unsigned> expected_slot) {
     const auto& options = node_.options;
-    const auto slot = static_cast<unsigned>(info.slot);
-    if (info.group != options.group || info.member_count != options.members.size() ||
-        info.slot >= others_.size() || slot == options.slot || slot_in(info.node) != slot ||
-        expected_slot.value_or(slot) != slot) {
+    const auto slot = slot_in(options, info.node);
+    const bool same_count =
+        options.has_roster || info.member_count == 0 || info.member_count == options.members.size();
+    if (info.group != options.group || !same_count || !node_.peers.slot_of(info.node) ||
+        slot == options.slot || slot_in(info.node) != info.slot || expected_slot.value_or(slot) != slot) {
         warn(expected_slot.value_or(options.slot), "a peer claims to be replica " +
                                                        std::to_string(info.slot) + " of " +
                                                        std::to_string(info.member_count) + " in group " +
@@ -395,15 +461,15 @@ void Bootstrap::warn(unsigned slot, const std::string& problem) {
 }
 
 void Bootstrap::learn(const PeerInfo& info) {
-    others_[info.slot].info = info;
-    others_[info.slot].heard_at = node_.env.scheduler.now();
-    others_[info.slot].failed = false;
+    Other& other = others_[slot_in(node_.options, info.node)];
+    other.info = info;
+    other.heard_at = node_.env.scheduler.now();
+    other.failed = false;
     if (held_) return release_if_decided();
     if (node_.identity.formed() && !info.initial_members.empty()) compare_groups(info);
     if (decided_) return;
     if (info.initial_members.empty()) return form_if_agreed();
-    if (info.initial_members.size() != others_.size()) return;
-    const bool is_member = info.initial_members[node_.options.slot] == node_.identity.node;
+    const bool is_member = std::ranges::count(info.initial_members, node_.identity.node) > 0;
     const bool refuses = !is_member && node_.options.first_start.value_or(false);
     if (!is_member && !refuses && !info.has_leader && !is_only_founder(info)) return;
     decided_ = true;
@@ -421,9 +487,9 @@ bool Bootstrap::is_only_founder(const PeerInfo& info) const {
         return !peer.initial_members.empty() && peer.slot < peer.candidates.size() &&
                peer.candidates[peer.slot] == peer.node;
     };
-    for (unsigned slot = 0; slot < others_.size(); ++slot) {
+    for (const unsigned slot : other_slots()) {
         const Other& other = others_[slot];
-        if (slot == node_.options.slot || slot == info.slot || other.failed) continue;
+        if (slot == slot_in(node_.options, info.node) || other.failed) continue;
         if (!other.info || (is_founder(*other.info) && other.info->generation >= info.generation))
             return false;
     }
@@ -435,8 +501,9 @@ bool Bootstrap::is_only_founder(const PeerInfo& info) const {
 void Bootstrap::form_if_agreed() {
     auto all = candidates();
     if (std::ranges::count(all, consensus::no_node) > 0) return;
-    for (unsigned slot = 0; slot < others_.size(); ++slot)
-        if (slot != node_.options.slot && others_[slot].info->candidates != all) return;
+    if (!node_.options.first_start && listens()) return;
+    for (const unsigned slot : other_slots())
+        if (others_[slot].info->candidates != all) return;
     decided_ = true;
     found_group(std::move(all), 0);
 }
@@ -445,7 +512,7 @@ void Bootstrap::found_group(std::vector<consensus::NodeId> initial_members, std:
     auto next = node_.identity;
     next.initial_members = std::move(initial_members);
     next.generation = generation;
-    if (next.initial_members[node_.options.slot] == next.node)
+    if (std::ranges::count(next.initial_members, next.node) > 0)
         next.configuration = {next.initial_members, {}};
     else
         next.provisional = generation > 0;
@@ -461,7 +528,7 @@ void Bootstrap::found_group(std::vector<consensus::NodeId> initial_members, std:
 }
 
 void Bootstrap::enter_group() {
-    held_ = others_.size() > 1 && (node_.identity.provisional || node_.identity.only_voter);
+    held_ = node_.identity.provisional || (node_.identity.only_voter && !other_slots().empty());
     if (!held_) return node_.start_raft();
     survey_until_ = node_.env.scheduler.now() + survey_time;
     release_if_decided();
@@ -469,14 +536,14 @@ void Bootstrap::enter_group() {
 
 Bootstrap::Survey Bootstrap::survey() const {
     Survey found;
-    for (unsigned slot = 0; slot < others_.size(); ++slot) {
-        if (slot == node_.options.slot) continue;
+    found.complete = !node_.identity.provisional || !listens();
+    for (const unsigned slot : other_slots()) {
         const auto& info = others_[slot].info;
         if (!info && !others_[slot].absent && node_.env.scheduler.now() < survey_until_)
             found.complete = false;
-        if (!info || info->initial_members.size() != others_.size()) continue;
+        if (!info || info->initial_members.empty()) continue;
         if (info->initial_members == node_.identity.initial_members) {
-            ++found.members;
+            if (node_.options.members[slot].wanted) ++found.members;
             found.has_leader = found.has_leader || info->has_leader;
             continue;
         }
@@ -511,7 +578,7 @@ void Bootstrap::release_if_decided() {
 bool Bootstrap::founder_may_lead(const Survey& found) {
     if (found.contested || found.leading_rival != nullptr) set_provisional(true);
     if (found.leading_rival == nullptr)
-        return found.complete && (!node_.identity.provisional || found.members > others_.size() / 2);
+        return found.complete && (!node_.identity.provisional || found.members > wanted_slots() / 2);
     superseded(std::max<std::uint64_t>(found.leading_rival->generation, 1));
     return false;
 }
@@ -538,7 +605,7 @@ void Bootstrap::set_provisional(bool provisional) {
 /// leader: then a new cluster was forced from one replica although the majority was not lost.
 void Bootstrap::compare_groups(const PeerInfo& info) {
     if (info.initial_members == node_.identity.initial_members) return;
-    const auto slot = static_cast<unsigned>(info.slot);
+    const auto slot = slot_in(node_.options, info.node);
     if (info.has_leader && leads_alone()) return yield_to(info);
     if (info.generation < node_.identity.generation)
         return warn(
@@ -559,7 +626,9 @@ void Bootstrap::other_generation(unsigned slot, std::uint64_t generation) {
     // Exchange information with the peer, which tells one of the two that its group is obsolete.
     auto& other = others_[slot];
     const auto now = node_.env.scheduler.now();
-    if (slot == node_.options.slot || other.asking || now < other.told_at + slow_ask_interval) return;
+    if (slot == node_.options.slot || slot >= node_.options.members.size() || other.asking ||
+        now < other.told_at + slow_ask_interval)
+        return;
     other.told_at = now;
     ask(slot);
 }
@@ -587,8 +656,8 @@ void Bootstrap::superseded(std::uint64_t generation) {
 /// Two groups have a leader, and this one has no other voter. It stops, and remembers that it needs a
 /// majority.
 void Bootstrap::yield_to(const PeerInfo& rival) {
-    const auto reason = net::to_string(node_.options.members[rival.slot].endpoint) + " belongs to another " +
-                        node_.options.group +
+    const auto reason = net::to_string(node_.options.members[slot_in(node_.options, rival.node)].endpoint) +
+                        " belongs to another " + node_.options.group +
                         " group, and that group still has a leader: both may have sold. Keep the data of one "
                         "group, and move the data directories of the other away";
     node_.identity.provisional = true;
@@ -617,14 +686,18 @@ std::string Bootstrap::waiting_reason() const {
     if (std::ranges::any_of(others_, has_group))
         return "the group has no leader yet: see /readyz of the replicas that have data";
     std::string missing;
-    for (unsigned slot = 0; slot < others_.size(); ++slot) {
-        if (slot == node_.options.slot || others_[slot].info) continue;
+    for (const unsigned slot : other_slots()) {
+        if (others_[slot].info) continue;
         missing += (missing.empty() ? "" : ", ") + net::to_string(node_.options.members[slot].endpoint);
     }
     if (node_.identity.must_join)
         return "its log was damaged or lost: waiting for another member that has data, to rejoin as a new "
                "member. If none has data, restore a backup or recover from the damaged files that were kept";
+    if (node_.options.has_roster) return "waiting for an answer from a member that has data";
+    if (std::ranges::any_of(node_.options.members, &Member::vacant))
+        return "waiting for a member that has data: a file with a retired line opens no new shop";
     if (!may_form()) return "waiting for a member that has data (--first-start=0)";
+    if (wanted_slots() == 1) return "listening for a shop that exists already";
     if (missing.empty()) return "waiting for every member to start without --first-start=0";
     return "waiting for an answer from " + missing;
 }

@@ -22,6 +22,7 @@ struct Node;
 
 struct LoadedDisk {
     Identity identity;
+    Roster roster;                ///< the latest in the log
     consensus::Restored restored; ///< meaningless until the identity is formed
     storage::StateStore::Position state;
     /// The state lacks what the log begins behind: the machine is empty, and `state` is the log's base.
@@ -40,8 +41,8 @@ LoadedDisk load_from_disk(const ReplicaOptions& options, const Environment& envi
 /// sender.
 struct PeerInfo {
     std::string group;
-    std::uint64_t member_count = 0; ///< configured
-    std::uint64_t slot = 0;         ///< of the sender
+    std::uint64_t member_count = 0; ///< configured; 0: the group has a roster
+    std::uint64_t slot = 0;         ///< as the sender's node id names it
     consensus::NodeId node = consensus::no_node;
     bool may_form = false;                          ///< has no group and may form one
     std::vector<consensus::NodeId> initial_members; ///< by slot; empty: knows no formed group
@@ -75,8 +76,11 @@ public:
     explicit Bootstrap(Node& node);
     void listen();
 
-    /// Asks until every member has answered once. A group of one is formed before this returns.
+    /// Asks until every member has answered once. A group of one is formed after
+    /// ReplicaOptions::listen_time.
     void start();
+    /// Asks the slots that are new.
+    void slots_changed();
     void stop() { timer_.reset(); }
 
     /// A node of another generation sent a Raft message: one of the two groups is obsolete.
@@ -106,6 +110,11 @@ private:
         std::string rivals; ///< their addresses
     };
 
+    /// The slots that may have a replica, except the own one.
+    std::vector<unsigned> other_slots() const;
+    std::size_t wanted_slots() const;
+    /// Whether the only replica of a group still waits for the call of a larger one.
+    bool listens() const;
     bool may_form() const;
     bool is_initial_member() const;
     bool leads_alone() const;
@@ -139,6 +148,7 @@ private:
     Node& node_;
     std::vector<Other> others_; ///< by slot; the own one is unused
     std::unique_ptr<base::Timer> timer_;
+    std::optional<base::TimePoint> started_at_;
     bool decided_ = false;           ///< the group is known, or this replica must not join it
     bool held_ = false;              ///< the group is known, but Raft has not started
     base::TimePoint survey_until_{}; ///< then a silent slot counts as absent

@@ -20,6 +20,7 @@ namespace {
 constexpr base::Duration full_disk_transfer_interval = base::seconds(5);
 constexpr base::Duration bad_disk_transfer_interval = base::seconds(10);
 constexpr base::Duration stuck_disk_transfer_interval = base::seconds(2);
+constexpr base::Duration retired_transfer_interval = base::seconds(2);
 constexpr base::Duration quarantine_transfer_interval = base::milliseconds(500);
 /// A peer that was asked to lead in the last minute is asked again after all others.
 constexpr base::Duration asked_memory = base::seconds(60);
@@ -166,6 +167,7 @@ std::optional<Health::StepDownReason> Health::step_down_reason() const {
         return StepDownReason::disk_damaged;
     if (node_.log.latency().slow(node_.env.scheduler.now())) return StepDownReason::disk_slow;
     if (!node_.applier.blockage().empty()) return StepDownReason::blocked;
+    if (!is_wanted(node_.options, node_.identity.node)) return StepDownReason::retired;
     return std::nullopt;
 }
 
@@ -175,6 +177,8 @@ base::Duration Health::transfer_interval(StepDownReason reason) const {
         return node_.options.election_timeout; // a transfer that takes longer has failed
     case StepDownReason::quarantined:
         return quarantine_transfer_interval;
+    case StepDownReason::retired:
+        return retired_transfer_interval;
     case StepDownReason::disk_full:
         return full_disk_transfer_interval;
     case StepDownReason::disk_damaged:

@@ -94,6 +94,7 @@ private:
         disk_damaged, ///< only a follower can repair its disk
         disk_slow,    ///< every write waits for the leader's disk
         blocked,      ///< its state cannot be written, so it will soon stop applying entries
+        retired,      ///< the next leader removes it
     };
     std::optional<StepDownReason> step_down_reason() const;
     base::Duration transfer_interval(StepDownReason reason) const;

@@ -7,6 +7,7 @@
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/consensus/message.hpp>
 #include <bookstore/replication/packed_strings.hpp>
+#include <bookstore/replication/roster.hpp>
 
 namespace bookstore::replication {
 namespace {
@@ -14,6 +15,8 @@ namespace {
 constexpr std::uint8_t identity_format = 6;
 /// The same fields. A program that knows no provisional identities refuses it, instead of leading alone.
 constexpr std::uint8_t provisional_identity_format = 7;
+/// Added to either format. A program that knows no rosters then reports another version, and no damage.
+constexpr std::uint8_t roster_format_step = 2;
 
 /// The lost members may have used terms that this replica does not know, and frontends follow no leader of an
 /// earlier term than they have seen. With an election every 10 ms this is enough for three hours.
@@ -44,7 +47,10 @@ consensus::NodeId make_node_id(unsigned slot, base::Random& random) {
 
 std::string encode(const Identity& identity) {
     base::ByteWriter out;
-    out.u8(identity.provisional ? provisional_identity_format : identity_format);
+    const bool has_roster = !identity.configuration.roster.empty() ||
+                            (identity.installing && !identity.installing->configuration.roster.empty());
+    out.u8(static_cast<std::uint8_t>((identity.provisional ? provisional_identity_format : identity_format) +
+                                     (has_roster ? roster_format_step : 0)));
     out.u64(number(identity.node));
     consensus::write_nodes(out, identity.initial_members);
     out.varint(identity.generation);
@@ -66,9 +72,11 @@ base::result<Identity> decode_identity(std::string_view bytes) {
     base::ByteReader in(bytes);
     if (bytes.empty()) return base::Errc::corrupt;
     const auto format = in.u8();
-    if (format != identity_format && format != provisional_identity_format) return base::Errc::protocol_error;
+    if (format < identity_format || format > provisional_identity_format + roster_format_step)
+        return base::Errc::protocol_error;
     Identity identity;
-    identity.provisional = format == provisional_identity_format;
+    identity.provisional =
+        format == provisional_identity_format || format == provisional_identity_format + roster_format_step;
     identity.node = consensus::NodeId{in.u64()};
     identity.initial_members = consensus::read_nodes(in);
     identity.generation = in.varint();
@@ -155,9 +163,14 @@ storage::LogWrite complete_installation(storage::LoadedLog& log, Identity& ident
 NewCluster force_new_cluster(const Identity& former, const storage::LoadedLog& log, base::Random& random,
                              std::string_view first_command) {
     INVARIANT(former.formed());
-    NewCluster cluster{only_member(slot_in(former.node), former.initial_members.size(), former.generation + 1,
-                                   feature_level(log, former), random),
+    const unsigned slot = slot_in(former.node);
+    NewCluster cluster{only_member(slot, std::max<std::size_t>(former.initial_members.size(), slot + 1),
+                                   former.generation + 1, feature_level(log, former), random),
                        {}};
+    Roster roster = roster_in(last_configuration(log, former));
+    for (Seat& frontend : roster.frontends)
+        frontend.first_node = frontend.first_node == former.node ? cluster.identity.node : consensus::no_node;
+    cluster.identity.configuration.roster = encode(roster);
     const auto last = log.entries.empty() ? log.base_index : log.entries.back().index;
     const auto term = log.vote.term + skipped_terms;
     cluster.write.vote = storage::VoteRecord{term, 0};

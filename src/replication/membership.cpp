@@ -39,19 +39,22 @@ bool answers(const Peer& peer, base::Duration timeout) {
     return peer.heard != base::TimePoint{} && peer.silence < timeout;
 }
 
-const Peer* other_member_in_slot(const std::vector<Peer>& peers, const Peer& peer, bool voter) {
+const Peer* other_member_in_slot(const ReplicaOptions& options, const std::vector<Peer>& peers,
+                                 const Peer& peer, bool voter) {
     const auto found = std::find_if(peers.begin(), peers.end(), [&](const Peer& other) {
-        return other.node != peer.node && slot_in(other.node) == slot_in(peer.node) && !other.joining &&
-               other.voter == voter;
+        return other.node != peer.node && slot_in(options, other.node) == slot_in(options, peer.node) &&
+               !other.joining && other.voter == voter;
     });
     return found == peers.end() ? nullptr : &*found;
 }
 
 /// The next step for a node that is to take the place in its slot.
-std::optional<Change> advance(const std::vector<Peer>& peers, const Peer& newcomer, base::Duration timeout) {
+std::optional<Change> advance(const ReplicaOptions& options, const std::vector<Peer>& peers,
+                              const Peer& newcomer, base::Duration timeout) {
     if (newcomer.voter || !newcomer.caught_up || !answers(newcomer, timeout)) return std::nullopt;
-    const auto* voter = other_member_in_slot(peers, newcomer, true);
-    const auto* learner = other_member_in_slot(peers, newcomer, false); // its disk was lost, too
+    if (!is_wanted(options, newcomer.node)) return std::nullopt;
+    const auto* voter = other_member_in_slot(options, peers, newcomer, true);
+    const auto* learner = other_member_in_slot(options, peers, newcomer, false); // its disk was lost, too
     for (const auto* former : {voter, learner})
         if (former != nullptr && former->silence < timeout) return std::nullopt;
     if (newcomer.joining) {
@@ -65,20 +68,22 @@ std::optional<Change> advance(const std::vector<Peer>& peers, const Peer& newcom
 }
 
 /// Removes a silent learner if the voter that it was to replace is back.
-std::optional<Change> cancel(const std::vector<Peer>& peers, const Peer& learner, base::Duration timeout) {
+std::optional<Change> cancel(const ReplicaOptions& options, const std::vector<Peer>& peers,
+                             const Peer& learner, base::Duration timeout) {
     if (learner.voter || learner.joining || learner.silence < timeout) return std::nullopt;
-    const auto* voter = other_member_in_slot(peers, learner, true);
+    const auto* voter = other_member_in_slot(options, peers, learner, true);
     if (voter == nullptr || !answers(*voter, timeout)) return std::nullopt;
     return Change{Change::Kind::remove, learner.node};
 }
 
 } // namespace
 
-std::optional<Change> next_replacement(const consensus::Raft& raft, base::Duration timeout) {
+std::optional<Change> next_replacement(const consensus::Raft& raft, base::Duration timeout,
+                                       const ReplicaOptions& options) {
     const auto peers = raft.peers();
     for (const auto& peer : peers) {
-        auto change = advance(peers, peer, timeout);
-        if (!change) change = cancel(peers, peer, timeout);
+        auto change = advance(options, peers, peer, timeout);
+        if (!change) change = cancel(options, peers, peer, timeout);
         if (change && !raft.check_change(*change)) return change;
     }
     return std::nullopt;
@@ -98,9 +103,9 @@ void Membership::check() {
     if (node_.batcher.announced_index() != 0) return; // the pending batch has to get the announced index
     const auto change = next_change();
     if (!change) return;
-    if (change->kind != Change::Kind::raise_level) // Node logs the new level when it is committed
+    if (change->node != consensus::no_node) // a new level or roster is logged when it is committed
         base::log::info(log_text(change->kind), {{"group", node_.options.group},
-                                                 {"replica", slot_in(change->node)},
+                                                 {"replica", slot_in(node_.options, change->node)},
                                                  {"node", number(change->node)}});
     node_.driver.step(consensus::ChangeRequested{*change});
 }
@@ -128,7 +133,21 @@ std::optional<Change> Membership::next_change() {
     next_replacement_at_ = now + node_.options.heartbeat_interval;
     const Change raise{Change::Kind::raise_level};
     if (!raft.check_change(raise)) return raise;
-    return next_replacement(raft, node_.options.election_timeout * lost_after_timeouts);
+    if (auto retirement = next_retirement()) return retirement;
+    return next_replacement(raft, node_.options.election_timeout * lost_after_timeouts, node_.options);
+}
+
+/// Removes a member that the roster does not want. A voter goes only when all wanted slots have theirs, so
+/// the group never has fewer voters than before and after the change. The leader hands over instead (Health).
+std::optional<Change> Membership::next_retirement() const {
+    if (node_.roster.empty()) return std::nullopt;
+    const auto& raft = *node_.raft();
+    for (const auto& peer : raft.peers()) {
+        if (peer.joining || is_wanted(node_.options, peer.node)) continue;
+        if (peer.voter && !slots_without_voter().empty()) continue;
+        if (Change removal{Change::Kind::remove, peer.node}; !raft.check_change(removal)) return removal;
+    }
+    return std::nullopt;
 }
 
 void Membership::committed(consensus::LogIndex index) {
@@ -156,7 +175,13 @@ void Membership::leave_group() {
     node_.log.write_metadata(encode(node_.identity), [this] { node_.fail(removal_reason()); });
 }
 
+bool Membership::retired() const {
+    return node_.identity.removed && !is_wanted(node_.options, node_.identity.node);
+}
+
 std::string Membership::removal_reason() const {
+    if (retired())
+        return "retired: the " + node_.options.group + " group does not need this replica any more";
     return "this replica was removed from the " + node_.options.group +
            " group: to join it again, move its data directory away and start it with --first-start=0";
 }
@@ -174,7 +199,7 @@ bool Membership::alone() const {
 bool Membership::can_lead(const Peer& peer) const {
     const auto slot = node_.peers.slot_of(peer.node);
     return peer.voter && slot && !node_.options.members[*slot].tie_breaker &&
-           answers(peer, node_.options.election_timeout);
+           node_.options.members[*slot].wanted && answers(peer, node_.options.election_timeout);
 }
 
 std::vector<unsigned> Membership::slots_without_voter() const {
@@ -182,7 +207,8 @@ std::vector<unsigned> Membership::slots_without_voter() const {
     if (node_.raft() == nullptr) return slots;
     const auto& voters = node_.raft()->configuration().voters;
     for (unsigned slot = 0; slot < node_.options.members.size(); ++slot)
-        if (std::ranges::none_of(voters, [slot](auto voter) { return slot_in(voter) == slot; }))
+        if (node_.options.members[slot].wanted &&
+            std::ranges::none_of(voters, [&](auto voter) { return slot_in(node_.options, voter) == slot; }))
             slots.push_back(slot);
     return slots;
 }
@@ -199,7 +225,7 @@ std::vector<MemberStatus> Membership::list() const {
                     .match = number(raft.durable_index())});
     for (const auto& peer : raft.peers())
         list.push_back({.node = peer.node,
-                        .slot = slot_in(peer.node),
+                        .slot = slot_in(node_.options, peer.node),
                         .standing = peer.joining ? Standing::joining
                                     : peer.voter ? Standing::voter
                                                  : Standing::learner,

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// Changes of membership: an administrator's, and the replacement of members whose disk was lost. And what
-/// happens to a replica that was removed.
+/// Changes of membership: an administrator's, those that the roster asks for, and the replacement of members
+/// whose disk was lost. And what happens to a replica that was removed.
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -40,7 +40,9 @@ base::result<std::vector<MemberStatus>> decode_members(std::string_view bytes);
 /// because a removed member counts as joining, too, until it learns of its removal.
 ///
 /// No member is removed that answered within `timeout`, and no change is returned that the core would refuse.
-std::optional<consensus::Change> next_replacement(const consensus::Raft& raft, base::Duration timeout);
+/// Only the slots that `options` wants get a member.
+std::optional<consensus::Change> next_replacement(const consensus::Raft& raft, base::Duration timeout,
+                                                  const ReplicaOptions& options = {});
 
 /// Loop thread only; the node outlives its coroutines.
 class Membership {
@@ -64,8 +66,10 @@ public:
 
     std::vector<MemberStatus> list() const; ///< as leader
     std::vector<unsigned> slots_without_voter() const;
-    bool alone() const;                                     ///< the only voter
-    bool can_lead(const consensus::Raft::Peer& peer) const; ///< a voter that answers and is no tie-breaker
+    bool alone() const; ///< the only voter
+    bool
+    can_lead(const consensus::Raft::Peer& peer) const; ///< a voter that answers, stays and is no tie-breaker
+    bool retired() const;                              ///< removed, because the roster asked for it
     bool was_member() const { return was_member_; }
     void joined() { was_member_ = true; }
     std::string removal_reason() const;
@@ -73,7 +77,7 @@ public:
 private:
     struct PendingChange : Waiter<ChangeOutcome> {
         PendingChange(TimerQueue& timers, base::TimePoint deadline, consensus::Change c)
-            : Waiter(timers, deadline), change(c) {}
+            : Waiter(timers, deadline), change(std::move(c)) {}
         const consensus::Change change;
         consensus::LogIndex index{}; ///< when it was proposed
     };
@@ -81,6 +85,7 @@ private:
     bool removed() const;
     void leave_group();
     std::optional<consensus::Change> next_change();
+    std::optional<consensus::Change> next_retirement() const;
     boost::asio::awaitable<base::result<ChangeOutcome>> change_here(consensus::Change change,
                                                                     base::TimePoint deadline);
     boost::asio::awaitable<base::result<std::string>> serve_members(std::string request,

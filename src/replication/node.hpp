@@ -123,7 +123,10 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     /// Sends this replica's node id to the leader, at most once per `interval` and term.
     void notify_leader(GroupMethod method, base::Duration interval);
 
-    const ReplicaOptions options;
+    /// Takes the slots from ReplicaOptions::layout.
+    void update_layout();
+
+    ReplicaOptions options; ///< only the layout and the slot change; `members` never gets shorter
     const Environment env;
     base::StateMachine& machine;
     PreProposeHook* const hook;
@@ -131,6 +134,7 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     State state = State::created;
     std::string failure; ///< the cause of State::failed
     Identity identity;   ///< durable, but for the moment while a change of it is written
+    Roster roster, committed_roster;
     /// While stopping: when to transfer leadership although accepted commands are not applied yet.
     base::TimePoint drain_until{};
     std::optional<base::Duration> takeover;        ///< Status::takeover
@@ -168,6 +172,7 @@ private:
     void end(base::Errc in_flight, base::Errc refusal);
     void update_metrics();
     void update_feature_level(); ///< logs a new one
+    void update_rosters();
 
     struct Metrics;
     std::unique_ptr<Metrics> metrics_;
@@ -176,6 +181,7 @@ private:
     Phase logged_phase_ = Phase::forming;
     bool served_before_ = false;      ///< since the process started
     std::uint64_t feature_level_ = 1; ///< of the group
+    std::string roster_bytes_, committed_roster_bytes_;
     struct Sent {
         consensus::Term term{};
         base::TimePoint at{};

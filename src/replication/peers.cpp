@@ -7,9 +7,19 @@
 
 namespace bookstore::replication {
 
+unsigned slot_in(const ReplicaOptions& options, consensus::NodeId node) {
+    return node == options.moved.node ? options.moved.slot : slot_in(node);
+}
+
+bool is_wanted(const ReplicaOptions& options, consensus::NodeId node) {
+    const auto slot = slot_in(options, node);
+    return !options.has_roster || (slot < options.members.size() && options.members[slot].wanted);
+}
+
 Peers::Slot Peers::slot_of(consensus::NodeId node) const {
-    const auto slot = slot_in(node);
-    if (node == consensus::no_node || slot >= options_.members.size()) return std::nullopt;
+    const auto slot = slot_in(options_, node);
+    if (node == consensus::no_node || slot >= options_.members.size() || options_.members[slot].vacant())
+        return std::nullopt;
     return slot;
 }
 
@@ -19,13 +29,13 @@ rpc::Method Peers::number_of(GroupMethod method) const {
 
 boost::asio::awaitable<base::result<std::string>> Peers::call(Slot to, GroupMethod method,
                                                               std::string request, base::TimePoint deadline) {
-    if (!to) co_return base::Errc::not_ready;
+    if (!to || options_.members[*to].vacant()) co_return base::Errc::not_ready;
     co_return co_await transport_.call(options_.members[*to].endpoint, number_of(method), std::move(request),
                                        deadline);
 }
 
 void Peers::notify(Slot to, GroupMethod method, std::string message) {
-    if (to && *to != options_.slot)
+    if (to && *to != options_.slot && !options_.members[*to].vacant())
         transport_.notify(options_.members[*to].endpoint, number_of(method), std::move(message));
 }
 

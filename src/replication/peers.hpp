@@ -15,6 +15,11 @@
 
 namespace bookstore::replication {
 
+/// The slot of `node`, configured or not.
+unsigned slot_in(const ReplicaOptions& options, consensus::NodeId node);
+/// Whether the slot of `node` is to have a voter.
+bool is_wanted(const ReplicaOptions& options, consensus::NodeId node);
+
 /// Loop thread only. `options` and `transport` outlive it.
 class Peers {
 public:
@@ -23,7 +28,7 @@ public:
     Peers(const ReplicaOptions& options, rpc::Transport& transport)
         : options_(options), transport_(transport) {}
 
-    /// Nothing for consensus::no_node and for a node in a slot that is not configured.
+    /// Nothing for consensus::no_node and for a node in a slot that is vacant or unknown.
     Slot slot_of(consensus::NodeId node) const;
     rpc::Method number_of(GroupMethod method) const;
 

@@ -36,6 +36,8 @@ public:
     void resume(consensus::SnapshotInstalled installed);
     /// No more events.
     void halt();
+    /// After halt(), and not during an event: frees the core and its log.
+    void discard() { raft_.reset(); }
 
     void persisted(std::uint64_t sequence) override { step(consensus::Persisted{sequence}); }
     void send(const consensus::Message& message) override;

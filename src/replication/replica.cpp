@@ -152,6 +152,33 @@ boost::asio::awaitable<base::result<ChangeOutcome>> RaftNode::change_member(cons
     return hold(node_, node_->membership.change(change, deadline));
 }
 
+std::vector<MemberStatus> RaftNode::settled_members() const {
+    if (!node_->leading() || node_->raft()->configuration_index() > node_->raft()->commit_index()) return {};
+    return node_->membership.list();
+}
+
+const Roster& RaftNode::roster() const {
+    return node_->roster;
+}
+
+const Roster& RaftNode::committed_roster() const {
+    return node_->committed_roster;
+}
+
+const std::vector<Member>& RaftNode::slots() const {
+    return node_->options.members;
+}
+
+void RaftNode::update_layout() {
+    if (node_->state != Node::State::created && !node_->ended()) node_->update_layout();
+}
+
+void RaftNode::discard() {
+    INVARIANT(node_->ended());
+    node_->driver.discard();
+    node_->machine.clear();
+}
+
 std::uint64_t RaftNode::term() const {
     return node_->raft() == nullptr ? 0 : number(node_->raft()->term());
 }
@@ -248,7 +275,8 @@ Node::Node(ReplicaOptions o, const Environment& e, base::StateMachine& m, PrePro
       health(*this),
       purger(*this),
       metrics_(std::make_unique<Metrics>(env.metrics, options.group)) {
-    INVARIANT(options.slot < options.members.size());
+    INVARIANT(options.slot < options.members.size() || options.frontend_slot);
+    metrics_->failed.Set(0); // an earlier tie-breaker of this process may have set it
 }
 
 Node::~Node() = default;
@@ -257,6 +285,9 @@ void Node::start() {
     auto loaded = load_from_disk(options, env, machine);
     state = State::running;
     identity = std::move(loaded.identity);
+    roster = std::move(loaded.roster);
+    roster_bytes_ = encode(roster);
+    update_layout();
     log.start();
     applier.start(loaded.state, loaded.restored.entries);
     restored_ = std::move(loaded.restored);
@@ -286,7 +317,7 @@ void Node::start_raft() {
     core.election_timeout = options.election_timeout;
     core.heartbeat_interval = options.heartbeat_interval;
     core.drift_margin = options.drift_margin;
-    core.tie_breaker = options.members[options.slot].tie_breaker;
+    core.tie_breaker = options.members[options.slot].tie_breaker || options.frontend_slot;
     core.feature_level = options.feature_level;
     restored_.configuration = identity.configuration;
     feature_level_ = identity.configuration.feature_level;
@@ -312,7 +343,32 @@ void Node::notify_leader(GroupMethod method, base::Duration interval) {
     peers.notify(leader_slot(), method, encode(NumberPair{number(identity.node), 0}));
 }
 
+void Node::update_layout() {
+    if (!options.layout) return;
+    Layout layout = options.layout(roster);
+    options.moved = layout.moved;
+    options.has_roster = layout.has_roster;
+    options.slot = slot_in(options, identity.node);
+    layout.members.resize(
+        std::max<std::size_t>({layout.members.size(), options.members.size(), options.slot + 1}),
+        {.endpoint = {}, .wanted = false});
+    if (std::exchange(options.members, layout.members) != layout.members) bootstrap.slots_changed();
+}
+
+void Node::update_rosters() {
+    if (const auto& committed = raft()->configuration_at(raft()->commit_index());
+        committed.roster != committed_roster_bytes_) {
+        committed_roster_bytes_ = committed.roster;
+        committed_roster = roster_in(committed);
+    }
+    if (raft()->configuration().roster == roster_bytes_) return;
+    roster_bytes_ = raft()->configuration().roster;
+    roster = roster_in(raft()->configuration());
+    update_layout();
+}
+
 void Node::on_idle() {
+    update_rosters();
     if (leading() && !batcher.leads()) start_leading();
     if (leader_slot()) last_leader_at = env.scheduler.now();
     membership.check();
@@ -460,6 +516,10 @@ Status Node::status() const {
     status.state_verified = health.state_scrubber.verified_at();
     status.log_verified = health.log_scrubber.verified_at();
     status.voter = voter();
+    status.node = identity.node;
+    status.removed = identity.removed;
+    for (const auto member : identity.initial_members)
+        status.lineage ^= number(member);
     status.slots_without_voter = membership.slots_without_voter();
     status.applied = applier.applied();
     status.digest = contents.digest();
@@ -502,8 +562,10 @@ void Node::fail(const std::string& cause) {
     if (ended()) return;
     state = State::failed;
     failure = cause;
-    metrics_->failed.Set(1);
-    base::log::error("replica failed", {{"group", options.group}, {"cause", cause}});
+    if (!membership.retired()) {
+        metrics_->failed.Set(1);
+        base::log::error("replica failed", {{"group", options.group}, {"cause", cause}});
+    }
     end(base::Errc::storage_failed, base::Errc::not_ready);
     update_phase();
 }

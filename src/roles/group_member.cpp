@@ -6,27 +6,52 @@
 
 namespace bookstore::roles {
 
-Membership::Membership(const cluster::Config& config, cluster::Role role)
-    : group(cluster::group_of(config, role)) {
-    const int place = cluster::slot_of(config, group);
-    INVARIANT(place >= 0);
-    slot = static_cast<unsigned>(place);
-    tie_breaker = group.slots[slot].tie_breaker;
-}
+namespace {
+
+/// Two announcements, and the longest pause between two attempts to connect.
+constexpr base::Duration new_shop_listen_time = base::milliseconds(1'500);
+
+} // namespace
 
 std::uint64_t supported_feature_level(const cluster::Config& config) {
     return std::min(shop::feature_level, config.feature_level_max);
 }
 
-replication::ReplicaOptions replica_options(const cluster::Config& config, const Membership& membership,
+replication::ReplicaOptions replica_options(const NodeContext& context, cluster::Role group,
                                             std::uint16_t methods) {
+    auto options = replica_options(context.config, context.directory->first_file(), group, methods);
+    if (options.frontend_slot && context.directory->announced(group) != nullptr) {
+        options.slot = *options.frontend_slot;
+        options.first_start = false;
+    }
+    options.layout = [directory = context.directory.get(), group](const replication::Roster& logged) {
+        return directory->layout(group, logged);
+    };
+    return options;
+}
+
+replication::ReplicaOptions replica_options(const cluster::Config& config, const cluster::Replicas& file,
+                                            cluster::Role group, std::uint16_t methods) {
     replication::ReplicaOptions options;
-    options.group = membership.group.name();
+    options.group = to_string(group);
     options.methods = methods;
-    for (const cluster::Slot& slot : membership.group.slots)
-        options.members.push_back({slot.endpoint, slot.tie_breaker});
-    options.slot = membership.slot;
+    for (const cluster::Slot& slot : cluster::group_of(file, group).slots)
+        options.members.push_back({slot.endpoint, slot.tie_breaker, !cluster::is_retired(slot.endpoint)});
+    options.slot = config.id;
     options.first_start = config.first_start;
+    // Only a shop that exists has retired lines.
+    for (const auto& lines : file)
+        if (!config.first_start && std::ranges::any_of(lines, cluster::is_retired))
+            options.first_start = false;
+    if (config.role != group) {
+        options.frontend_slot = replication::first_frontend_slot + config.id;
+        const bool is_in_file = lines_for(file, group).tie_breaker() == config.id;
+        options.slot =
+            is_in_file ? static_cast<unsigned>(options.members.size()) - 1 : *options.frontend_slot;
+        if (!is_in_file) options.first_start = false;
+    }
+    // No other host can call a loopback address.
+    if (!net::is_loopback(config.self())) options.listen_time = new_shop_listen_time;
     options.feature_level = supported_feature_level(config);
     options.election_timeout = config.timings.election;
     options.heartbeat_interval = config.timings.peer_heartbeat;
@@ -49,6 +74,7 @@ replication::Environment environment_of(const NodeContext& context, const GroupD
 
 Readiness readiness_of(const replication::Status& status) {
     if (status.phase != replication::Phase::serving) {
+        if (status.reason.starts_with("retired")) return {false, status.reason};
         std::string reason(replication::to_string(status.phase));
         if (!status.reason.empty()) reason += ": " + status.reason;
         return {false, std::move(reason)};

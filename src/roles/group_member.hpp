@@ -17,17 +17,12 @@ namespace bookstore::roles {
 using CatalogReplica = replication::Replica<shop::CatalogState>;
 using OrderReplica = replication::Replica<shop::OrderState>;
 
-/// The group of `role` and this process's slot in it, which must exist.
-struct Membership {
-    Membership(const cluster::Config& config, cluster::Role role);
-
-    cluster::Group group;
-    unsigned slot = 0;
-    bool tie_breaker = false;
-};
-
+/// For this process's member of `group`, which is a tie-breaker on a frontend. The slots are those of `file`.
 /// `methods`: first of the numbers that the group's replicas use among themselves.
-replication::ReplicaOptions replica_options(const cluster::Config& config, const Membership& membership,
+replication::ReplicaOptions replica_options(const cluster::Config& config, const cluster::Replicas& file,
+                                            cluster::Role group, std::uint16_t methods);
+/// The same with the slots of the directory.
+replication::ReplicaOptions replica_options(const NodeContext& context, cluster::Role group,
                                             std::uint16_t methods);
 replication::Environment environment_of(const NodeContext& context, const GroupDisk& disk);
 

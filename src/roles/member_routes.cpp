@@ -32,11 +32,11 @@ std::string_view to_string(MemberStatus::Standing standing) {
     return "joining";
 }
 
-bj::object to_json(const MemberStatus& member, const cluster::Group& group) {
+bj::object to_json(const MemberStatus& member, const std::vector<replication::Member>& slots) {
     bj::object out{{"node", base::hex(number(member.node))}, {"slot", member.slot}};
-    if (member.slot < group.slots.size()) {
-        out["address"] = net::to_string(group.slots[member.slot].endpoint);
-        out["tie_breaker"] = group.slots[member.slot].tie_breaker;
+    if (member.slot < slots.size() && !slots[member.slot].vacant()) {
+        out["address"] = net::to_string(slots[member.slot].endpoint);
+        out["tie_breaker"] = slots[member.slot].tie_breaker;
     }
     out["standing"] = to_string(member.standing);
     out["leader"] = member.leader;
@@ -76,24 +76,35 @@ http::Response answer_to(const base::result<replication::ChangeOutcome>& outcome
     return http::problem(409, text_of(error), "change-refused");
 }
 
-awaitable<http::Response> list(replication::RaftNode& replica, const cluster::Group& group,
-                               http::Request request) {
+awaitable<http::Response> list(replication::RaftNode& replica, cluster::Role group, http::Request request) {
     const auto members = co_await replica.members(request.deadline);
     if (!members) co_return http::problem_from(members.error());
     bj::array shown;
     for (const MemberStatus& member : *members)
-        shown.push_back(to_json(member, group));
-    const bj::object body{{"group", group.name()}, {"members", std::move(shown)}};
+        shown.push_back(to_json(member, replica.slots()));
+    const bj::object body{{"group", cluster::to_string(group)}, {"members", std::move(shown)}};
     co_return http::json_response(bj::serialize(body));
 }
 
-awaitable<http::Response> add(replication::RaftNode& replica, const cluster::Group& group,
-                              http::Request request) {
+/// "0 to 2", or a list if there are gaps.
+std::string wanted_slots_text(const std::vector<replication::Member>& slots) {
+    std::string listed;
+    std::size_t count = 0, last = 0;
+    for (std::size_t slot = 0; slot < slots.size(); ++slot) {
+        if (!slots[slot].wanted) continue;
+        listed += (count++ == 0 ? "" : ", ") + std::to_string(slot);
+        last = slot;
+    }
+    return last + 1 == count ? "0 to " + std::to_string(last) : listed;
+}
+
+awaitable<http::Response> add(replication::RaftNode& replica, http::Request request) {
     const auto body = record::parse_json<json::NewMember>(request.body).value;
     const auto slot = body ? std::optional(body->slot) : std::nullopt;
-    if (!slot || *slot < 0 || static_cast<std::size_t>(*slot) >= group.slots.size())
-        co_return http::problem(400, "Give {\"slot\": n}; this group has the slots 0 to " +
-                                         std::to_string(group.slots.size() - 1) + ".");
+    if (!slot || *slot < 0 || static_cast<std::size_t>(*slot) >= replica.slots().size() ||
+        !replica.slots()[static_cast<std::size_t>(*slot)].wanted)
+        co_return http::problem(400, "Give {\"slot\": n}; this group has the slots " +
+                                         wanted_slots_text(replica.slots()) + ".");
     const auto members = co_await replica.members(request.deadline);
     if (!members) co_return http::problem_from(members.error());
     const auto asked = std::ranges::find_if(*members, [&](const MemberStatus& member) {
@@ -121,12 +132,13 @@ awaitable<http::Response> remove(replication::RaftNode& replica, http::Request r
 
 } // namespace
 
-std::vector<http::Route> member_routes(replication::RaftNode& replica, const cluster::Group& group) {
+std::vector<http::Route> member_routes(replication::RaftNode& replica, cluster::Role group) {
     using enum http::Verb;
     constexpr auto access = http::Access::cluster;
     return {
-        {get, "/v1/members", [&](http::Request r) { return list(replica, group, std::move(r)); }, access},
-        {post, "/v1/members", [&](http::Request r) { return add(replica, group, std::move(r)); }, access},
+        {get, "/v1/members",
+         [&replica, group](http::Request r) { return list(replica, group, std::move(r)); }, access},
+        {post, "/v1/members", [&](http::Request r) { return add(replica, std::move(r)); }, access},
         {delete_, "/v1/members/{node}", [&](http::Request r) { return remove(replica, std::move(r)); },
          access},
     };

@@ -9,7 +9,7 @@
 
 namespace bookstore::roles {
 
-/// Requests are forwarded to the leader. Arguments outlive the routes. Thread: the loop.
-std::vector<http::Route> member_routes(replication::RaftNode& replica, const cluster::Group& group);
+/// Requests are forwarded to the leader. `replica` outlives the routes. Thread: the loop.
+std::vector<http::Route> member_routes(replication::RaftNode& replica, cluster::Role group);
 
 } // namespace bookstore::roles

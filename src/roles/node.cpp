@@ -9,10 +9,13 @@
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group_member.hpp"
 #include "roles/process_gauges.hpp"
+#include "roles/tie_breakers.hpp"
 
 namespace bookstore::roles {
 
 using cluster::Role;
+
+namespace {
 
 OpenDisk open_files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler) {
     return [&directory, &scheduler](const std::string& group, std::span<const base::Table> tables) {
@@ -33,17 +36,82 @@ OpenDisk open_files_in(const storage::DataDirectory& directory, base::Scheduler&
     };
 }
 
-std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const OpenDisk& open_disk,
-                                              cluster::HealthMonitor::Probe probe) {
-    const auto is_member = [&](Role group) {
-        return cluster::slot_of(context.config, cluster::group_of(context.config, group)) >= 0;
+/// The folder of a group gets this name before it is removed, so that a crash leaves no part of it in use.
+std::filesystem::path erased_folder(const std::filesystem::path& directory, const std::string& group) {
+    return directory / (group + ".erased");
+}
+
+/// Below the level of rosters, a process answers like the releases that do not know the method.
+void answer_announcements(const NodeContext& context) {
+    if (supported_feature_level(context.config) < replication::roster_level) return;
+    auto handler = [context](std::string request,
+                             base::TimePoint) -> boost::asio::awaitable<base::result<std::string>> {
+        auto announcement = decode_announcement(request);
+        if (!announcement) co_return announcement.error();
+        const FileReport report{context.config.name(),
+                                lines_for(context.directory->file(), announcement->group)};
+        context.directory->learn(std::move(*announcement), context.scheduler.now());
+        co_return encode(report);
     };
+    context.transport.on_call(announcement_method, std::move(handler));
+}
+
+} // namespace
+
+Disks files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler) {
+    const auto exists = [&directory](const std::string& group) {
+        std::filesystem::remove_all(erased_folder(directory.path(), group));
+        return std::filesystem::exists(directory.path() / group);
+    };
+    auto erase = [&directory, &scheduler, worker = std::shared_ptr<base::Worker>()](
+                     const std::string& group, GroupDisk disk, base::Worker::Done done) mutable {
+        if (!worker) worker = base::make_thread_worker(scheduler, "erase", base::Priority::background);
+        auto job = [path = directory.path(), group, open = std::make_shared<GroupDisk>(std::move(disk))] {
+            {
+                const GroupDisk closed = std::move(*open);
+            }
+            std::filesystem::remove_all(erased_folder(path, group));
+            storage::rename_durably(path / group, erased_folder(path, group));
+            std::filesystem::remove_all(erased_folder(path, group));
+        };
+        worker->submit(std::move(job), std::move(done));
+    };
+    return {open_files_in(directory, scheduler), exists, std::move(erase)};
+}
+
+std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const Disks& disks,
+                                              cluster::HealthMonitor::Probe probe) {
     std::vector<std::unique_ptr<Node>> nodes;
-    if (is_member(Role::catalog)) nodes.push_back(make_catalog_node(context, open_disk));
-    if (is_member(Role::order)) nodes.push_back(make_order_node(context, open_disk));
-    if (context.config.role == Role::frontend) nodes.push_back(make_frontend_node(context, std::move(probe)));
+    if (context.config.role == Role::catalog) nodes.push_back(make_catalog_node(context, disks.open));
+    if (context.config.role == Role::order) nodes.push_back(make_order_node(context, disks.open));
+    if (context.config.role == Role::frontend) {
+        for (const Role group : {Role::catalog, Role::order})
+            nodes.push_back(make_tie_breaker_host(context, group, disks));
+        nodes.push_back(make_frontend_node(context, std::move(probe)));
+    }
     nodes.insert(nodes.begin(), make_process_gauges(context, *nodes.back()));
+    answer_announcements(context);
     return nodes;
+}
+
+net::Endpoint former_address(const cluster::Config& config,
+                             const std::function<replication::Roster(cluster::Role group)>& stored) {
+    for (const Role group : {Role::catalog, Role::order}) {
+        if (config.role != group && config.role != Role::frontend) continue;
+        const auto roster = stored(group);
+        const auto& seats = config.role == group ? roster.replicas : roster.frontends;
+        if (config.id < seats.size() && seats[config.id].standing < replication::Seat::Standing::expiring)
+            return seats[config.id].address;
+    }
+    return {};
+}
+
+net::Endpoint former_address(const cluster::Config& config) {
+    net::Endpoint address = former_address(config, [&](Role group) {
+        return replication::inspect_roster((config.data_dir / to_string(group)).string());
+    });
+    if (!cluster::is_retired(address)) return address;
+    throw cluster::ConfigError(config.name() + " is retired in the configuration; do not start it again");
 }
 
 namespace {
@@ -79,15 +147,12 @@ void check_start(const cluster::Config& config, const storage::DataDirectory& di
                                  " is not empty: start without it to resume, or name an empty directory");
     for (const Role role : {Role::catalog, Role::order}) {
         const std::filesystem::path folder = config.data_dir / to_string(role);
-        if (cluster::slot_of(config, cluster::group_of(config, role)) < 0) {
-            if (std::filesystem::exists(folder))
-                throw std::runtime_error("data directory " + config.data_dir.string() +
-                                         ": holds the data of " + (role == Role::order ? "an " : "a ") +
-                                         std::string(to_string(role)) + " replica, which " + config.name() +
-                                         " is not; name another directory");
-            continue;
-        }
-        const auto options = replica_options(config, Membership(config, role), 0);
+        if (role != config.role && !std::filesystem::exists(folder)) continue;
+        if (role != config.role && config.role != Role::frontend)
+            throw std::runtime_error("data directory " + config.data_dir.string() + ": holds the data of " +
+                                     (role == Role::order ? "an " : "a ") + std::string(to_string(role)) +
+                                     " replica, which " + config.name() + " is not; name another directory");
+        const auto options = replica_options(config, config.replicas, role, 0);
         const auto found = replication::inspect_disk(options, folder.string());
         if (role == config.role && role == Role::catalog && found == replication::OnDisk::nothing)
             check_first_catalogue(config);

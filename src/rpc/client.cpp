@@ -160,7 +160,7 @@ void Client::on_opened(OpenedStream stream) {
 /// Ends the stream when a look-up shows that the peer's name has lost its address; see net::has_moved().
 void Client::watch_address(const asio::ip::address& address) {
     address_timer_ = context_->scheduler.after(address_check_interval, [this, address] {
-        if (!net::has_moved(context_->loop, context_->connect, peer_, address, context_->scheduler.now()))
+        if (!net::has_moved(context_->loop, peer_, address, context_->scheduler.now()))
             return watch_address(address);
         base::log::info("peer has a new address; connecting again",
                         {{"peer", to_string(peer_)}, {"was", address.to_string()}});

@@ -43,7 +43,8 @@ struct TransportContext {
     std::string credential;
     Limits limits;
     TransportMetrics metrics;
-    std::string fingerprint{}; ///< of the configuration; see TcpTransport
+    std::string fingerprint{};                                 ///< of the configuration; see TcpTransport
+    std::function<bool(std::string_view, Method)> tolerates{}; ///< see TcpTransport::tolerate()
     std::unordered_map<Method, Transport::CallHandler> call_handlers{};
     std::unordered_map<Method, Transport::MessageHandler> message_handlers{};
     std::vector<Transport::StateHandler> state_handlers{};

@@ -71,6 +71,7 @@ public:
 private:
     bool on_frame(const Frame& frame);
     void on_fingerprint(std::string_view theirs);
+    bool accepts(Method method);
     void on_message(const Frame& frame);
     void on_call(const Frame& frame);
     static asio::awaitable<void> handle(std::shared_ptr<AcceptedStream> self,
@@ -90,11 +91,11 @@ bool AcceptedStream::on_frame(const Frame& frame) {
     case FrameKind::message:
         if (frame.method == fingerprint_method)
             on_fingerprint(frame.payload);
-        else if (same_config_)
+        else if (accepts(frame.method))
             on_message(frame);
         return true;
     case FrameKind::call:
-        if (same_config_)
+        if (accepts(frame.method))
             on_call(frame);
         else
             answer(frame.id, Errc::not_ready); // the caller tries another process
@@ -110,10 +111,17 @@ void AcceptedStream::on_fingerprint(std::string_view theirs) {
     const std::string& ours = context_->fingerprint;
     same_config_ = ours.empty() || theirs == ours;
     other_fingerprint_ = same_config_ ? "" : theirs;
+}
+
+bool AcceptedStream::accepts(Method method) {
+    if (same_config_ || context_->tolerates(other_fingerprint_, method)) return true;
     auto& logged = context_->logged_mismatches;
-    if (!same_config_ && logged.size() < mismatches_max && logged.emplace(theirs).second)
-        base::log::error("ignoring peer: it is configured differently",
-                         {{"peer", connection_->peer()}, {"there", theirs}, {"here", ours}});
+    if (!other_fingerprint_.empty() && logged.size() < mismatches_max &&
+        logged.insert(other_fingerprint_).second)
+        base::log::error(
+            "ignoring peer: it is configured differently",
+            {{"peer", connection_->peer()}, {"there", other_fingerprint_}, {"here", context_->fingerprint}});
+    return false;
 }
 
 void AcceptedStream::on_message(const Frame& frame) {
@@ -181,6 +189,7 @@ struct TcpTransport::Impl : std::enable_shared_from_this<Impl> {
         : context(std::make_shared<TransportContext>(TransportContext{
               loop, scheduler, connect, std::move(credential), limits, TransportMetrics(metrics)})) {
         context->fingerprint = std::move(fingerprint);
+        context->tolerates = [](std::string_view, Method) { return false; };
     }
 
     Client& client(const net::Endpoint& to) {
@@ -237,6 +246,10 @@ void TcpTransport::set_credential(std::string credential) {
     impl_->context->credential = std::move(credential);
 }
 
+void TcpTransport::tolerate(std::function<bool(std::string_view, Method)> accepts) {
+    impl_->context->tolerates = std::move(accepts);
+}
+
 void TcpTransport::attach(http::Server& server) {
     http::UpgradeHandler accept = [weak = std::weak_ptr(impl_)](net::Stream stream, std::string read_ahead) {
         if (const auto impl = weak.lock()) impl->accept(std::move(stream), std::move(read_ahead));
@@ -275,8 +288,9 @@ asio::awaitable<base::result<std::string>> TcpTransport::call(net::Endpoint to, 
 
 std::string TcpTransport::config_mismatch() const {
     for (const auto& stream : impl_->accepted) {
-        if (stream->other_fingerprint().empty()) continue;
-        return "another process is configured differently: " + stream->other_fingerprint() + " there, " +
+        const std::string& theirs = stream->other_fingerprint();
+        if (theirs.empty() || impl_->context->tolerates(theirs, fingerprint_method)) continue;
+        return "another process is configured differently: " + theirs + " there, " +
                impl_->context->fingerprint + " here";
     }
     return {};

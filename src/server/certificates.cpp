@@ -60,7 +60,7 @@ std::vector<std::string> check_certificates(const cluster::Config& config, base:
     for (const net::WatchedTls* tls : certificates.all())
         if (const std::string fault = net::why_invalid_at(tls->current(), now); !fault.empty())
             throw cluster::ConfigError(fault);
-    if (!certificates.for_cluster || !names_a_process(config)) return {};
+    if (!certificates.for_cluster || !names_a_process(config) || config.retired()) return {};
     // Only a warning: nobody may call this process by the name in its replica line.
     const std::string fault = net::why_invalid_for(certificates.for_cluster->current(), config.self().host);
     if (fault.empty()) return {};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -103,23 +104,36 @@ http::Limits within_descriptors(const cluster::Config& config) {
     return limits;
 }
 
+constexpr std::string_view numbers_begin = ", catalog replicas: ", unsafe_begin = ", unsafe ";
+
 /// The settings that must be the same in all processes: leases, elections and fresh reads depend on them.
-/// Processes with another fingerprint ignore each other.
+/// Processes with another fingerprint ignore each other. The numbers of replicas matter only to earlier
+/// releases and to groups without a roster: see Process::tolerates().
 std::string config_fingerprint(const cluster::Config& config) {
     const auto ms = [](base::Duration time) {
         return std::to_string(std::chrono::duration_cast<base::milliseconds>(time).count());
     };
     const auto count = [&](cluster::Role role) {
-        return std::string(cluster::to_string(role)) + " replicas: " + std::to_string(config.of(role).size());
+        std::string text =
+            std::string(cluster::to_string(role)) + " replicas: " + std::to_string(config.of(role).size());
+        for (std::size_t id = 0; id < config.of(role).size(); ++id)
+            if (cluster::is_retired(config.of(role)[id])) text += " without " + std::to_string(id);
+        return text;
     };
     std::string broken;
     for (const std::string_view key : config.unsafe.broken())
-        broken += ", unsafe " + std::string(key);
+        broken += std::string(unsafe_begin) + std::string(key);
     using cluster::Role;
     return "election-ms: " + ms(config.timings.election) +
            ", drift-margin-ms: " + ms(config.timings.drift_margin) +
            ", lease-ms: " + ms(config.timings.lease) + ", " + count(Role::catalog) + ", " +
            count(Role::order) + ", " + count(Role::frontend) + broken;
+}
+
+/// The parts of a fingerprint before and behind the numbers of replicas.
+std::pair<std::string_view, std::string_view> without_numbers(std::string_view fingerprint) {
+    return {fingerprint.substr(0, fingerprint.find(numbers_begin)),
+            fingerprint.substr(std::min(fingerprint.find(unsafe_begin), fingerprint.size()))};
 }
 
 http::Response answer_ready(const roles::Readiness& readiness) {
@@ -175,6 +189,7 @@ public:
 
 private:
     roles::NodeContext context();
+    bool tolerates(std::string_view fingerprint, rpc::Method method) const;
     std::vector<http::Route> routes();
     void listen();
     void wait_for_signal();
@@ -195,7 +210,9 @@ private:
     void update_public_listener();
     void open_public_listener();
 
-    cluster::Config config_; ///< its addresses remain those of the start: see connect_
+    cluster::Config config_;
+    const std::string fingerprint_ = config_fingerprint(config_); ///< of the start
+    const std::shared_ptr<roles::Directory> directory_ = std::make_shared<roles::Directory>(config_.replicas);
     const Reread reread_;
     const std::vector<Systemd::Socket> sockets_;
     boost::asio::io_context loop_{1};
@@ -231,11 +248,10 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       scheduler_(net::make_loop_scheduler(loop_)),
       random_(base::Random::from_kernel()),
       certificates_(std::move(certificates)),
-      transport_(loop_, *scheduler_, metrics_, config_.credentials.cluster, {}, config_fingerprint(config_),
-                 connect_),
+      transport_(loop_, *scheduler_, metrics_, config_.credentials.cluster, {}, fingerprint_, connect_),
       client_(loop_, *scheduler_, {}, connect_),
       outside_(outside::make_curl_network(*scheduler_)),
-      nodes_(roles::make_nodes(context(), roles::open_files_in(directory, *scheduler_),
+      nodes_(roles::make_nodes(context(), roles::files_in(directory, *scheduler_),
                                roles::http_probe(client_, config_.credentials.cluster))),
       router_(routes(), config_.credentials),
       public_router_(http::public_routes(routes(), config_.public_office), config_.credentials),
@@ -249,6 +265,7 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
     if (config_.public_office) public_router_.limit_wrong_tokens(*scheduler_);
     metrics_.gauge("process_start_time_seconds", "When this process was started.")
         .Set(base::unix_seconds(scheduler_->wall_now()));
+    transport_.tolerate(std::bind_front(&Process::tolerates, this));
     transport_.attach(server_);
     for (http::Server* server : {&server_, &public_server_}) {
         server->set_cached_responder(nodes_.back()->cached_responder());
@@ -297,7 +314,14 @@ roles::NodeContext Process::context() {
             metrics_,
             transport_,
             [this](const std::string& reason) { fatal(reason); },
-            outside_.get()};
+            outside_.get(),
+            directory_};
+}
+
+/// An announcement always passes: it tells a new replica, or one that is behind, that there is a roster.
+bool Process::tolerates(std::string_view fingerprint, rpc::Method method) const {
+    return without_numbers(fingerprint) == without_numbers(fingerprint_) &&
+           (method == roles::announcement_method || !directory_->needs_equal_files());
 }
 
 std::vector<http::Route> Process::routes() {
@@ -401,11 +425,9 @@ void Process::apply(cluster::Config config, Certificates certificates) {
     config_.client_cert_auth = config.client_cert_auth;
     use_tls();
 
-    connect_.moved.clear();
-    for (const auto role : {cluster::Role::catalog, cluster::Role::order, cluster::Role::frontend})
-        for (std::size_t id = 0; id < config.of(role).size(); ++id)
-            if (config.of(role)[id] != config_.of(role)[id])
-                connect_.moved[config_.of(role)[id]] = config.of(role)[id];
+    config_.replicas = std::move(config.replicas);
+    config_.former_address = std::move(config.former_address);
+    directory_->reload(config_.replicas);
 }
 
 void Process::on_stop_signal() {
@@ -493,9 +515,15 @@ void Process::open_public_listener() {
     }
 }
 
+cluster::Config with_own_address(cluster::Config config) {
+    if (config.retired()) config.former_address = roles::former_address(config);
+    return config;
+}
+
 } // namespace
 
-int run(const cluster::Config& config, Reread reread) {
+int run(const cluster::Config& configured, Reread reread) {
+    const cluster::Config config = with_own_address(configured);
     base::log::start(config.name(), config.log_level);
     std::signal(SIGPIPE, SIG_IGN);
     raise_descriptor_limit();
@@ -516,6 +544,7 @@ int run(const cluster::Config& config, Reread reread) {
 }
 
 void check_ready(const cluster::Config& config) {
+    if (config.retired()) throw std::runtime_error(config.name() + " is retired");
     boost::asio::io_context loop{1};
     const auto scheduler = net::make_loop_scheduler(loop);
     std::optional<net::Tls> tls;

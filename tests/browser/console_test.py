@@ -1,10 +1,11 @@
 """The console at /ui: says whether all is well, what happened, and lets an administrator look up orders."""
 import re
+import signal
 import unittest
 from pathlib import Path
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
-from support.shop import Shop, wait_until
+from support.shop import Shop, free_ports, wait_until
 
 BOOKS = Path(__file__).with_name('books.csv')
 
@@ -51,6 +52,17 @@ class Console(unittest.TestCase):
         browser.find('.order', '2 × The Patient Marmalade')
         self.assertNotIn(token, browser.run('return JSON.stringify([localStorage, sessionStorage, document.cookie])'))
         self.assertEqual([], browser.errors(EXPECTED_FAILURES))
+
+    def test_a_change_of_the_members_and_a_file_that_differs(self):
+        with Shop(catalogs=1, orders=1, frontends=1) as shop, Browser(f'http://{shop.frontend().address}') as browser:
+            shop.start()
+            line = f'replica = 127.0.0.1:{free_ports(1)[0]}\n'
+            shop.config.write_text(shop.config.read_text().replace('\n[order]', line + '[order]'))
+            shop['catalog', 0].signal(signal.SIGHUP)
+            browser.open('/ui')
+            browser.find('.summary li', 'The catalog group is changing its members: it waits for catalog-1 to join.')
+            browser.find('.summary li', 'The replica lines of frontend-0, order-0 differ from the members of the catalog group.')
+            browser.find('.processes p', 'frontend-0 also votes in the catalog group')
 
     def test_a_frontend_that_is_away(self):
         self.shop.kill('frontend', 0)

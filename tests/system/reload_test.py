@@ -137,7 +137,7 @@ class Reload(unittest.TestCase):
     def test_a_refused_reload_changes_nothing(self):
         self.refused(self.original + '[http]\nbody-bytes = 1000\nidle-ms = x\n', 'idle-ms')
         self.refused(self.original + '[http]\nbody-bytes = 1000\n[cache]\nentries = 5\n', 'cache.entries', 'restart')
-        self.refused(self.original + '[http]\nbody-bytes = 1000\n[catalog]\nreplica = 127.0.0.1:1\n', 'catalog.replica', 'restart')
+        self.refused(self.original + '[http]\nbody-bytes = 1000\n[catalog]\nreplica = retried\n', 'replica', 'or retired')
         self.refused(self.original.replace(self.shop.frontend().address, '127.0.0.1:9'), 'would listen on', 'restart')
         self.shop.secret_file.rename(self.shop.folder / 'elsewhere')
         self.refused(self.original + '[http]\nbody-bytes = 1000\n', 'secret-file')

@@ -16,6 +16,7 @@ namespace bookstore::base {
 ///   6: the journal
 ///   7: details of books, corrections, stock changes and imports
 ///   8: reservations, checkouts, changes to orders, personal data and followers
-inline constexpr std::uint64_t feature_level = 8;
+///   9: rosters: the numbers of replicas change while the shop runs
+inline constexpr std::uint64_t feature_level = 9;
 
 } // namespace bookstore::base

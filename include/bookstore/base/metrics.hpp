@@ -33,11 +33,15 @@ public:
     prometheus::Histogram& histogram(const std::string& name, const std::string& help,
                                      const std::vector<double>& bounds, const Labels& labels = {});
 
+    /// Whether expose() leaves out the series with this label. Thread: that of expose().
+    void set_hidden(const Labels::value_type& label, bool hidden);
+
     /// All metrics in Prometheus' text format.
     std::string expose() const;
 
 private:
     std::shared_ptr<prometheus::Registry> registry_;
+    Labels hidden_;
 };
 
 } // namespace bookstore::base

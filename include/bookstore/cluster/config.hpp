@@ -76,6 +76,14 @@ struct KeyInForce {
     std::vector<std::string> values, from; ///< of equal length; more than one in a list
 };
 
+/// The `replica` lines by Role, in id order. A retired one is an empty address.
+using Replicas = std::array<std::vector<net::Endpoint>, 3>;
+inline bool is_retired(const net::Endpoint& line) {
+    return line.host.empty();
+}
+/// Of [catalog] and of [order]. Only this many lines of [frontend] can run a tie-breaker.
+inline constexpr std::size_t group_lines_max = 128;
+
 struct Config {
     // This process
     Role role = Role::frontend;
@@ -97,12 +105,13 @@ struct Config {
     std::vector<std::string> warnings;
 
     // The cluster
-    std::array<std::vector<net::Endpoint>, 3> replicas; ///< by Role, in id order
-    std::filesystem::path secret_file;                  ///< [cluster] secret-file
-    std::filesystem::path admin_secret_file;            ///< [cluster] admin-secret-file
-    http::Credentials credentials;                      ///< what these two files hold
-    net::TlsFiles tls;                                  ///< [tls]; all empty: plain TCP
-    bool client_cert_auth = false;                      ///< [tls] client-cert-auth
+    Replicas replicas;
+    net::Endpoint former_address;            ///< of this process, if its line is retired
+    std::filesystem::path secret_file;       ///< [cluster] secret-file
+    std::filesystem::path admin_secret_file; ///< [cluster] admin-secret-file
+    http::Credentials credentials;           ///< what these two files hold
+    net::TlsFiles tls;                       ///< [tls]; all empty: plain TCP
+    bool client_cert_auth = false;           ///< [tls] client-cert-auth
     Timings timings;
     std::uint64_t feature_level_max = 1'000; ///< [consensus] feature-level-max
     Health health;
@@ -135,8 +144,11 @@ struct Config {
     std::vector<WebhookEndpoint> webhooks;
 
     const std::vector<net::Endpoint>& of(Role r) const { return replicas[static_cast<std::size_t>(r)]; }
+    std::vector<unsigned> ids(Role r) const;                     ///< of the lines that are not retired
+    std::vector<net::Endpoint> addresses(Role r) const;          ///< of the same lines
+    bool retired() const { return is_retired(of(role).at(id)); } ///< this process
     /// The address that others use for this process.
-    net::Endpoint self() const { return of(role).at(id); }
+    net::Endpoint self() const { return retired() ? former_address : of(role).at(id); }
     /// The address that this process listens on: net::listening_addresses().
     net::Endpoint listens_on() const;
     std::string name() const; ///< "catalog-0"
@@ -180,11 +192,12 @@ void require_credentials(const Config& config, std::string_view address);
 
 /// One member of a replicated group.
 struct Slot {
-    net::Endpoint endpoint;
-    bool tie_breaker = false; ///< runs on frontend 0: votes and stores, serves no reads, leads only briefly
+    net::Endpoint endpoint;   ///< empty: retired
+    bool tie_breaker = false; ///< runs on a frontend: votes and stores, serves no reads, leads only briefly
 };
 
-/// A replicated group: its configured replicas and, for an even number of them, the tie-breaker.
+/// A replicated group: its configured replicas and, if an even number of them is not retired, the
+/// tie-breaker on the first frontend that is not.
 struct Group {
     Role role = Role::catalog; ///< catalog or order
     std::vector<Slot> slots;   ///< replicas in id order, then the tie-breaker if there is one
@@ -193,9 +206,10 @@ struct Group {
     bool has_tie_breaker() const { return !slots.empty() && slots.back().tie_breaker; }
 };
 
+Group group_of(const Replicas& replicas, Role role);
 Group group_of(const Config& config, Role role);
 
-/// The slot of `group` that this process fills, or -1: its own, or the tie-breaker's on frontend 0.
+/// The slot of `group` that this process fills, or -1: its own, or the tie-breaker's.
 int slot_of(const Config& config, const Group& group);
 
 /// What a client needs of a configuration file: the replicas, and the names of the secret files and of the

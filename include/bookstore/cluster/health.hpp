@@ -84,6 +84,11 @@ public:
     void start();
     void stop();
 
+    /// Polls these from now on. One that is retired or missing counts as down, and views() leaves it out.
+    void set_replicas(const Replicas& replicas);
+    /// The ids of `role` are below this number, which never falls.
+    std::size_t ids(Role role) const;
+
     /// Called after every change of a replica's state or leadership.
     void on_change(std::function<void(const ReplicaView&)> handler);
     /// A request met a refused or reset connection: counts at once, and the replica is polled again at once.

@@ -34,6 +34,9 @@ public:
 
     /// This member leads, according to its heartbeat or its announcement.
     void set_leader(const net::Endpoint& leader);
+    /// The members have changed. Calls in progress continue with the new ones.
+    void set_group(Group group);
+    /// Without retired slots.
     const Group& group() const { return group_; }
 
 private:

@@ -15,6 +15,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include <bookstore/base/time.hpp>
@@ -39,10 +40,13 @@ struct LeaseGrant {
 class LeaseTable {
 public:
     /// `lease`: what a grant lasts, the same at every replica. `margin`: added at this end for clock drift.
-    /// `frontends`: how many are configured.
+    /// `frontends`: the ids below it may hold a lease, until set_frontends().
     LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin);
 
-    /// Became leader of `term`. may_propose() is false until every configured frontend has registered, or the
+    /// The frontends that may hold a lease, of this leader or an earlier one. Others get none.
+    void set_frontends(std::set<unsigned> ids) { frontends_ = std::move(ids); }
+
+    /// Became leader of `term`. may_propose() is false until each of these frontends has registered, or the
     /// longest lease of a predecessor has expired. (The lock of the data directory prevents two processes
     /// from running as the same frontend.)
     void lead(std::uint64_t term, base::TimePoint now);
@@ -84,7 +88,8 @@ private:
     bool predecessors_gone(base::TimePoint now) const;
     void forget_expired(base::TimePoint now);
 
-    unsigned frontends_;
+    std::set<unsigned> frontends_;
+    unsigned first_frontends_; ///< their number at the start
     base::Duration lease_, margin_;
     bool leading_ = false;
     std::uint64_t term_ = 0;

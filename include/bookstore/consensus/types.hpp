@@ -69,6 +69,8 @@ struct Configuration {
     /// What the members may send each other, and write to the log: every member supports this level, and a
     /// node that does not must not join. It only grows.
     std::uint64_t feature_level = 1;
+    /// Bytes of the caller, which the core only replicates: see replication::Roster. Empty: none.
+    std::string roster{};
 
     bool has_voter(NodeId node) const {
         return std::find(voters.begin(), voters.end(), node) != voters.end();
@@ -87,9 +89,11 @@ struct Change {
         promote,     ///< a learner that has caught up becomes a voter
         remove,      ///< voter or learner
         raise_level, ///< to the highest feature level that all members support; has no node
+        set_roster,  ///< has no node
     };
     Kind kind = Kind::add_learner;
     NodeId node = no_node;
+    std::string roster{}; ///< of set_roster
 
     bool operator==(const Change&) const = default;
 };

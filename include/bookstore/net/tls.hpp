@@ -2,7 +2,6 @@
 /// \file
 /// The certificate that this process shows, and the authority whose certificates it accepts.
 #include <filesystem>
-#include <map>
 #include <memory>
 #include <string>
 
@@ -62,8 +61,6 @@ std::string why_invalid_for(const Tls& tls, const std::string& host);
 /// How this process connects to others. Loop thread only.
 struct ConnectOptions {
     const Tls* tls = nullptr; ///< null: plain TCP
-    /// New addresses of replicas, by those that the process knew at its start.
-    std::map<Endpoint, Endpoint> moved{};
 };
 inline const ConnectOptions plain_tcp;
 

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <bookstore/replication/roster.hpp>
+
 namespace bookstore::offline {
 
 struct Voter {
@@ -19,7 +21,8 @@ struct ReplicaInfo {
     std::string group;
     std::string node;
     unsigned slot = 0;
-    std::size_t slots = 0;        ///< of the group
+    std::size_t slots = 0;        ///< of the group, as it was formed
+    replication::Roster roster;   ///< the latest in its log
     std::uint64_t generation = 0; ///< how often the group has been recovered or restored
     std::uint64_t vote_term = 0;  ///< the newest term it knows
     std::uint64_t last_term = 0;  ///< of the last entry in its log

@@ -24,6 +24,7 @@
 #include <bookstore/base/worker.hpp>
 #include <bookstore/consensus/raft.hpp>
 #include <bookstore/replication/packed_strings.hpp>
+#include <bookstore/replication/roster.hpp>
 #include <bookstore/rpc/transport.hpp>
 #include <bookstore/storage/file.hpp>
 #include <bookstore/storage/log_store.hpp>
@@ -32,16 +33,45 @@
 
 namespace bookstore::replication {
 
+/// A slot of the group.
 struct Member {
-    net::Endpoint endpoint;
+    net::Endpoint endpoint;   ///< empty: the slot is vacant
     bool tie_breaker = false; ///< votes, but leads only while nobody else can
+    bool wanted = true;       ///< the slot is to have a voter
+
+    bool vacant() const { return endpoint.host.empty(); }
+    bool operator==(const Member&) const = default;
+};
+
+/// The one node whose id does not name its slot: see Seat::first_node.
+struct MovedNode {
+    consensus::NodeId node = consensus::no_node;
+    unsigned slot = 0;
+
+    bool operator==(const MovedNode&) const = default;
+};
+
+/// The slots of a group as one process knows them. See the same members of ReplicaOptions.
+struct Layout {
+    std::vector<Member> members;
+    MovedNode moved{};
+    bool has_roster = false;
 };
 
 struct ReplicaOptions {
     std::string group;           ///< "catalog": in logs, metrics and on the wire
     std::uint16_t methods = 0;   ///< first method number of this group, see protocol.hpp
-    std::vector<Member> members; ///< every configured slot, the same on every host
-    unsigned slot = 0;           ///< of this replica
+    std::vector<Member> members; ///< by slot; the same on every host while the group has no roster
+    MovedNode moved{};
+    bool has_roster = false; ///< the group has one, but the log of this replica may lack it
+    /// Replaces the three members above after the disk is loaded, and whenever the roster in the log changes.
+    /// Without it they stay.
+    std::function<Layout(const Roster&)> layout{};
+    unsigned slot = 0; ///< of this replica
+    /// Of a tie-breaker: its slot in a group with a roster. The disk may have either slot.
+    std::optional<unsigned> frontend_slot{};
+    /// The only replica of a group waits this long before it forms the group: one that has grown may call.
+    base::Duration listen_time{};
     std::optional<bool> first_start;
     /// The highest feature level that this process supports.
     std::uint64_t feature_level = 1;
@@ -67,6 +97,8 @@ enum class OnDisk : std::uint8_t {
 /// Throws what RaftNode::start() would throw (std::runtime_error) without writing to `folder`, which need not
 /// exist. Nobody else uses the folder meanwhile.
 OnDisk inspect_disk(const ReplicaOptions& options, const std::string& folder);
+/// The latest roster in the log in `folder`. Empty if there is none, or the log cannot be read.
+Roster inspect_roster(const std::string& folder);
 
 /// The resources of a replica. All outlive it.
 struct Environment {
@@ -121,6 +153,9 @@ struct Status {
     consensus::Role role = consensus::Role::follower;
     std::uint64_t term = 0;
     bool voter = true;
+    consensus::NodeId node = consensus::no_node;
+    bool removed = false;      ///< from its group, for good
+    std::uint64_t lineage = 0; ///< the same on all members of a group, and only there; 0: it has no group
     std::optional<unsigned> leader_slot;
     std::uint64_t applied = 0, committed = 0, last_index = 0;
     std::uint64_t digest = 0; ///< of the state at `applied`
@@ -223,6 +258,15 @@ public:
     boost::asio::awaitable<base::result<ChangeOutcome>> change_member(consensus::Change change,
                                                                       base::TimePoint deadline);
 
+    /// As leader, and while no change is uncommitted: the same as members(). Otherwise empty.
+    std::vector<MemberStatus> settled_members() const;
+    /// References are valid until the loop continues.
+    const Roster& roster() const; ///< the latest in the log
+    const Roster& committed_roster() const;
+    const std::vector<Member>& slots() const;
+    /// ReplicaOptions::layout has another result now.
+    void update_layout();
+
     bool leading() const;                ///< leader, with an entry of its own term committed
     base::TimePoint lease_until() const; ///< see consensus::Raft::lease_until()
     /// The highest index that was proposed or announced to the hook. A new cache registration covers it.
@@ -246,6 +290,8 @@ public:
     /// Completes queued commands, transfers leadership and makes the state durable, at most until `deadline`.
     /// New proposals are refused.
     boost::asio::awaitable<void> stop(base::TimePoint deadline);
+    /// After stop(): frees the memory of the log and of the state machine.
+    void discard();
 
 private:
     std::shared_ptr<Node> node_;

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// A process consists of nodes: one for its role and, on frontend 0, the tie-breakers of groups with an even
-/// number of replicas.
+/// A process consists of nodes: one for its role and, on a frontend, the tie-breakers that the groups want
+/// there.
 #include <functional>
 #include <memory>
 #include <span>
@@ -20,6 +20,7 @@
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/http/server.hpp>
+#include <bookstore/roles/directory.hpp>
 #include <bookstore/rpc/transport.hpp>
 #include <bookstore/storage/file.hpp>
 #include <bookstore/storage/log_store.hpp>
@@ -28,6 +29,9 @@
 
 namespace bookstore::outside {
 class Network;
+}
+namespace bookstore::replication {
+struct Status;
 }
 
 namespace bookstore::roles {
@@ -43,6 +47,8 @@ struct NodeContext {
     /// Ends the process with status 1, for a reason that only an operator can remove.
     std::function<void(const std::string& reason)> fatal = {};
     outside::Network* outside = nullptr; ///< may be null while no Stripe, mail or webhook is configured
+    /// The other processes. Copies of the context share it.
+    std::shared_ptr<Directory> directory = std::make_shared<Directory>(config.replicas);
 };
 
 struct Readiness {
@@ -82,25 +88,48 @@ struct GroupDisk {
 /// `tables` live as long as the disk.
 using OpenDisk = std::function<GroupDisk(const std::string& group, std::span<const base::Table> tables)>;
 
+/// The storage of a process, by group.
+struct Disks {
+    OpenDisk open;
+    std::function<bool(const std::string& group)> exists;
+    /// Closes `disk` and removes all its data, or after a crash none. `done` runs on the loop.
+    std::function<void(const std::string& group, GroupDisk disk, base::Worker::Done done)> erase;
+};
+
 /// Files in the folder `group` of `directory`, each kind with its own thread. Both arguments outlive the
 /// disks. Opening throws std::runtime_error that names the file.
-OpenDisk open_files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler);
+Disks files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler);
+
+/// A member of a replicated group.
+class GroupNode : public Node {
+public:
+    virtual replication::Status status() const = 0;
+    /// After stop(): frees the memory of its data, and gives up its disk.
+    virtual GroupDisk release() = 0;
+};
 
 /// A member of the catalog group. A replica answers queries; the tie-breaker votes, stores, and serves no
 /// routes. The leader of the group grants leases to frontends and invalidates their caches.
-std::unique_ptr<Node> make_catalog_node(const NodeContext& context, const OpenDisk& open_disk);
+std::unique_ptr<GroupNode> make_catalog_node(const NodeContext& context, const OpenDisk& open_disk);
 /// A member of the order group. A replica executes purchases; the tie-breaker votes, stores, and serves no
 /// routes.
-std::unique_ptr<Node> make_order_node(const NodeContext& context, const OpenDisk& open_disk);
+std::unique_ptr<GroupNode> make_order_node(const NodeContext& context, const OpenDisk& open_disk);
 /// Answers reads from its cache and passes everything else on. `probe` asks a replica for its heartbeat.
 std::unique_ptr<Node> make_frontend_node(const NodeContext& context, cluster::HealthMonitor::Probe probe);
 
 /// The nodes of this process. The last one belongs to the role itself and speaks for the process's readiness.
-std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const OpenDisk& open_disk,
+std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const Disks& disks,
                                               cluster::HealthMonitor::Probe probe);
 
 /// The highest feature level that a process may use: the program's, or less by the configuration.
 std::uint64_t supported_feature_level(const cluster::Config& config);
+
+/// For a process whose line is retired: its address in the roster on its disk, because its group may still
+/// need its vote. Throws cluster::ConfigError when no group does.
+net::Endpoint former_address(const cluster::Config& config);
+/// The same for the rosters that `stored` returns; empty when no group needs the process.
+net::Endpoint former_address(const cluster::Config& config,
+                             const std::function<replication::Roster(cluster::Role group)>& stored);
 
 /// Refuses a start before the process changes a file or opens a port. `directory` is config.data_dir. Throws
 /// std::runtime_error when its contents belong to another replica, need a newer program or contradict

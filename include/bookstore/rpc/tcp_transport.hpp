@@ -50,6 +50,10 @@ public:
     /// For new streams. Also call attach() again.
     void set_credential(std::string credential);
 
+    /// `accepts` is asked about each call and message of a peer whose fingerprint differs, and may let it
+    /// pass.
+    void tolerate(std::function<bool(std::string_view fingerprint, Method method)> accepts);
+
     /// Accepts streams through `server`.
     void attach(http::Server& server);
 

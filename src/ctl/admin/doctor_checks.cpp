@@ -11,6 +11,8 @@
 #include <bookstore/roles/heartbeat.hpp>
 #include <bookstore/shop/commands.hpp>
 
+#include "ctl/output.hpp"
+
 namespace bookstore::ctl::doctor {
 namespace {
 
@@ -379,6 +381,32 @@ std::string slots_without_voter(const Facts& facts, std::string_view group) {
     return "some processes";
 }
 
+/// From the first frontend that knows the roster of `group`.
+void check_roster(const Facts& facts, std::string_view group, Check& check) {
+    const std::string where = std::string(group) + " group";
+    for (const Process& frontend : facts.processes)
+        for (const json::value& shown : list(frontend.status, "groups")) {
+            if (text(shown, "group") != group || list(shown, "members").empty()) continue;
+            const auto change = roles::member_or_default<json::value>(shown, "change");
+            if (change.is_object() && text(change, "state") == "refused")
+                check.findings.push_back({Severity::warning, where,
+                                          "refuses a change of its members: " + text(change, "detail"),
+                                          "remove that cause, or correct the replica lines and reload"});
+            else if (change.is_object())
+                check.findings.push_back(
+                    {Severity::warning, where, "is changing its members: " + text(change, "detail"),
+                     "start the new processes, and stop no other until the change is done"});
+            std::string processes;
+            for (const auto& name : roles::member_or_default<std::vector<std::string>>(shown, "files_differ"))
+                processes += (processes.empty() ? "" : ", ") + printable(name);
+            if (!processes.empty())
+                check.findings.push_back({Severity::warning, where,
+                                          "has other members than the replica lines of " + processes,
+                                          "give all hosts the same file, and reload"});
+            return;
+        }
+}
+
 void check_votes(const Facts& facts, Check& check) {
     for (const std::string_view group : groups) {
         double leaders = 0, missing = 0;
@@ -404,6 +432,7 @@ void check_votes(const Facts& facts, Check& check) {
                 {Severity::warning, where,
                  "tolerates fewer failures: votes are missing at " + slots_without_voter(facts, group),
                  "start them; bookstorectl member list " + std::string(group) + " shows when they vote"});
+        check_roster(facts, group, check);
     }
     const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);
     check.summary = all_answer ? "both groups have a leader and all their voters"
@@ -422,9 +451,9 @@ void check_backup(const Facts& facts, Check& check) {
     }
     check.summary = "the last backup was made on " + date(last);
     if (facts.now - last < backup_age_max) return;
-    check.findings.push_back({Severity::warning, "shop",
-                              last == 0 ? "no replica knows of a backup" : check.summary,
-                              "bookstorectl backup FILE, every day"});
+    check.findings.push_back(
+        {Severity::warning, "shop", last == 0 ? "no replica knows of a backup" : check.summary,
+         "bookstorectl backup FILE now; journalctl -u bookstored-backup says why the daily one is missing"});
 }
 
 /// Mail, webhooks, refunds and open checkouts. Each frontend repeats what the order group's leader says.

@@ -84,11 +84,12 @@ void add_rows(TextTable& table, const json::value& answer, const Style& style) {
         const json::object& member = value.as_object();
         std::string standing = string_member(member, "standing");
         if (member.at("leader").as_bool()) standing += ", leads";
-        if (member.at("tie_breaker").as_bool()) standing += ", tie-breaker";
+        const bool is_placed = member.contains("address"); // not so a node that was retired a moment ago
+        if (is_placed && member.at("tie_breaker").as_bool()) standing += ", tie-breaker";
         const bool answers = member.at("answers").as_bool();
         table.add({group, json::serialize(member.at("slot")), string_member(member, "node"),
-                   string_member(member, "address"), standing, answers ? "yes" : style.red("no"),
-                   json::serialize(member.at("durable"))});
+                   is_placed ? string_member(member, "address") : "", standing,
+                   answers ? "yes" : style.red("no"), json::serialize(member.at("durable"))});
     }
 }
 

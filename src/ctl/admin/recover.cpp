@@ -1,8 +1,11 @@
+#include <algorithm>
 #include <chrono>
 #include <iostream>
+#include <map>
 
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/offline/recover.hpp>
+#include <bookstore/roles/directory.hpp>
 
 #include "ctl/command.hpp"
 
@@ -31,21 +34,48 @@ std::string when(std::filesystem::file_time_type time) {
     return base::to_iso8601(base::WallTime{ms});
 }
 
-awaitable<std::vector<Other>> probe_others(Context& context, const ReplicaInfo& replica) {
-    const cluster::Config config = read_cluster_config(context.options);
-    const auto group = cluster::group_of(config, parse_group_role("", replica.group));
-    if (group.slots.size() != replica.slots)
+/// Every process that the disk or the file counts as a member. The file has the newer addresses.
+std::vector<Other> members_of(const cluster::Config& config, const ReplicaInfo& replica) {
+    const cluster::Role role = parse_group_role("", replica.group);
+    const auto group = cluster::group_of(config, role);
+    std::map<unsigned, net::Endpoint> members;
+    const auto add = [&](unsigned slot) {
+        const bool is_replica = slot < replication::first_frontend_slot;
+        const unsigned id = slot % replication::first_frontend_slot;
+        const auto& seats = is_replica ? replica.roster.replicas : replica.roster.frontends;
+        const auto& lines = config.of(is_replica ? role : cluster::Role::frontend);
+        if (id < seats.size()) members[slot] = seats[id].address;
+        if (id < lines.size() && !cluster::is_retired(lines[id])) members[slot] = lines[id];
+    };
+    if (!replica.roster.empty()) {
+        for (const auto& slots :
+             {replica.roster.voter_slots(), roles::lines_for(config.replicas, role).voter_slots()})
+            std::ranges::for_each(slots, add);
+        for (const auto& voter : replica.voters)
+            add(voter.slot);
+    } else if (group.slots.size() != replica.slots) {
         throw CommandFailed("the configuration has " + std::to_string(group.slots.size()) +
                             " members in the " + replica.group + " group, this disk knows " +
                             std::to_string(replica.slots));
-    std::vector<Other> others;
-    for (unsigned slot = 0; slot < group.slots.size(); ++slot) {
-        if (slot == replica.slot) continue;
+    } else {
+        for (unsigned slot = 0; slot < group.slots.size(); ++slot)
+            members[slot] = group.slots[slot].endpoint;
+    }
+    std::vector<Other> found;
+    for (const auto& [slot, endpoint] : members)
+        if (!cluster::is_retired(endpoint)) found.push_back({slot, endpoint});
+    return found;
+}
+
+awaitable<std::vector<Other>> probe_others(Context& context, const ReplicaInfo& replica) {
+    std::vector<Other> others = members_of(read_cluster_config(context.options), replica);
+    std::erase_if(others, [&](const Other& member) { return member.slot == replica.slot; });
+    for (Other& other : others) {
         http::ClientRequest request;
         request.target = "/healthz"; // answered by every process that runs, ready or not
-        const auto answer = co_await context.http.send(group.slots[slot].endpoint, std::move(request),
+        const auto answer = co_await context.http.send(other.endpoint, std::move(request),
                                                        context.scheduler.now() + probe_timeout);
-        others.push_back({slot, group.slots[slot].endpoint, answer.has_value()});
+        other.answers = answer.has_value();
     }
     co_return others;
 }

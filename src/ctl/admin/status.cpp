@@ -100,9 +100,21 @@ std::string show_group(const json::value& group, const Style& style) {
     std::string slots;
     for (const json::value& slot : member_or_default<json::array>(group, "without_voter"))
         slots += (slots.empty() ? "" : ", ") + text(slot, "slot") + " (" + text(slot, "address") + ")";
-    if (slots.empty()) return "";
-    return style.yellow("the " + text(group, "group") + " group is degraded: no voter in slot " + slots) +
-           "\n";
+    const std::string name = "the " + text(group, "group") + " group";
+    std::string out;
+    if (!slots.empty()) out += style.yellow(name + " is degraded: no voter in slot " + slots) + "\n";
+    if (const auto change = member_or_default<json::value>(group, "change"); change.is_object())
+        out += (text(change, "state") == "refused"
+                    ? style.red(name + " refuses a change: " + text(change, "detail"))
+                    : style.yellow(name + " is changing: " + text(change, "detail"))) +
+               "\n";
+    std::string processes;
+    for (const auto& process : member_or_default<std::vector<std::string>>(group, "files_differ"))
+        processes += (processes.empty() ? "" : ", ") + printable(process);
+    if (!processes.empty())
+        out +=
+            style.yellow("the replica lines of " + processes + " differ from the members of " + name) + "\n";
+    return out;
 }
 
 /// During an upgrade: which processes run which version. Otherwise nothing.
@@ -206,8 +218,11 @@ const Command status_command{
         "For each catalog and order replica: its state, whether it leads its group, the version and digest\n"
         "of its data, when it last answered, and when everything on its disk was last verified, or that it\n"
         "is damaged. Replicas of a role that are at the same version must have the same digest; one that\n"
-        "differs is shown in red. Below: slots of a group without a voter, which version each process runs\n"
-        "while they differ, and the frontend's cache.\n",
+        "differs is shown in red. Below: slots of a group without a voter, a change of the members, "
+        "processes\n"
+        "whose replica lines differ from the members, which version each process runs while they differ, "
+        "and\n"
+        "the frontend's cache.\n",
     .options = status_options,
     .arguments_min = 0,
     .arguments_max = 0,

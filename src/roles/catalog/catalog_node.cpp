@@ -19,6 +19,7 @@
 #include "roles/change_route.hpp"
 #include "roles/group_member.hpp"
 #include "roles/member_routes.hpp"
+#include "roles/roster_keeper.hpp"
 
 namespace bookstore::roles {
 namespace {
@@ -34,7 +35,7 @@ awaitable<base::result<std::uint64_t>> barrier_unless_waiting(CatalogReplica& re
     co_return reached;
 }
 
-class CatalogNode final : public Node {
+class CatalogNode final : public GroupNode {
 public:
     CatalogNode(const NodeContext& context, const OpenDisk& open_disk);
 
@@ -42,6 +43,11 @@ public:
     void start() override;
     Readiness readiness() const override;
     awaitable<void> stop(base::TimePoint deadline) override;
+    replication::Status status() const override { return replica_.status(); }
+    GroupDisk release() override {
+        replica_.discard();
+        return std::move(disk_);
+    }
 
 private:
     /// The parts of a replica that the tie-breaker does not have.
@@ -69,7 +75,6 @@ private:
     http::Response resync(const http::Request& request) const;
 
     NodeContext context_;
-    Membership membership_;
     std::unique_ptr<catalog::BookIndex> index_;
     shop::CatalogState state_;
     GroupDisk disk_;
@@ -77,18 +82,20 @@ private:
     CatalogReplica replica_;
     catalog::JournalSource journal_{context_.scheduler, replica_};
     catalog::ReservationService reservations_{context_, replica_};
+    RosterKeeper keeper_{context_, cluster::Role::catalog, replica_};
     std::unique_ptr<Serving> serving_;
 };
 
 CatalogNode::CatalogNode(const NodeContext& context, const OpenDisk& open_disk)
     : context_(context),
-      membership_(context.config, cluster::Role::catalog),
-      index_(membership_.tie_breaker ? nullptr : std::make_unique<catalog::BookIndex>()),
+      index_(context.config.role == cluster::Role::frontend ? nullptr
+                                                            : std::make_unique<catalog::BookIndex>()),
       state_(index_.get()),
       disk_(open_disk("catalog", state_.tables())),
-      barrier_(context, membership_.slot, state_, [this] { return replica_.applied(); }),
-      replica_(replica_options(context.config, membership_, catalog_group_methods),
+      barrier_(context, context.config.id, state_, [this] { return replica_.applied(); }),
+      replica_(replica_options(context, cluster::Role::catalog, catalog_group_methods),
                environment_of(context, disk_), state_, &barrier_) {
+    barrier_.follow(replica_);
     if (index_) serving_ = std::make_unique<Serving>(context_, replica_, *index_);
 }
 
@@ -105,6 +112,7 @@ void CatalogNode::start() {
                      std::bind_front(&catalog::QueryService::answer, &serving_->queries));
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     replica_.start();
+    keeper_.start();
     reservations_.start();
     if (serving_) serving_->maintenance.start();
 }
@@ -120,6 +128,7 @@ Readiness CatalogNode::readiness() const {
 }
 
 awaitable<void> CatalogNode::stop(base::TimePoint deadline) {
+    keeper_.stop();
     reservations_.stop();
     if (serving_) serving_->maintenance.stop();
     co_await replica_.stop(deadline);
@@ -171,7 +180,7 @@ std::vector<http::Route> CatalogNode::routes() {
          },
          Access::cluster, true, true},
     };
-    std::ranges::move(member_routes(replica_, membership_.group), std::back_inserter(routes));
+    std::ranges::move(member_routes(replica_, cluster::Role::catalog), std::back_inserter(routes));
     std::ranges::move(backup_routes(serving_->backups), std::back_inserter(routes));
     return routes;
 }
@@ -238,7 +247,7 @@ http::Response CatalogNode::resync(const http::Request& request) const {
 
 } // namespace
 
-std::unique_ptr<Node> make_catalog_node(const NodeContext& context, const OpenDisk& open_disk) {
+std::unique_ptr<GroupNode> make_catalog_node(const NodeContext& context, const OpenDisk& open_disk) {
     return std::make_unique<CatalogNode>(context, open_disk);
 }
 

@@ -40,11 +40,24 @@ void InvalidationBarrier::leading(std::uint64_t term, std::uint64_t last_index) 
     last_placing_ = last_index; // what earlier leaders proposed is not known
     pending_.reset();
     timer_.reset();
+    leases_.set_frontends(frontends_before(replication::Seat::Standing::retired));
     leases_.lead(term, context_.scheduler.now());
     // No write is possible until the frontends have registered or their old leases have expired.
-    const std::string message = encode(NewLeader{term, slot_});
-    for (const net::Endpoint& frontend : context_.config.of(cluster::Role::frontend))
-        context_.transport.notify(frontend, method::new_leader, message);
+    const unsigned slot = replica_ != nullptr ? replica_->status().leader_slot.value_or(slot_) : slot_;
+    const std::string message = encode(NewLeader{term, slot});
+    for (const net::Endpoint& frontend : context_.directory->of(cluster::Role::frontend))
+        if (!cluster::is_retired(frontend)) context_.transport.notify(frontend, method::new_leader, message);
+}
+
+std::set<unsigned> InvalidationBarrier::frontends_before(replication::Seat::Standing end,
+                                                         bool committed) const {
+    replication::Roster roster;
+    if (replica_ != nullptr) roster = committed ? replica_->committed_roster() : replica_->roster();
+    if (roster.empty()) roster = lines_for(context_.directory->first_file(), cluster::Role::catalog);
+    std::set<unsigned> ids;
+    for (unsigned id = 0; id < roster.frontends.size(); ++id)
+        if (roster.frontends[id].standing < end) ids.insert(id);
+    return ids;
 }
 
 void InvalidationBarrier::not_leading() {
@@ -73,8 +86,12 @@ void InvalidationBarrier::prepare(const std::vector<std::string_view>& commands,
 
 base::result<LeaseAnswer> InvalidationBarrier::grant(const LeaseRequest& request, std::uint64_t fence,
                                                      base::TimePoint authority) {
-    if (request.frontend >= context_.config.of(cluster::Role::frontend).size()) return Errc::invalid_argument;
+    // Every later leader has the committed roster. The latest one may be committed at any moment.
+    for (const bool committed : {true, false})
+        if (!frontends_before(replication::Seat::Standing::expiring, committed).contains(request.frontend))
+            return Errc::invalid_argument;
     if (!leases_.leading()) return Errc::not_leader;
+    leases_.set_frontends(frontends_before(replication::Seat::Standing::retired));
     const auto grant = leases_.ask({request.frontend, request.session}, request.known_term, fence,
                                    context_.scheduler.now(), authority);
     check(); // the pending batch may wait for this frontend's registration, or has to be sent to it
@@ -160,7 +177,7 @@ boost::asio::awaitable<void> InvalidationBarrier::invalidate(cluster::FrontendSe
 boost::asio::awaitable<bool> InvalidationBarrier::send(cluster::FrontendSession frontend,
                                                        Invalidation message, std::uint64_t batch) {
     message.session = frontend.session;
-    const net::Endpoint endpoint = context_.config.of(cluster::Role::frontend).at(frontend.frontend);
+    const net::Endpoint endpoint = context_.directory->address(cluster::Role::frontend, frontend.frontend);
     const std::string bytes = encode(message);
     while (is_pending(batch)) {
         sent_.Increment();

@@ -28,6 +28,10 @@ public:
     InvalidationBarrier(const NodeContext& context, unsigned slot, const shop::CatalogState& state,
                         std::function<std::uint64_t()> applied);
 
+    /// From now on the slot and the frontends are those that `replica` knows. It lives as long as the barrier
+    /// is used.
+    void follow(const replication::RaftNode& replica) { replica_ = &replica; }
+
     void leading(std::uint64_t term, std::uint64_t last_index) override;
     void not_leading() override;
     void contents_differed() override { leases_.bump_epoch(); }
@@ -35,8 +39,8 @@ public:
                  std::function<void()> ready) override;
 
     /// Registers a frontend or renews its lease. `fence` is the leader's announced index, `authority` the
-    /// time until which it is certainly the only leader. invalid_argument: no such frontend; not_leader: this
-    /// replica cannot grant now.
+    /// time until which it is certainly the only leader. invalid_argument: not a frontend of the roster;
+    /// not_leader: this replica cannot grant now.
     base::result<LeaseAnswer> grant(const LeaseRequest& request, std::uint64_t fence,
                                     base::TimePoint authority);
 
@@ -50,6 +54,8 @@ private:
         base::TimePoint since;
     };
 
+    /// The frontends whose standing is before `end`: in the latest roster, or in the committed one.
+    std::set<unsigned> frontends_before(replication::Seat::Standing end, bool committed = false) const;
     std::vector<Tag> affected_tags(const std::vector<std::string_view>& commands, std::uint64_t index);
     Messages messages(const std::vector<Tag>& tags, std::uint64_t index) const;
     /// Releases the batch if all leases allow it. Otherwise notifies the frontends that are missing and
@@ -65,6 +71,7 @@ private:
 
     NodeContext context_;
     unsigned slot_;
+    const replication::RaftNode* replica_ = nullptr;
     const shop::CatalogState& state_;
     std::function<std::uint64_t()> applied_;
     std::uint64_t last_placing_ = 0; ///< the last index at which a book may get another topic

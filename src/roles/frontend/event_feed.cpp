@@ -26,10 +26,7 @@ std::int64_t to_ms(base::Duration time) {
 } // namespace
 
 EventFeed::EventFeed(const cluster::Config& config, base::Scheduler& scheduler)
-    : config_(config), scheduler_(scheduler) {
-    for (const auto role : {cluster::Role::catalog, cluster::Role::order, cluster::Role::frontend})
-        groups_.at(static_cast<std::size_t>(role)).states.resize(config.of(role).size());
-}
+    : config_(config), scheduler_(scheduler) {}
 
 std::uint64_t EventFeed::record(std::string_view type, bj::object event) {
     event["id"] = ++last_id_;
@@ -43,6 +40,7 @@ std::uint64_t EventFeed::record(std::string_view type, bj::object event) {
 void EventFeed::replica_changed(const cluster::ReplicaView& replica) {
     Group& group = groups_.at(static_cast<std::size_t>(replica.role));
     const std::string name = name_of(replica.role, replica.id);
+    if (replica.id >= group.states.size()) group.states.resize(replica.id + 1);
     if (std::exchange(group.states.at(replica.id), replica.state) != replica.state)
         record("replica-" + std::string(to_string(replica.state)), {{"replica", name}});
     if (replica.last.leader && group.leader != replica.id) {

@@ -59,6 +59,7 @@ private:
     awaitable<base::result<InvalidationAnswer>> invalidate(Invalidation message, base::TimePoint);
     void on_new_leader(const std::string& message);
     void set_leader(const net::Endpoint& endpoint);
+    std::string why_no_lease() const;
 
     NodeContext context_;
     frontend::FrontendMetrics metrics_;
@@ -82,7 +83,7 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
     : context_(context),
       metrics_(context.metrics),
       events_(context.config, context.scheduler),
-      catalog_(context.transport, context.scheduler, group_of(context.config, Role::catalog)),
+      catalog_(context.transport, context.scheduler, context.directory->group(Role::catalog)),
       monitor_(context.executor, context.scheduler, context.config, std::move(probe)),
       selector_(context, monitor_),
       cache_({context.config.id, context.random.next()}, cache_limits(context.config),
@@ -136,7 +137,7 @@ std::vector<http::Route> FrontendNode::routes() {
          [this](Request) { return frontend::next_replica(monitor_, Role::catalog); }, Access::internal},
         {Verb::get, "/getorder", [this](Request) { return frontend::next_replica(monitor_, Role::order); },
          Access::internal},
-        {Verb::get, "/crashed", [this](Request r) { return frontend::crashed(monitor_, context_.config, r); },
+        {Verb::get, "/crashed", [this](Request r) { return frontend::crashed(monitor_, r); },
          Access::internal},
         {Verb::get, "/invalidate", [this](Request r) { return frontend::invalidate(cache_, r); },
          Access::cluster},
@@ -205,17 +206,33 @@ void FrontendNode::start() {
         events_.replica_changed(replica);
         if (replica.role == Role::catalog && replica.last.leader) set_leader(replica.endpoint);
     });
+    const auto follow_directory = [this] {
+        catalog_.set_group(context_.directory->group(Role::catalog));
+        monitor_.set_replicas(context_.directory->replicas());
+    };
+    follow_directory();
+    context_.directory->on_change(follow_directory);
     monitor_.start();
     lease_.start();
 }
 
 Readiness FrontendNode::readiness() const {
-    if (!lease_.live()) return {false, "no lease from the catalog's leader"};
+    if (!lease_.live()) return {false, why_no_lease()};
     const std::size_t catalogs = selector_.up(Role::catalog), orders = selector_.up(Role::order);
     if (catalogs == 0) return {false, "no catalog replica is up"};
     if (orders == 0) return {false, "no order replica is up"};
     return {true, std::to_string(catalogs) + " catalog and " + std::to_string(orders) +
                       " order replicas up, registered in term " + std::to_string(cache_.term())};
+}
+
+std::string FrontendNode::why_no_lease() const {
+    const Announcement* catalog = context_.directory->announced(Role::catalog);
+    const unsigned id = context_.config.id;
+    if (catalog != nullptr && id >= catalog->roster.frontends.size())
+        return "no lease: the files of the catalog servers do not name this frontend yet";
+    if (catalog != nullptr && catalog->roster.frontends[id].standing >= replication::Seat::Standing::expiring)
+        return "retired: this frontend gets no lease any more";
+    return "no lease from the catalog's leader";
 }
 
 /// Waits until the lease has expired, so that this frontend's end delays no write.
@@ -236,12 +253,14 @@ awaitable<base::result<InvalidationAnswer>> FrontendNode::invalidate(Invalidatio
 
 void FrontendNode::on_new_leader(const std::string& message) {
     const auto leader = decode<NewLeader>(message);
-    if (!leader || leader->slot >= catalog_.group().slots.size()) {
+    if (!leader) {
         base::log::warning("ignoring an invalid message about a new catalog leader");
         return;
     }
     if (leader->term <= cache_.term() && lease_.live()) return; // registered with it already
-    set_leader(catalog_.group().slots[leader->slot].endpoint);
+    // The slot may be new here; the leader's announcement follows.
+    const net::Endpoint endpoint = context_.directory->address_of_slot(Role::catalog, leader->slot);
+    if (!cluster::is_retired(endpoint)) set_leader(endpoint);
 }
 
 void FrontendNode::set_leader(const net::Endpoint& endpoint) {

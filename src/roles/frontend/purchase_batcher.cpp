@@ -22,7 +22,8 @@ std::optional<unsigned> PurchaseBatcher::open_batch() const {
 
 void PurchaseBatcher::send(unsigned replica, std::shared_ptr<PendingPurchase> purchase,
                            base::TimePoint deadline) {
-    waiting_.at(replica).push_back({std::move(purchase), deadline});
+    if (replica >= waiting_.size()) waiting_.resize(replica + 1);
+    waiting_[replica].push_back({std::move(purchase), deadline});
     last_replica_ = replica;
     wake_at(deadline);
     send_batches_soon();
@@ -82,7 +83,7 @@ boost::asio::awaitable<void> PurchaseBatcher::send_batch(std::list<Batch>::itera
     base::TimePoint deadline{};
     for (const BatchEntry& entry : batch->entries)
         deadline = std::max(deadline, entry.deadline);
-    const net::Endpoint& replica = context_.config.of(cluster::Role::order)[batch->replica];
+    const net::Endpoint& replica = context_.directory->address(cluster::Role::order, batch->replica);
     const auto bytes =
         co_await context_.transport.call(replica, method::purchase, std::move(request), deadline);
     if (bytes) last_took_ = context_.scheduler.now() - batch->sent;

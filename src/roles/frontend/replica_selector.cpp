@@ -12,15 +12,12 @@ using cluster::ReplicaState;
 using cluster::Role;
 
 ReplicaSelector::ReplicaSelector(const NodeContext& context, cluster::HealthMonitor& monitor)
-    : config_(context.config), scheduler_(context.scheduler), monitor_(monitor) {
-    for (const auto role : {Role::catalog, Role::order})
-        ejected_until_[static_cast<std::size_t>(role)].resize(config_.of(role).size());
-}
+    : config_(context.config), scheduler_(context.scheduler), monitor_(monitor) {}
 
 std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned> avoided) {
     const auto now = scheduler_.now();
     std::optional<unsigned> second_best;
-    for (std::size_t i = 0; i < config_.of(role).size(); ++i) {
+    for (std::size_t i = 0; i < monitor_.ids(role); ++i) {
         const auto replica = monitor_.next(role);
         if (!replica) break;
         if (replica != avoided && ejected_until(role, *replica) <= now) return replica;
@@ -36,14 +33,14 @@ void ReplicaSelector::failed(Role role, unsigned replica, boost::system::error_c
 }
 
 bool ReplicaSelector::any_alive(Role role) const {
-    for (unsigned id = 0; id < config_.of(role).size(); ++id)
+    for (unsigned id = 0; id < monitor_.ids(role); ++id)
         if (!monitor_.view(role, id).unresponsive) return true;
     return false;
 }
 
 std::uint64_t ReplicaSelector::feature_level(Role role) const {
     std::uint64_t level = 0;
-    for (unsigned id = 0; id < config_.of(role).size(); ++id)
+    for (unsigned id = 0; id < monitor_.ids(role); ++id)
         level = std::max(level, monitor_.view(role, id).last.group_feature_level);
     return level;
 }
@@ -65,7 +62,7 @@ boost::asio::awaitable<bool> ReplicaSelector::wait_for_level(std::function<bool(
 
 std::size_t ReplicaSelector::up(Role role) const {
     std::size_t up = 0;
-    for (unsigned id = 0; id < config_.of(role).size(); ++id)
+    for (unsigned id = 0; id < monitor_.ids(role); ++id)
         if (monitor_.view(role, id).state == ReplicaState::up) ++up;
     return up;
 }
@@ -100,7 +97,7 @@ std::optional<ReplicaAttempts::Attempt> ReplicaAttempts::try_next(std::optional<
     const auto replica = preferred && is_first ? preferred : selector_.next(role_, last_failed_);
     if (!replica) return std::nullopt;
     ++asked_;
-    return Attempt{*replica, &context_.config.of(role_)[*replica], retry_.attempt_deadline(now)};
+    return Attempt{*replica, &context_.directory->address(role_, *replica), retry_.attempt_deadline(now)};
 }
 
 boost::asio::awaitable<std::optional<ReplicaAttempts::Attempt>> ReplicaAttempts::next() {

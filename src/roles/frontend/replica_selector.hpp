@@ -44,7 +44,9 @@ public:
 
 private:
     base::TimePoint& ejected_until(cluster::Role role, unsigned replica) {
-        return ejected_until_[static_cast<std::size_t>(role)].at(replica);
+        auto& times = ejected_until_[static_cast<std::size_t>(role)];
+        if (replica >= times.size()) times.resize(replica + 1);
+        return times[replica];
     }
 
     const cluster::Config& config_;
@@ -73,7 +75,7 @@ class ReplicaAttempts {
 public:
     struct Attempt {
         unsigned replica = 0;
-        const net::Endpoint* endpoint = nullptr; ///< in the configuration
+        const net::Endpoint* endpoint = nullptr; ///< in the directory
         base::TimePoint deadline;
     };
 

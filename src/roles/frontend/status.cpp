@@ -162,15 +162,42 @@ bj::array replicas(const cluster::HealthMonitor& monitor) {
     return out;
 }
 
-bj::array tie_breakers(const cluster::Config& config) {
+replication::Roster known_roster(const Directory& directory, cluster::Role group) {
+    const Announcement* announcement = directory.announced(group);
+    return announcement != nullptr ? announcement->roster : lines_for(directory.first_file(), group);
+}
+
+bj::array tie_breakers(const Directory& directory) {
     bj::array out;
-    for (const auto role : {cluster::Role::catalog, cluster::Role::order}) {
-        const auto group = cluster::group_of(config, role);
-        if (!group.has_tie_breaker()) continue;
-        out.push_back(
-            bj::object{{"group", group.name()}, {"address", net::to_string(group.slots.back().endpoint)}});
-    }
+    for (const auto role : {cluster::Role::catalog, cluster::Role::order})
+        if (const auto frontend = known_roster(directory, role).tie_breaker())
+            out.push_back(bj::object{
+                {"group", to_string(role)},
+                {"address", net::to_string(directory.address(cluster::Role::frontend, *frontend))}});
     return out;
+}
+
+void add_roster(const Announcement& announcement, const Directory& directory, bj::object& shown) {
+    constexpr std::array<std::string_view, 4> standings{"joining", "member", "leaving", "leaving"};
+    bj::array members;
+    const auto add = [&](cluster::Role role, const std::vector<replication::Seat>& seats) {
+        for (unsigned id = 0; id < seats.size(); ++id)
+            if (seats[id].standing != replication::Seat::Standing::retired)
+                members.push_back(
+                    bj::object{{"name", process_name(role, id)},
+                               {"address", net::to_string(directory.address(role, id))},
+                               {"standing", standings.at(static_cast<std::size_t>(seats[id].standing))}});
+    };
+    add(announcement.group, announcement.roster.replicas);
+    add(cluster::Role::frontend, announcement.roster.frontends);
+    shown["members"] = std::move(members);
+    const ChangeStatus& change = announcement.change;
+    shown["change"] = nullptr;
+    if (change.state != ChangeStatus::State::none)
+        shown["change"] =
+            bj::object{{"state", change.state == ChangeStatus::State::refused ? "refused" : "in_progress"},
+                       {"detail", change.detail}};
+    shown["files_differ"] = bj::value_from(change.files_differ);
 }
 
 /// The leader, or a replica that is up: its heartbeat describes the group.
@@ -184,22 +211,25 @@ const cluster::ReplicaView* representative(const std::vector<cluster::ReplicaVie
     return found;
 }
 
-bj::array groups(const cluster::Config& config, const std::vector<cluster::ReplicaView>& views) {
+bj::array groups(const NodeContext& context, const std::vector<cluster::ReplicaView>& views) {
+    const Directory& directory = *context.directory;
     bj::array out;
     for (const auto role : {cluster::Role::catalog, cluster::Role::order}) {
-        const auto group = cluster::group_of(config, role);
-        bj::object shown{{"group", group.name()}, {"slots", group.slots.size()}};
+        bj::object shown{{"group", to_string(role)},
+                         {"slots", known_roster(directory, role).voter_slots().size()}};
         if (const auto* by = representative(views, role)) {
             bj::array missing;
             for (const unsigned slot : by->last.condition.without_voter) {
-                if (slot >= group.slots.size()) continue;
-                const auto address = net::to_string(group.slots[slot].endpoint);
-                missing.push_back(bj::object{{"slot", slot}, {"address", address}});
+                const net::Endpoint address = directory.address_of_slot(role, slot);
+                if (cluster::is_retired(address)) continue;
+                missing.push_back(bj::object{{"slot", slot}, {"address", net::to_string(address)}});
             }
             shown["feature_level"] = by->last.group_feature_level;
             shown["degraded"] = !missing.empty();
             shown["without_voter"] = std::move(missing);
         }
+        if (const Announcement* announcement = directory.current(role, context.scheduler.now()))
+            add_roster(*announcement, directory, shown);
         out.push_back(std::move(shown));
     }
     return out;
@@ -238,8 +268,8 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
                                   {"ready", readiness.ready},
                                   {"reason", readiness.reason}};
     page["replicas"] = replicas(monitor);
-    page["groups"] = groups(context.config, monitor.views());
-    if (auto list = tie_breakers(context.config); !list.empty()) page["tie_breakers"] = std::move(list);
+    page["groups"] = groups(context, monitor.views());
+    if (auto list = tie_breakers(*context.directory); !list.empty()) page["tie_breakers"] = std::move(list);
     if (const auto broken = context.config.unsafe.broken(); !broken.empty())
         page["unsafe"] = bj::array(broken.begin(), broken.end());
     page["lease"] = lease(context, cache, metrics);
@@ -255,9 +285,8 @@ http::Response next_replica(cluster::HealthMonitor& monitor, cluster::Role role)
                               "No " + std::string(to_string(role)) + " replica is up.");
 }
 
-http::Response crashed(const cluster::HealthMonitor& monitor, const cluster::Config& config,
-                       const http::Request& request) {
-    const std::size_t count = config.of(cluster::Role::catalog).size();
+http::Response crashed(const cluster::HealthMonitor& monitor, const http::Request& request) {
+    const std::size_t count = monitor.ids(cluster::Role::catalog);
     const std::string allowed =
         "a catalog replica's id, an integer from 0 to " + std::to_string(count - 1) + ".";
     const auto text = request.parameter("id");

@@ -55,8 +55,7 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
 /// GET /getcatalog, /getorder: the id of the next available replica; 503 when there is none.
 http::Response next_replica(cluster::HealthMonitor& monitor, cluster::Role role);
 /// GET /crashed?id=N: whether this catalog replica was seen down since it last resynchronised.
-http::Response crashed(const cluster::HealthMonitor& monitor, const cluster::Config& config,
-                       const http::Request& request);
+http::Response crashed(const cluster::HealthMonitor& monitor, const http::Request& request);
 /// GET /invalidate?item=N or ?topic=T.
 http::Response invalidate(LeasedCache& cache, const http::Request& request);
 

@@ -18,13 +18,14 @@
 #include "roles/order/order_reader.hpp"
 #include "roles/order/order_service.hpp"
 #include "roles/order/services.hpp"
+#include "roles/roster_keeper.hpp"
 
 namespace bookstore::roles {
 namespace {
 
 using boost::asio::awaitable;
 
-class OrderNode final : public Node {
+class OrderNode final : public GroupNode {
 public:
     OrderNode(const NodeContext& context, const OpenDisk& open_disk);
 
@@ -32,6 +33,11 @@ public:
     void start() override;
     Readiness readiness() const override { return readiness_of(replica_.status()); }
     awaitable<void> stop(base::TimePoint deadline) override;
+    replication::Status status() const override { return replica_.status(); }
+    GroupDisk release() override {
+        replica_.discard();
+        return std::move(disk_);
+    }
 
 private:
     /// The parts of a replica that the tie-breaker does not have.
@@ -54,7 +60,6 @@ private:
     awaitable<http::Response> list_entries(http::Request request);
 
     NodeContext context_;
-    Membership membership_;
     shop::OrderState state_;
     GroupDisk disk_;
     OrderReplica replica_;
@@ -65,26 +70,26 @@ private:
     order::JournalReader journal_{context_, replica_, catalog_};
     order::OrderReader reader_{replica_, journal_};
     ShopLink link_;
+    RosterKeeper keeper_{context_, cluster::Role::order, replica_};
     std::vector<std::unique_ptr<order::Service>> services_;
 };
 
 OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
     : context_(context),
-      membership_(context.config, cluster::Role::order),
       disk_(open_disk("order", state_.tables())),
-      replica_(replica_options(context.config, membership_, order_group_methods),
+      replica_(replica_options(context, cluster::Role::order, order_group_methods),
                environment_of(context, disk_), state_),
-      catalog_(context.transport, context.scheduler,
-               cluster::group_of(context.config, cluster::Role::catalog)),
+      catalog_(context.transport, context.scheduler, context.directory->group(cluster::Role::catalog)),
       follower_(context, replica_, catalog_),
-      own_group_(context.transport, context.scheduler, membership_.group),
+      own_group_(context.transport, context.scheduler, context.directory->group(cluster::Role::order)),
       link_(context, catalog_, [this](rpc::Method method, std::string request, base::TimePoint deadline) {
           return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
       }) {
     for (const auto make : {&order::make_order_queries, &order::make_customer_service, &order::make_notifier,
                             &order::make_payment_service})
         services_.push_back(make({context_, replica_, journal_, link_}));
-    if (!membership_.tie_breaker) serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
+    if (context.config.role == cluster::Role::order)
+        serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
 }
 
 void OrderNode::start() {
@@ -99,7 +104,12 @@ void OrderNode::start() {
                            std::bind_front(&order::JournalReader::read, &serving_->orders.journal()));
     }
     if (context_.fatal) replica_.on_fatal(context_.fatal);
+    context_.directory->on_change([this] {
+        catalog_.set_group(context_.directory->group(cluster::Role::catalog));
+        own_group_.set_group(context_.directory->group(cluster::Role::order));
+    });
     replica_.start();
+    keeper_.start();
     for (const auto& service : services_)
         service->start();
     if (MUTANT("never-reconciles")) return;
@@ -107,6 +117,7 @@ void OrderNode::start() {
 }
 
 awaitable<void> OrderNode::stop(base::TimePoint deadline) {
+    keeper_.stop();
     follower_.stop();
     for (const auto& service : services_)
         service->stop();
@@ -148,7 +159,7 @@ std::vector<http::Route> OrderNode::routes() {
          },
          access, true, true},
     };
-    std::ranges::move(member_routes(replica_, membership_.group), std::back_inserter(routes));
+    std::ranges::move(member_routes(replica_, cluster::Role::order), std::back_inserter(routes));
     std::ranges::move(backup_routes(serving_->backups), std::back_inserter(routes));
     return routes;
 }
@@ -225,7 +236,7 @@ awaitable<http::Response> OrderNode::list_entries(http::Request request) {
 
 } // namespace
 
-std::unique_ptr<Node> make_order_node(const NodeContext& context, const OpenDisk& open_disk) {
+std::unique_ptr<GroupNode> make_order_node(const NodeContext& context, const OpenDisk& open_disk) {
     return std::make_unique<OrderNode>(context, open_disk);
 }
 

@@ -23,7 +23,7 @@ struct Cashier::Impl {
     explicit Impl(ShopLink& link) : shop(link), context(link.context()) {
         if (!StripeLink::is_configured(context)) return;
         const auto frontends =
-            std::max<std::int64_t>(std::ssize(context.config.of(cluster::Role::frontend)), 1);
+            std::max<std::int64_t>(std::ssize(context.config.ids(cluster::Role::frontend)), 1);
         const base::Duration share = base::seconds(frontends);
         const stripe::Client::Pace pace{share / new_sessions_per_second, share / others_per_second};
         stripe_link = std::make_unique<StripeLink>(link, pace);

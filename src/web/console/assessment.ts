@@ -45,7 +45,14 @@ export function assess(status: Status): Assessment {
     // Without a leader no frontend can serve, whatever its own state.
     const problems = replicas.filter(({role, state}) => !(headless && role === 'frontend' && state === 'resyncing'))
         .flatMap(replica => of_replica(replica, replicas));
-    for (const {group, slots, without_voter = []} of groups) {
+    for (const {group, slots, without_voter = [], change, files_differ = []} of groups) {
+        if (change) problems.push(change.state === 'refused'
+            ? {text: `The ${group} group refuses a change of its members: ${change.detail}.`, action: 'Remove the cause, or correct the replica lines and reload.'}
+            : {text: `The ${group} group is changing its members: it ${change.detail}.`, action: 'Start the new processes, and stop no other until the change is done.'});
+        if (files_differ.length > 0) problems.push({
+            text: `The replica lines of ${files_differ.join(', ')} differ from the members of the ${group} group.`,
+            action: 'Give all hosts the same file, then on each:', command: 'systemctl reload \'bookstored@*\'',
+        });
         const members = replicas.filter(replica => replica.role === group);
         if (members.some(member => member.leader)) {
             for (const {address} of without_voter) {

@@ -46,9 +46,10 @@ export function Processes({status}: {status: Status}) {
                 <thead><tr>{['Process', 'State', 'Term', 'Version', 'Digest', 'Disk free', 'Answers in', 'Last contact'].map(title => <th key={title} scope="col">{title}</th>)}</tr></thead>
                 <tbody>{status.replicas.map(replica => <Row key={name_of(replica)} replica={replica} all={status.replicas} />)}</tbody>
             </table>
-            {status.tie_breakers && (
-                <p class="soft small">frontend-0 also votes in the {status.tie_breakers.map(({group}) => group).join(' and the ')} group, as a tie-breaker.</p>
-            )}
+            {status.replicas.map(replica => {
+                const groups = (status.tie_breakers ?? []).filter(({address}) => address === replica.address).map(({group}) => group);
+                return groups.length > 0 && <p key={name_of(replica)} class="soft small">{name_of(replica)} also votes in the {groups.join(' and the ')} group, as a tie-breaker.</p>;
+            })}
         </section>
     );
 }

@@ -241,7 +241,8 @@ void Simulation::lose_disk(Host& host) {
             scenario_.config.of(group == "catalog" ? Role::catalog : Role::order).size() == 1)
             return;
     groups_without_disk_.merge(groups);
-    const bool logs_only = one_in(3);
+    // A log that has lost its roster needs the former file.
+    const bool logs_only = !scenario_.resizing && one_in(3);
     trace((logs_only ? "truncate the logs of " : "erase the disk of ") + host.name());
     if (logs_only)
         host.lose_log_ends();

@@ -4,6 +4,7 @@
 #include <exception>
 
 #include <bookstore/net/loop.hpp>
+#include <bookstore/replication/identity.hpp>
 #include <bookstore/roles/heartbeat.hpp>
 
 #include "bookstore/roles/node.hpp"
@@ -73,6 +74,21 @@ roles::GroupDisk HostDisk::open(const std::string& group, std::span<const base::
             std::make_unique<Worker>(*this, scheduler)};
 }
 
+void HostDisk::erase(const std::string& group, roles::GroupDisk disk) {
+    {
+        const roles::GroupDisk closed = std::move(disk);
+    }
+    files_.erase(group);
+}
+
+replication::Roster HostDisk::roster(const std::string& group) {
+    if (!files_.contains(group)) return {};
+    const storage::LoadedLog& log = files_.at(group).log.content;
+    const auto identity = replication::decode_identity(log.metadata);
+    if (!identity || identity->removed) return {};
+    return replication::roster_in(last_configuration(log, *identity));
+}
+
 void HostDisk::interrupt() {
     for (Worker* worker : workers_)
         if (sim::one_in(random_, 2)) worker->finish_without_completion();
@@ -130,14 +146,10 @@ Process::Process(SimulationContext& context, const cluster::Config& config, cons
       random_(context.random.next()),
       transport_(context.network, context.host_ids, self_),
       outside_(context.stripe, self_),
-      nodes_(roles::make_nodes(
-          make_context(),
-          [this, &disk](const std::string& group, std::span<const base::Table> tables) {
-              return disk.open(group, tables, loop);
-          },
-          [this](net::Endpoint to, base::TimePoint deadline) {
-              return request_heartbeat(std::move(to), deadline);
-          })),
+      nodes_(roles::make_nodes(make_context(), make_disks(disk),
+                               [this](net::Endpoint to, base::TimePoint deadline) {
+                                   return request_heartbeat(std::move(to), deadline);
+                               })),
       router_(routes(), config.credentials) {
     self_->host = host;
     self_->router = &router_;
@@ -154,7 +166,19 @@ roles::NodeContext Process::make_context() {
             metrics_,
             transport_,
             [this](const std::string& reason) { context_.fail(config_.name() + " ended itself: " + reason); },
-            &outside_};
+            &outside_,
+            directory_};
+}
+
+roles::Disks Process::make_disks(HostDisk& disk) {
+    return {[this, &disk](const std::string& group, std::span<const base::Table> tables) {
+                return disk.open(group, tables, loop);
+            },
+            [&disk](const std::string& group) { return disk.files().contains(group); },
+            [this, &disk](const std::string& group, roles::GroupDisk open, base::Worker::Done done) {
+                disk.erase(group, std::move(open));
+                loop.post([done = std::move(done)] { done(nullptr); });
+            }};
 }
 
 std::vector<http::Route> Process::routes() {
@@ -223,7 +247,24 @@ Host::Host(SimulationContext& context, cluster::Config config, HostClock its_clo
       config_(std::move(config)),
       id_(context.network.add_host()) {}
 
+void Host::reload() {
+    if (!process_) return;
+    process_->loop.deliver([this] {
+        config_.former_address = config_.self();
+        config_.replicas = file_;
+        process_->directory().reload(file_);
+    });
+}
+
 void Host::start() {
+    config_.replicas = file_;
+    if (config_.retired()) {
+        const auto stored = [this](cluster::Role group) {
+            return disk.roster(std::string(to_string(group)));
+        };
+        config_.former_address = roles::former_address(config_, stored);
+        if (cluster::is_retired(config_.former_address)) return;
+    }
     config_.feature_level_max = installed_level_;
     ++life_;
     context_.network.set_power(id_, true);

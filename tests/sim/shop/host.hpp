@@ -39,6 +39,10 @@ public:
     /// For roles::OpenDisk. `scheduler` belongs to the process.
     roles::GroupDisk open(const std::string& group, std::span<const base::Table> tables,
                           base::Scheduler& scheduler);
+    /// For roles::Disks::erase.
+    void erase(const std::string& group, roles::GroupDisk disk);
+    /// The latest roster in the log of `group`; empty without one, and for a member that was removed.
+    replication::Roster roster(const std::string& group);
     /// By group. Complete once a process has run on the host.
     std::map<std::string, GroupFiles>& files() { return files_; }
 
@@ -110,12 +114,14 @@ public:
     void stop(std::function<void()> stopped);
     bool stopping() const { return stopping_; }
     bool ready() const;
+    roles::Directory& directory() { return *directory_; }
     std::string describe_readiness() const;
 
     Loop loop;
 
 private:
     roles::NodeContext make_context();
+    roles::Disks make_disks(HostDisk& disk);
     std::vector<http::Route> routes();
     boost::asio::awaitable<base::result<cluster::Heartbeat>> request_heartbeat(net::Endpoint to,
                                                                                base::TimePoint deadline);
@@ -123,6 +129,7 @@ private:
 
     SimulationContext& context_;
     const cluster::Config& config_;
+    const std::shared_ptr<roles::Directory> directory_ = std::make_shared<roles::Directory>(config_.replicas);
     base::Random random_;
     base::Metrics metrics_;
     std::shared_ptr<NetworkPeer> self_ = std::make_shared<NetworkPeer>();
@@ -143,6 +150,10 @@ public:
 
     /// The next process supports this feature level.
     void install(std::uint64_t feature_level) { installed_level_ = feature_level; }
+    /// The next process, or the next reload, reads these replica lines.
+    void write_file(cluster::Replicas file) { file_ = std::move(file); }
+    void reload();
+    /// Does nothing where bookstored refuses to start: its line is retired, and no group needs it.
     void start();
     /// Calls `stopped`, if any, when the process has ended by itself.
     void stop(std::function<void()> stopped = {});
@@ -163,10 +174,12 @@ public:
 
     HostClock clock;
     HostDisk disk;
+    bool in_use = true; ///< false: not added to the shop yet, or taken away
 
 private:
     SimulationContext& context_;
     cluster::Config config_;
+    cluster::Replicas file_ = config_.replicas;
     HostId id_;
     std::unique_ptr<Process> process_;
     std::uint64_t installed_level_ = base::feature_level;

@@ -21,22 +21,25 @@ struct Arguments {
     std::uint64_t virtual_seconds = 4;
     bool trace = false;
     bool payments = false;
+    bool resizing = false;
     std::string_view mutant{};
 };
 
-constexpr auto usage =
-    "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] [--payments] [--trace]"
+constexpr auto usage = "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
+                       "[--payments] [--resizing] [--trace]"
 #ifdef BOOKSTORE_MUTANTS
-    " [--mutant NAME | --list-mutants]"
+                       " [--mutant NAME | --list-mutants]"
 #endif
-    "\n";
+                       "\n";
 
 std::optional<Arguments> parse(int argc, char** argv) {
     Arguments arguments;
     for (int i = 1; i < argc; ++i) {
         const std::string_view option = argv[i];
-        if (option == "--trace" || option == "--payments") {
-            (option == "--trace" ? arguments.trace : arguments.payments) = true;
+        if (option == "--trace" || option == "--payments" || option == "--resizing") {
+            (option == "--trace"      ? arguments.trace
+             : option == "--payments" ? arguments.payments
+                                      : arguments.resizing) = true;
             continue;
         }
 #ifdef BOOKSTORE_MUTANTS
@@ -74,14 +77,16 @@ int run(const Arguments& arguments) {
         sim::current_seed = seed;
         shopsim::Options setup{.seed = seed,
                                .fault_time = std::chrono::seconds(arguments.virtual_seconds),
-                               .payments = arguments.payments};
+                               .payments = arguments.payments,
+                               .resizing = arguments.resizing};
         if (arguments.trace) setup.trace = [](const std::string& line) { std::cout << line << '\n'; };
         try {
             total += shopsim::Simulation(setup).run();
         } catch (const std::exception& broken) {
             std::cout << "seed " << seed << ": " << broken.what() << "\nreplay: shop_simulator --seed "
                       << seed << " --virtual-seconds " << arguments.virtual_seconds
-                      << (arguments.payments ? " --payments" : "") << " --trace" << std::endl;
+                      << (arguments.payments ? " --payments" : "")
+                      << (arguments.resizing ? " --resizing" : "") << " --trace" << std::endl;
             return 1;
         }
     }
@@ -96,7 +101,9 @@ int run(const Arguments& arguments) {
               << " with payments (" << total.checkouts << " checkouts, " << total.reservations
               << " reservations, " << total.paid_orders << " orders paid at Stripe, " << total.late_orders
               << " of them after their release, " << total.stray_payments << " payments without an order, "
-              << total.refunds << " refunds), no promise broken\n";
+              << total.refunds << " refunds), " << total.resized << " with changing sizes (" << total.added
+              << " processes added, " << total.retired << " retired; " << total.changed_among_faults
+              << " shops finished a change among the faults), no promise broken\n";
     return 0;
 }
 

@@ -37,7 +37,7 @@ std::uint64_t recover_files(GroupFiles& files, const std::string& first_command,
 void Simulation::choose_former_hosts() {
     if (!scenario_.upgrade) return;
     for (const auto& host : hosts_) {
-        if (!scenario_.upgrade->roles.contains(host->config().role)) continue;
+        if (!host->in_use || !scenario_.upgrade->roles.contains(host->config().role)) continue;
         host->install(scenario_.upgrade->from_level);
         const auto place = static_cast<std::ptrdiff_t>(random_.below(former_hosts_.size() + 1));
         former_hosts_.insert(former_hosts_.begin() + place, host.get());

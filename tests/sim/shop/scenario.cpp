@@ -139,9 +139,27 @@ void set_payments(Scenario& s, base::Random& random) {
     s.think_time = {milliseconds(10), milliseconds(200)};
 }
 
+void set_resizing(Scenario& s, base::Random& random) {
+    Resizing& resizing = s.resizing.emplace();
+    resizing.keeps_pairs = s.catalogs > 1 && s.orders > 1 && !one_in(random, 3);
+    if (!resizing.keeps_pairs) s.every(Fault::disk_loss) = {};
+    const auto replicas = [&] {
+        return std::max(pick(random, {1u, 2u, 3u, 3u, 4u, 5u}), resizing.keeps_pairs ? 2u : 1u);
+    };
+    resizing.sizes.resize(pick<std::size_t>(random, {1, 2, 3}));
+    for (auto& sizes : resizing.sizes)
+        sizes = {replicas(), replicas(), pick(random, {1u, 2u, 3u, 4u})};
+    // A change takes several election time-outs. It should end among the faults, not after them.
+    cluster::Timings& timings = s.config.timings;
+    timings.election = std::min<Duration>(timings.election, milliseconds(150));
+    timings.peer_heartbeat = timings.election / 5;
+    s.message_delay.max = std::min<Duration>(s.message_delay.max, milliseconds(60));
+    s.think_time.max = std::max<Duration>(s.think_time.max, milliseconds(30));
+}
+
 } // namespace
 
-Scenario Scenario::draw(base::Random& random, bool with_payments) {
+Scenario Scenario::draw(base::Random& random, bool with_payments, bool with_resizing) {
     Scenario s;
     s.catalogs = pick(random, {1u, 2u, 3u, 3u, 3u});
     s.orders = pick(random, {1u, 2u, 3u, 3u});
@@ -183,18 +201,19 @@ Scenario Scenario::draw(base::Random& random, bool with_payments) {
     s.think_time = pick<sim::DurationRange>(
         random, {{milliseconds(0), milliseconds(5)}, {milliseconds(1), milliseconds(80)}});
     s.client_timeout = pick(random, {milliseconds(300), milliseconds(900), milliseconds(1'700)});
-    if (one_in(random, with_payments ? 12 : 5))
+    if (one_in(random, with_payments || with_resizing ? 12 : 5))
         set_late_leases(s);
-    else if (one_in(random, with_payments ? 12 : 6))
+    else if (one_in(random, with_payments || with_resizing ? 12 : 6))
         set_repeated_registrations(s);
-    else if (one_in(random, with_payments ? 10 : 2)) // a third of the shops without payments
+    else if (one_in(random, with_payments || with_resizing ? 10 : 2)) // a third of the shops without payments
         s.upgrade = draw_upgrade(random);
-    else if (with_payments ? one_in(random, 3) : !one_in(random, 3))
+    else if (!with_resizing && (with_payments ? one_in(random, 3) : !one_in(random, 3)))
         set_recovery(s, random);
     s.attempts_max = pick(random, {1u, 3u, 6u});
     s.readers = pick(random, {0u, 1u, 1u, 2u});
     s.corrections_percent = pick(random, {3u, 8u, 16u});
     if (with_payments) set_payments(s, random);
+    if (with_resizing) set_resizing(s, random);
     return s;
 }
 

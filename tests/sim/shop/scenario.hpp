@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include <bookstore/cluster/config.hpp>
 
@@ -38,6 +39,13 @@ struct Upgrade {
     std::uint64_t from_level = 0;
     std::set<cluster::Role> roles; ///< the hosts of other roles are upgraded already
     bool stalls = false;           ///< the last host waits until the faults have ended
+};
+
+/// The operator adds and retires processes.
+struct Resizing {
+    /// For each edit of the file, by Role: the numbers of lines that are not retired.
+    std::vector<std::array<unsigned, 3>> sizes;
+    bool keeps_pairs = false; ///< no group has a single replica, so a disk may be lost and a file mistyped
 };
 
 /// The shop has a checkout with Stripe.
@@ -76,12 +84,13 @@ struct Scenario {
 
     std::optional<Upgrade> upgrade;
     std::optional<Payments> payments;
+    std::optional<Resizing> resizing;
     std::set<cluster::Role> recovered; ///< groups that are recovered from one replica
     /// The catalog forgets keys and entries after a second, so a recovered order group may find a gap.
     bool short_retention = false;
 
     /// Half of the scenarios omit a given kind of fault, so that all combinations occur.
-    static Scenario draw(base::Random& random, bool with_payments);
+    static Scenario draw(base::Random& random, bool with_payments, bool with_resizing);
     /// Ends all faults and makes network and disks fast.
     void end_faults();
 

@@ -37,6 +37,18 @@ TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim
     CHECK(total.refunds > total.stray_payments);
 }
 
+TEST_CASE("simulated shops grow and shrink among faults", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    Stats total;
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        INFO("replay: tests/sim/simulate shop --seed " << seed << " --resizing --trace");
+        REQUIRE_NOTHROW(total += Simulation({.seed = seed, .resizing = true}).run());
+    }
+    CHECK(total.added > 0);
+    CHECK(total.retired > 0);
+    CHECK(total.changed_among_faults > 0);
+}
+
 TEST_CASE("a seed always gives the same simulation", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     const bool payments = GENERATE(false, true);

@@ -20,12 +20,29 @@ constexpr base::Duration recovery_timeout = seconds(30);
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count :
-         {&Stats::events, &Stats::purchases, &Stats::reads, &Stats::operations, &Stats::unknown,
-          &Stats::journal_reads, &Stats::corrections, &Stats::compared_reads, &Stats::upgraded,
-          &Stats::upgraded_among_faults, &Stats::recovered, &Stats::gaps, &Stats::with_payments,
-          &Stats::checkouts, &Stats::reservations, &Stats::paid_orders, &Stats::refunds, &Stats::late_orders,
-          &Stats::stray_payments})
+    for (const auto count : {&Stats::events,
+                             &Stats::purchases,
+                             &Stats::reads,
+                             &Stats::operations,
+                             &Stats::unknown,
+                             &Stats::journal_reads,
+                             &Stats::corrections,
+                             &Stats::compared_reads,
+                             &Stats::upgraded,
+                             &Stats::upgraded_among_faults,
+                             &Stats::recovered,
+                             &Stats::gaps,
+                             &Stats::with_payments,
+                             &Stats::checkouts,
+                             &Stats::reservations,
+                             &Stats::paid_orders,
+                             &Stats::refunds,
+                             &Stats::late_orders,
+                             &Stats::stray_payments,
+                             &Stats::resized,
+                             &Stats::added,
+                             &Stats::retired,
+                             &Stats::changed_among_faults})
         this->*count += other.*count;
     return *this;
 }
@@ -33,7 +50,8 @@ Stats& Stats::operator+=(const Stats& other) {
 Simulation::Simulation(const Options& options)
     : options_(options),
       random_(options.seed),
-      scenario_(Scenario::draw(random_, options.payments || options.seed % 5 == 0)),
+      scenario_(Scenario::draw(random_, options.payments || options.seed % 5 == 0,
+                               options.resizing || options.seed % 10 == 9)),
       network_(schedule_, random_, scenario_),
       context_{
           schedule_,
@@ -44,6 +62,7 @@ Simulation::Simulation(const Options& options)
           [this](const net::Endpoint& from, const cluster::Heartbeat& report) { on_heartbeat(from, report); },
           [this](const std::string& reason) { fail(reason); }},
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
+    if (scenario_.resizing) options_.fault_time *= 2;
     if (scenario_.payments) add_stripe();
     add_hosts();
     choose_former_hosts();
@@ -59,14 +78,14 @@ Simulation::~Simulation() {
 void Simulation::add_hosts() {
     const auto add_addresses = [this](Role role, unsigned count) {
         for (unsigned id = 0; id < count; ++id)
-            scenario_.config.replicas[static_cast<std::size_t>(role)].push_back(
-                {std::string(cluster::to_string(role)), static_cast<std::uint16_t>(id + 1)});
+            scenario_.config.replicas[static_cast<std::size_t>(role)].push_back(address_of(role, id));
     };
     add_addresses(Role::catalog, scenario_.catalogs);
     add_addresses(Role::order, scenario_.orders);
     add_addresses(Role::frontend, scenario_.frontends);
+    plan_files();
     for (const Role role : {Role::catalog, Role::order, Role::frontend}) {
-        for (unsigned id = 0; id < scenario_.config.of(role).size(); ++id) {
+        for (unsigned id = 0; id < files_.back()[static_cast<std::size_t>(role)].size(); ++id) {
             auto config = scenario_.config;
             config.role = role;
             config.id = id;
@@ -74,7 +93,8 @@ void Simulation::add_hosts() {
             const int drift = static_cast<int>(random_.below(2 * range + 1)) - scenario_.drift_ppm;
             const HostClock clock(milliseconds(random_.below(60'000)), drift);
             Host& host = *hosts_.emplace_back(std::make_unique<Host>(context_, std::move(config), clock));
-            host_ids_[scenario_.config.of(role)[id]] = host.id();
+            host.in_use = id < scenario_.config.of(role).size();
+            host_ids_[address_of(role, id)] = host.id();
             replica_checker_.add_disk(host.name(), host.disk);
         }
     }
@@ -88,7 +108,7 @@ void Simulation::add_clients() {
     network_.set_process(self->host, self);
     std::vector<HostId> frontends;
     for (const auto& host : hosts_)
-        if (host->config().role == Role::frontend) frontends.push_back(host->id());
+        if (host->in_use && host->config().role == Role::frontend) frontends.push_back(host->id());
     std::function<void(const std::string&)> trace_request;
     if (options_.trace) trace_request = [this](const std::string& line) { trace(line); };
     client_context_ = std::make_unique<ClientContext>(
@@ -103,6 +123,7 @@ Stats Simulation::run() {
     open_shop();
     run_with_faults();
     const bool upgraded_among_faults = scenario_.upgrade && uses_todays_level();
+    const bool changed_among_faults = finished_a_change();
     end_faults();
     read_everything();
     const auto [orders, journal] = replica_checker_.check(seen_);
@@ -113,8 +134,13 @@ Stats Simulation::run() {
     const auto violations = check_history(seen_, orders);
     if (violations) fail(*violations);
     if (failure_) throw_failure();
-    for (const auto& host : hosts_)
+    stats.resized = scenario_.resizing.has_value();
+    stats.changed_among_faults = changed_among_faults;
+    for (const auto& host : hosts_) {
         events_ += host->steps();
+        stats.added += host->config().id >= scenario_.config.of(host->config().role).size();
+        stats.retired += !host->in_use;
+    }
     return stats += {.virtual_time = schedule_.now() - begin,
                      .events = events_,
                      .purchases = seen_.purchases,
@@ -141,8 +167,10 @@ void Simulation::open_shop() {
     const auto disk_delay = scenario_.disk_delay;
     scenario_.message_delay = scenario_.disk_delay = {milliseconds(1), milliseconds(2)};
     for (const auto& host : hosts_)
-        host->start();
+        if (host->in_use) host->start();
     run_until([this] { return all_ready(); }, recovery_timeout, "the shop to open");
+    if (scenario_.resizing && !scenario_.upgrade)
+        run_until([this] { return may_edit_files(); }, recovery_timeout, "the first rosters");
     // Only the journal brings back the orders that a survivor lacks, and explains the copies of checkouts.
     if (!scenario_.recovered.empty() || stripe_)
         run_until([this] { return replica_checker_.has_journal(); }, recovery_timeout,
@@ -158,6 +186,7 @@ void Simulation::run_with_faults() {
     watch_for_journal();
     schedule_faults();
     schedule_upgrades();
+    schedule_edit();
     for (const Role role : scenario_.recovered)
         schedule_recovery(role);
     run_for(options_.fault_time);
@@ -189,11 +218,16 @@ void Simulation::end_faults() {
         host->clock.set_wall_error({});
         if (host->running() && (host->disk.failing() || host->process()->stopping())) host->crash(false);
         host->disk.repair();
-        if (!host->running()) start(*host);
-        host->process()->loop.resume(true);
+        if (host->in_use && !host->running()) start(*host);
+        if (host->running()) host->process()->loop.resume(true);
     }
+    if (edits_ > 0) finish_resizing();
     run_until([this] { return all_ready(); }, recovery_timeout, "all processes to be ready");
     finish_upgrade();
+    if (scenario_.resizing && edits_ == 0) {
+        run_until([this] { return may_edit_files(); }, recovery_timeout, "the first rosters");
+        finish_resizing();
+    }
     seen_.calm_since = clients_clock_.wall(schedule_.now());
     clients_stopped_ = true;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout,
@@ -287,8 +321,9 @@ void Simulation::on_heartbeat(const net::Endpoint& from, const cluster::Heartbea
 }
 
 bool Simulation::all_ready() const {
-    return std::ranges::all_of(hosts_,
-                               [](const auto& host) { return host->running() && host->process()->ready(); });
+    return std::ranges::all_of(hosts_, [](const auto& host) {
+        return !host->in_use || (host->running() && host->process()->ready());
+    });
 }
 
 std::string Simulation::describe() const {
@@ -296,10 +331,14 @@ std::string Simulation::describe() const {
     for (const auto& host : hosts_) {
         text << "\n  " << host->name() << ": ";
         if (!host->running())
-            text << "down";
+            text << (host->in_use ? "down" : "not in use");
         else
             text << (host->process()->loop.paused() ? "paused, " : "")
                  << host->process()->describe_readiness();
+        for (const Role group : {Role::catalog, Role::order})
+            if (const auto* heard = host->running() ? host->process()->directory().announced(group) : nullptr;
+                heard != nullptr && !heard->change.detail.empty())
+                text << "; " << to_string(group) << " " << heard->change.detail;
         for (const auto& [group, files] : host->disk.files())
             text << "; " << group << " stored up to " << files.state.written.position.index << ", log "
                  << files.log.content.base_index + 1 << ".." << files.log.last_index();
@@ -308,7 +347,9 @@ std::string Simulation::describe() const {
 }
 
 Host& Simulation::random_host() {
-    return *hosts_[static_cast<std::size_t>(random_.below(hosts_.size()))];
+    for (;;)
+        if (Host& host = *hosts_[static_cast<std::size_t>(random_.below(hosts_.size()))]; host.in_use)
+            return host;
 }
 
 Host& Simulation::leader_or_random_host() {

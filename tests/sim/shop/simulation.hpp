@@ -22,6 +22,7 @@ struct Options {
     std::uint64_t seed = 1;
     base::Duration fault_time = base::seconds(4); ///< how long faults happen, in virtual time
     bool payments = false; ///< the shop has a checkout; otherwise only every fifth seed has one
+    bool resizing = false; ///< its sizes change, and faults last twice as long; otherwise every tenth seed
     /// Called for every fault, request and response, with the virtual time; may be empty.
     std::function<void(const std::string& line)> trace{};
 };
@@ -39,6 +40,10 @@ struct Stats {
     std::uint64_t recovered = 0;
     std::uint64_t gaps = 0; ///< the catalog had forgotten entries that a recovered order group lacked
     std::uint64_t with_payments = 0;
+    std::uint64_t resized = 0;
+    std::uint64_t added = 0, retired = 0; ///< processes
+    std::uint64_t changed_among_faults =
+        0; ///< shops in which a group finished a change before the faults ended
     // In shops with payments.
     std::uint64_t checkouts = 0, reservations = 0, paid_orders = 0, refunds = 0;
     std::uint64_t late_orders = 0;    ///< paid after their release
@@ -46,6 +51,10 @@ struct Stats {
 
     Stats& operator+=(const Stats& other);
 };
+
+inline net::Endpoint address_of(cluster::Role role, std::size_t id) {
+    return {std::string(cluster::to_string(role)), static_cast<std::uint16_t>(id + 1)};
+}
 
 class Simulation {
 public:
@@ -105,6 +114,18 @@ private:
     void schedule_recovery(Role role);
     void recover(Role role, Host& survivor);
 
+    // Shops whose sizes change: resizing.cpp.
+    void plan_files();
+    bool may_edit_files();
+    void schedule_edit();
+    void edit_files();
+    void hand_out_file(Host& host);
+    void mistype_file();
+    void finish_resizing();
+    /// The rosters that `host` has heard of are those of `file`, and no change is in progress.
+    static bool knows_as_settled(Host& host, Role group, const cluster::Replicas& file);
+    bool finished_a_change();
+
     // Shops with a checkout: payments.cpp.
     void add_stripe();
     void start_checkout_clients();
@@ -153,7 +174,10 @@ private:
     HostClock clients_clock_{{}, 0};
     std::unique_ptr<SimStripe> stripe_; ///< null without payments
     std::vector<std::unique_ptr<Host>> hosts_;
-    std::vector<Host*> former_hosts_; ///< not upgraded yet; the last one is next
+    std::vector<Host*> former_hosts_;      ///< not upgraded yet; the last one is next
+    std::vector<cluster::Replicas> files_; ///< the first one, then one for each edit
+    std::size_t edits_ = 0;                ///< so far
+    Host* mistyped_ = nullptr;             ///< the one host whose file is wrong
     std::unique_ptr<Loop> clients_loop_;
     std::unique_ptr<ClientContext> client_context_;
     std::vector<std::unique_ptr<Client>> clients_;

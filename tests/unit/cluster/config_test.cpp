@@ -394,7 +394,8 @@ TEST_CASE("role and id are required", "[cluster][config]") {
 }
 
 TEST_CASE("every replica needs its own address", "[cluster][config]") {
-    const std::string allowed = "allowed is HOST:PORT, e.g. 127.0.0.1:3211, [::1]:3211 or books.example:3211";
+    const std::string allowed =
+        "allowed is HOST:PORT, e.g. 127.0.0.1:3211, [::1]:3211 or books.example:3211; or retired";
     CHECK(complaint_with({"--order.replica=127.0.0.1"}) == "--order.replica=127.0.0.1: " + allowed);
     CHECK(complaint_with({"--order.replica=127.0.0.1:0"}) == "--order.replica=127.0.0.1:0: " + allowed);
     CHECK(complaint_with({"--order.replica=127.0.0.1:1,"}) == "--order.replica=127.0.0.1:1,: " + allowed);
@@ -402,6 +403,32 @@ TEST_CASE("every replica needs its own address", "[cluster][config]") {
           "--order.replica=127.0.0.1:3211: 127.0.0.1:3211 is taken already by [catalog]; allowed is an "
           "address of "
           "its own for each replica");
+}
+
+TEST_CASE("a retired line keeps the ids of the others", "[cluster][config]") {
+    const Config config =
+        read({"--instance=frontend-1", "--catalog.replica=retired, 127.0.0.1:1, 127.0.0.1:2",
+              "--order.replica=retired, retired, 127.0.0.1:3",
+              "--frontend.replica=retired, 127.0.0.1:4, 127.0.0.1:5"});
+    CHECK(config.ids(Role::catalog) == std::vector{1u, 2u});
+    CHECK(config.addresses(Role::order) == std::vector<net::Endpoint>{{"127.0.0.1", 3}});
+    CHECK(group_of(config, Role::catalog).slots.back().endpoint == config.self());
+    CHECK(slot_of(config, group_of(config, Role::catalog)) == 3);
+    CHECK_FALSE(group_of(config, Role::order).has_tie_breaker());
+    CHECK(complaint_with({"--order.replica=retired"}) ==
+          "--order.replica=retired: all are retired; allowed is one HOST:PORT or more");
+}
+
+TEST_CASE("the lines of a group, and those before a tie-breaker, are limited", "[cluster][config]") {
+    std::string retired;
+    for (std::size_t line = 1; line < group_lines_max; ++line)
+        retired += "retired, ";
+    CHECK(complaint_with({"--order.replica=" + retired + "127.0.0.1:1"}) == "no complaint");
+    CHECK(complaint_with({"--order.replica=" + retired + "127.0.0.1:1, retired"}) ==
+          "order.replica: too many lines; allowed are 128");
+    CHECK(complaint_with({"--frontend.replica=" + retired + "127.0.0.1:1, 127.0.0.1:2"}) == "no complaint");
+    CHECK(complaint_with({"--frontend.replica=" + retired + "retired, 127.0.0.1:1"}) ==
+          "frontend.replica: too many lines; allowed are 128 up to the first that is not retired");
 }
 
 TEST_CASE("an address that other hosts can reach needs both secret files", "[cluster][config]") {

@@ -43,6 +43,8 @@ TEST_CASE("configurations keep their bytes", "[consensus][pinned]") {
     const Configuration configuration{{NodeId{0x1100}, NodeId{0x2201}}, {NodeId{0x3302}}, 4};
     test::check_pinned(configuration, decode_configuration,
                        "020011000000000000012200000000000001023300000000000004");
+    test::check_pinned(Configuration{{NodeId{0x1100}}, {}, 9, "ab"}, decode_configuration,
+                       "0100110000000000000009026162");
 }
 
 } // namespace

@@ -270,7 +270,8 @@ TEST_CASE("a group without a leader, or with a replica that has no vote", "[ctl]
 TEST_CASE("a backup that is old, or of one group only", "[ctl][doctor]") {
     Facts facts = shop();
     facts.now += 9 * 86'400;
-    const std::string remedy = " -> bookstorectl backup FILE, every day";
+    const std::string remedy =
+        " -> bookstorectl backup FILE now; journalctl -u bookstored-backup says why the daily one is missing";
     CHECK(findings(facts) == Texts{"warning backup: shop: the last backup was made on 2027-01-14" + remedy});
     facts = shop();
     std::erase_if(facts.processes[3].samples,

@@ -123,21 +123,3 @@ TEST_CASE("a handshake has the time of a header; after it a connection may be id
     };
     shop.run(scenario);
 }
-
-TEST_CASE("a moved server is found under its former address", "[http][client]") {
-    ServerFixture shop;
-    const auto scenario = [&]() -> awaitable<void> {
-        const net::Endpoint former{"127.0.0.1", 1};
-        net::ConnectOptions options;
-        http::Client client(shop.loop, *shop.scheduler, {}, options);
-        http::ClientRequest request;
-        request.target = "/hello";
-        const auto before = co_await client.send(former, request, shop.in(base::seconds(15)));
-        CHECK(before.has_error());
-        options.moved[former] = shop.where;
-        const auto after = co_await client.send(former, request, shop.in(base::seconds(15)));
-        REQUIRE(after.has_value());
-        CHECK(after->body == "hello");
-    };
-    shop.run(scenario);
-}

@@ -1,0 +1,63 @@
+#pragma once
+/// \file
+/// The leader's work on the roster of its group: it announces the roster to every process, learns their files
+/// from the answers, and proposes what plan_roster() decides.
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include <boost/asio/awaitable.hpp>
+
+#include <bookstore/replication/replica.hpp>
+#include <bookstore/roles/node.hpp>
+
+#include "roles/roster_plan.hpp"
+
+namespace bookstore::roles {
+
+/// Thread: the loop. `replica` outlives this, and this the executor's handlers.
+class RosterKeeper {
+public:
+    RosterKeeper(const NodeContext& context, cluster::Role group, replication::RaftNode& replica);
+
+    void start();
+    void stop() { timer_.reset(); }
+
+private:
+    struct Answer {
+        std::optional<replication::Roster> lines; ///< nothing: the process runs an earlier release
+        base::TimePoint at{};
+    };
+    /// Forgotten with the term.
+    struct Leadership {
+        std::uint64_t term = 0;
+        std::map<std::string, Answer> answers{};
+        std::map<std::string, net::Endpoint> asked{}; ///< in the last round
+        std::optional<Announcement> announced{};
+        base::TimePoint announced_at{};
+        base::TimePoint roster_since{};  ///< when this leader first saw the announced roster committed
+        base::TimePoint complete_from{}; ///< by then each process in `asked` has had time to answer
+    };
+
+    void tick();
+    void lead(std::vector<replication::MemberStatus> members);
+    RosterFacts facts(std::vector<replication::MemberStatus> members) const;
+    std::map<std::string, net::Endpoint> other_processes() const;
+    void announce(const Announcement& announcement, const std::map<std::string, net::Endpoint>& processes);
+    void log_change(const Announcement& announcement) const;
+    void propose(const replication::Roster& roster);
+    boost::asio::awaitable<void> ask(std::string process, net::Endpoint address, std::string request);
+
+    NodeContext context_;
+    cluster::Role group_;
+    replication::RaftNode& replica_;
+    base::Duration interval_;
+    Leadership leadership_;
+    std::set<std::string> asking_; ///< one call at a time to each process
+    bool proposing_ = false;
+    std::unique_ptr<base::Timer> timer_;
+};
+
+} // namespace bookstore::roles

@@ -1,0 +1,14 @@
+#pragma once
+/// \file
+/// The tie-breaker of one group on a frontend, which comes and goes while the process runs.
+#include <memory>
+
+#include <bookstore/roles/node.hpp>
+
+namespace bookstore::roles {
+
+/// Runs the tie-breaker of `group` while the roster wants it here or it is still a member, and erases its
+/// data afterwards. Until the group has announced a roster, the file decides.
+std::unique_ptr<Node> make_tie_breaker_host(const NodeContext& context, cluster::Role group, Disks disks);
+
+} // namespace bookstore::roles

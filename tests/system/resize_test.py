@@ -1,0 +1,240 @@
+"""A shop grows and shrinks while it sells: replica lines are appended or retired, and the processes reload."""
+import os
+import shutil
+import unittest
+from pathlib import Path
+
+from reload_test import APPLIED, reload
+from support.history import History
+from support.network import Network, needs_network
+from support.promises import audited_orders, bookstorectl, check_promises
+from support.recorders import Recorders
+from support.shop import BIN, ROLES, TIMEOUT_S, UNHURRIED, Process, Shop, free_ports, wait_until
+from support.vitals import metrics
+
+BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100 * i, 'stock': 100_000} for i in range(1, 13)]
+GROUPS = ('catalog', 'order')
+
+
+class Operator:
+    """Edits the replica lines of a shop's file. Processes whose lines are retired stay in the shop until remove()."""
+
+    def __init__(self, shop, network=None):
+        self.shop, self.network = shop, network
+        self.lines = {role: [p.address for p in shop.of(role)] for role in ROLES}
+        self.rest = ''.join(line for line in shop.config.read_text().splitlines(keepends=True)
+                            if not line.startswith('replica ='))
+
+    def text(self, **other_lines):
+        text = self.rest
+        for role, lines in {**self.lines, **other_lines}.items():
+            text = text.replace(f'[{role}]\n', f'[{role}]\n' + ''.join(f'replica = {line}\n' for line in lines), 1)
+        return text
+
+    def append(self, roles=ROLES):
+        added = []
+        for role in roles:
+            id_ = len(self.lines[role])
+            host = self.network.host(f'{role}-{id_}') if self.network else None
+            added.append(Process(self.shop, role, id_, free_ports(1)[0], host))
+            self.shop.processes[role, id_] = added[-1]
+            self.lines[role].append(added[-1].address)
+        self.shop.config.write_text(self.text())
+        return added
+
+    def retire(self, id_, roles=ROLES):
+        for role in roles:
+            self.lines[role][id_] = 'retired'
+        self.shop.config.write_text(self.text())
+        return [self.shop[role, id_] for role in roles]
+
+    def remove(self, processes):
+        for process in processes:
+            process.kill()
+            del self.shop.processes[process.role, process.id]
+
+    def reload(self, processes=None):
+        for process in processes or [p for p in self.shop.processes.values() if p.running()]:
+            said = reload(process)
+            assert APPLIED in said, said
+
+    def group(self, name):
+        try:
+            groups = self.shop.of('frontend')[-1].get('/v1/status').json()['groups']
+        except OSError:
+            return {}
+        return next(group for group in groups if group['group'] == name)
+
+    def wait_until_done(self):
+        def is_done(name):
+            group = self.group(name)
+            expected = [f'{role}-{id_}' for role in (name, 'frontend')
+                        for id_, line in enumerate(self.lines[role]) if line != 'retired']
+            return [member['name'] for member in group.get('members', ())] == expected and not group['change']
+        wait_until(lambda: all(map(is_done, GROUPS)), what=f'the members {self.lines}')
+
+    def voters(self, name):
+        """slot -> node"""
+        def listed():
+            answer = self.shop.of(name)[-1].get('/v1/members')
+            return answer.status == 200 and answer.json()['members']
+        return {m['slot']: m['node'] for m in wait_until(listed) if m['standing'] == 'voter'}
+
+    def ctl(self, command):
+        return bookstorectl(f'--config={self.shop.config}', command).stdout
+
+
+class UnderLoad(unittest.TestCase):
+    def test_one_host_grows_to_three_and_the_first_two_retire(self):
+        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, books=BOOKS))
+        shop.start()
+        operator, history = Operator(shop), History(BOOKS)
+
+        def check(slots, frontends):
+            operator.wait_until_done()
+            for group in GROUPS:
+                self.assertEqual(slots, sorted(operator.voters(group)))
+            for client in recorders.clients:
+                client.addresses = [shop.frontend(id_).address for id_ in frontends]
+            sold = len(recorders.answered)
+            wait_until(lambda: len(recorders.answered) > sold + 5, what='more purchases')
+
+        with Recorders(shop, history, [book['id'] for book in BOOKS], seed=1, clients=4, pace=0.05) as recorders:
+            first = list(shop.processes.values())
+            for process in operator.append():       # the new processes first
+                process.start()
+            operator.reload(first)
+            check([0, 1, 128], frontends=(0, 1))
+
+            third = operator.append()               # the reload first
+            operator.reload()
+            wait_until(lambda: 'the catalog group is changing: waits for catalog-2 to join' in operator.ctl('status'))
+            self.assertIn('is changing its members: waits for order-2 to join', operator.ctl('doctor'))
+            for process in third:
+                process.start()
+            check([0, 1, 2], frontends=(1, 2))
+            wait_until(lambda: [file.name for file in shop.frontend(0).data.iterdir()] == ['lock'],
+                       what='the tie-breakers being erased')
+            self.assertFalse([name for name in metrics(shop.frontend(0)) if name.startswith('bookstored_raft_')])
+
+            retired = operator.retire(0)
+            operator.reload()
+            check([1, 2, 129], frontends=(1, 2))
+            for process in retired:
+                wait_until(lambda: process.get('/readyz').json()['detail'].startswith('retired: '))
+                self.assertEqual(0, process.stop())
+                process.start()
+                self.assertEqual(2, process.popen.wait(TIMEOUT_S))
+                self.assertIn(f'{process.name} is retired in the configuration', process.log_tail(1))
+            operator.remove(retired)
+
+            # Nobody has reloaded. After the crash the change needs the files and the votes of the retired host.
+            retired = operator.retire(1)
+            for process in shop.processes.values():
+                process.kill()
+            for process in shop.processes.values():
+                process.start()
+            check([2], frontends=(2, 2))
+            operator.remove(retired)
+        check_promises(self, shop, recorders, history, audited_orders(shop), shop.folder)
+
+
+class Refusals(unittest.TestCase):
+    def test_one_file_removes_nobody_and_no_change_costs_the_majority(self):
+        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, settings=UNHURRIED))
+        shop.start()
+        operator = Operator(shop)
+        operator.wait_until_done()
+        voters, lines = operator.voters('catalog'), operator.lines['catalog']
+
+        leader = shop.wait_leader('catalog')
+        leader.config = shop.folder / 'mistyped.conf'
+        leader.config.write_text(operator.text(catalog=[line if line == leader.address else 'retired'
+                                                        for line in lines]))
+        leader.kill()
+        shop.restart('catalog', leader.id)
+        wait_until(lambda: f'the replica lines of {leader.name} differ from the members of the catalog group'
+                   in operator.ctl('status'))
+        self.assertIn(f'has other members than the replica lines of {leader.name}', operator.ctl('doctor'))
+        leader.kill()
+        leader.config = None
+        shop.restart('catalog', leader.id)
+
+        shop.kill('catalog', 2)
+        shop.config.write_text(operator.text(catalog=lines[:2]))
+        operator.reload()
+        wait_until(lambda: 'refuses a change: the files have no line for catalog-2' in operator.ctl('status'))
+        for id_ in (0, 1):
+            operator.retire(id_, ['catalog'])
+        operator.reload()
+        reason = 'the voters that would remain have no majority: no answer from catalog-2'
+        wait_until(lambda: operator.group('catalog').get('change') == {'state': 'refused', 'detail': reason})
+        self.assertIn(reason, operator.ctl('doctor'))
+        order = shop.bought((1, 1))['order']
+
+        shop.restart('catalog', 2)
+        operator.wait_until_done()
+        self.assertEqual({2: voters[2]}, operator.voters('catalog'))
+        self.assertEqual(order + 1, shop.bought((1, 1))['order'])
+
+    @needs_network
+    def test_the_first_host_with_its_first_file_and_an_empty_disk_forms_no_second_shop(self):
+        network = Network()
+        self.addCleanup(network.close)
+        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, network=network, settings=UNHURRIED))
+        shop.start()
+        operator, first = Operator(shop, network), shop['catalog', 0]
+        outdated = operator.text()
+        added = operator.append(['catalog']) + operator.append(['catalog'])
+        operator.reload()
+        for process in added:
+            process.start()
+        operator.wait_until_done()
+        stock = shop.get('/v1/books/1').json()['stock'] - shop.bought((1, 1))['lines'][0]['quantity']
+        former = operator.voters('catalog')[0]
+
+        first.kill()
+        wait_until(lambda: shop.leader('catalog'), what='another leader')
+        shutil.rmtree(first.data)
+        first.log.unlink()
+        first.config = shop.folder / 'outdated.conf'
+        first.config.write_text(outdated)
+        shop.restart('catalog', 0)
+        wait_until(lambda: operator.voters('catalog').get(0, former) != former, what='its new vote')
+        self.assertEqual(stock, shop.wait_agreement()[0]['stock'])
+        self.assertNotIn('the group has formed', first.log.read_text())
+
+
+class Upgraded(unittest.TestCase):
+    def test_a_pair_of_an_earlier_release_grows_once_it_is_upgraded(self):
+        """LEVEL8_BIN: a folder with a bookstored of feature level 8. Without it, this program acts as one."""
+        shop = self.enterContext(Shop(catalogs=2, orders=1, frontends=2, books=BOOKS, settings=UNHURRIED))
+        for process in shop.processes.values():
+            process.programs = Path(os.environ.get('LEVEL8_BIN', BIN))
+        shop.start('--consensus.feature-level-max=8')
+        operator = Operator(shop)
+        tie_breaker = wait_until(lambda: shop.voters('catalog'))[2]
+
+        def upgrade(process):
+            self.assertEqual(0, process.stop(), process.log_tail())
+            process.programs = BIN
+            shop.restart(process.role, process.id)
+            shop.bought((1, 1))
+        *upgraded, last = shop.processes.values()
+        for process in upgraded:
+            upgrade(process)
+        wait_until(lambda: operator.voters('catalog').get(128) == tie_breaker, what='the slot of the tie-breaker')
+
+        added, = operator.append(['catalog'])
+        operator.reload(upgraded)
+        wait_until(lambda: 'refuses a change: frontend-1 runs an earlier release' in operator.ctl('status'))
+        upgrade(last)
+        added.start()
+        operator.wait_until_done()
+        self.assertEqual([0, 1, 2], sorted(operator.voters('catalog')))
+        shop.kill('catalog', 0)
+        self.assertEqual(len(shop.processes), shop.bought((1, 1))['order'])
+
+
+if __name__ == '__main__':
+    unittest.main()
