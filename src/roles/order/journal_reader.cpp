@@ -103,7 +103,10 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::select(ReadJournal req
     answer.next = answer.last = replica_.state().cursor().number;
     if (request.after >= answer.last) co_return answer;
 
-    base::Selection selection = OrderState::select_entries(request.after, request.limit, request.order);
+    // With both filters, the limit counts only those of the order's entries that concern the item.
+    const bool has_both = request.item != shop::ItemId{} && request.order != shop::OrderNumber{};
+    base::Selection selection = OrderState::select_entries(
+        request.after, has_both ? ReadJournal::limit_max : request.limit, request.order);
     if (request.item != shop::ItemId{} && request.order == shop::OrderNumber{}) {
         const base::Selection of_item =
             OrderState::select_movements(request.after, request.limit, request.item);
@@ -123,6 +126,10 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::select(ReadJournal req
         if (entry.number > answer.last) co_return answer; // applied during this read
         // `after` may be any of the numbers that a shop.restored skips.
         if (unfiltered && !entry.kept && !is_next(entry, before)) co_return Errc::storage_failed;
+        if (answer.entries.size() == request.limit) {
+            answer.next = before;
+            co_return answer;
+        }
         before = entry.number;
         ShownEntry shown{entry.number, entry.order, entry.items(), entry.kept, record::to_json(entry)};
         if (request.selects(shown)) answer.entries.push_back(std::move(shown));

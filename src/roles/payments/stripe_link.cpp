@@ -9,6 +9,17 @@ namespace bookstore::roles::payments {
 using base::Errc;
 using State = stripe::Session::State;
 
+namespace {
+
+/// Whether the order has marked the refund of this entry as failed.
+bool is_given_up(const std::optional<shop::OrderView>& order, shop::EntryNumber entry) {
+    const std::string id = std::to_string(number(entry));
+    const auto has_failed = [&](const shop::Refund& one) { return one.id == id && one.failed; };
+    return order && std::ranges::any_of(order->refunds, has_failed);
+}
+
+} // namespace
+
 bool StripeLink::is_configured(const NodeContext& context) {
     return context.outside != nullptr && !context.config.stripe.secret_key.empty();
 }
@@ -123,10 +134,10 @@ StripeLink::Call<std::int64_t> StripeLink::money_left(std::string payment_id,
     co_return left;
 }
 
-StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
+StripeLink::Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id,
+                                                             base::TimePoint deadline) {
     const auto known = co_await find_payment(payment_id, deadline);
-    if (!known) co_return known.error();
-    if (!known->payment_known) co_return base::result<void>();
+    if (!known || !known->payment_known) co_return known;
     const stripe::Filter filter{payment_id};
     auto refunds = co_await client_.all<stripe::Refund>(filter, deadline);
     if (!refunds) co_return refunds.error();
@@ -138,15 +149,25 @@ StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoin
     if (!order && std::ranges::any_of(*refunds, &stripe::Refund::failed)) {
         const auto left = co_await money_left(payment_id, *refunds, deadline);
         if (!left) co_return left.error();
-        if (*left <= 0) co_return base::result<void>();
+        if (*left <= 0) co_return current;
     }
     std::ranges::reverse(*refunds);
     for (const stripe::Refund& refund : *refunds) {
+        // The refund may have failed after Stripe listed it.
+        if (!refund.failed && is_given_up(order, refund.entry) && !is_given_up(known->order, refund.entry))
+            co_return Errc::not_ready;
         const auto noted = co_await note_refund(order, refund, deadline);
-        if (!noted) co_return noted;
+        if (!noted) co_return noted.error();
     }
-    if (!order) co_return base::result<void>();
+    co_return current;
+}
 
+StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
+    const auto known = co_await review_refunds(payment_id, deadline);
+    if (!known) co_return known.error();
+    const std::optional<shop::OrderView>& order = known->order;
+    if (!order) co_return base::result<void>();
+    const stripe::Filter filter{payment_id};
     const auto disputes = co_await client_.page<stripe::Dispute>(filter, deadline);
     if (!disputes) co_return disputes.error();
     if (disputes->objects.empty()) co_return base::result<void>();
@@ -165,10 +186,13 @@ StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> or
         const auto outcome = co_await shop_.propose(std::move(command), deadline);
         co_return outcome ? base::result<void>() : outcome.error();
     }
-    // A refund whose entry a restore has lost counts as one that was made at Stripe.
-    auto known = std::ranges::find(order->refunds, std::to_string(number(refund.entry)), &shop::Refund::id);
-    if (known == order->refunds.end())
-        known = std::ranges::find(order->refunds, refund.id, &shop::Refund::id);
+    // A refund counts as made at Stripe when a restore has lost its entry, or when Stripe has executed a late
+    // copy of a request that it had refused.
+    auto known = std::ranges::find(order->refunds, refund.id, &shop::Refund::id);
+    if (known == order->refunds.end() && !is_given_up(order, refund.entry))
+        known = std::ranges::find(order->refunds, std::to_string(number(refund.entry)), &shop::Refund::id);
+    else if (known == order->refunds.end() && refund.failed)
+        co_return base::result<void>();
     const bool is_new = known == order->refunds.end();
     if (refund.amount == 0 || (!is_new && (known->failed || !refund.failed))) co_return base::result<void>();
     shop::ChangeOrder command{shop::ChangeOrder::Action::note_refund, order->number};
@@ -189,21 +213,33 @@ StripeLink::Call<void> StripeLink::change_order(shop::ChangeOrder command, base:
 }
 
 StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
+    const ReadOrder wanted{.payment_id = entry.payment_id};
+    const auto known = co_await shop_.read(wanted, deadline);
+    if (!known) co_return known.error();
+    // The staff returns the money of a failed refund, so a new leader must not try it again.
+    if (!is_given_up(known->order, entry.number)) {
+        const auto refund = co_await make_refund(entry, deadline);
+        if (!refund) co_return refund.error();
+        if (!refund->failed) co_return base::result<void>();
+        base::log::warning("Stripe has refused a refund; the staff has to return the money",
+                           {{"entry", number(entry.number)}, {"reason", client_.problem()}});
+        const auto noted = co_await note_refund(known->order, *refund, deadline);
+        if (!noted) co_return noted;
+    }
+    // An earlier request for this refund may have succeeded meanwhile.
+    const auto reviewed = co_await review_refunds(entry.payment_id, deadline);
+    co_return reviewed || reviewed.error() == Errc::invalid_argument ? base::result<void>()
+                                                                     : reviewed.error();
+}
+
+StripeLink::Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, base::TimePoint deadline) {
     const bool is_stray = entry.order == shop::OrderNumber{};
     stripe::Refund refund{};
+    refund.id = std::to_string(number(entry.number));
     refund.payment_id = entry.payment_id;
     refund.entry = entry.number;
     refund.currency = is_stray ? entry.currency : shop_.context().config.currency;
     refund.amount = entry.refund;
-
-    const std::string id = std::to_string(number(entry.number));
-    const ReadOrder wanted{.payment_id = entry.payment_id};
-    const auto known = co_await shop_.read(wanted, deadline);
-    if (!known) co_return known.error();
-    const std::optional<shop::OrderView>& order = known->order;
-    // The staff returns the money of a failed refund, so a new leader must not try it again.
-    const auto has_failed = [&](const shop::Refund& one) { return one.id == id && one.failed; };
-    if (order && std::ranges::any_of(order->refunds, has_failed)) co_return base::result<void>();
 
     // Stripe forgets idempotency keys after a day, but not the metadata.
     const stripe::Filter filter{entry.payment_id};
@@ -217,7 +253,7 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
         // The shop does not record the dashboard's refunds of a stray payment.
         for (const stripe::Refund& other : *earlier)
             if (is_stray && !other.failed) refund.amount -= other.amount;
-        if (refund.amount <= 0) co_return base::result<void>();
+        if (refund.amount <= 0) co_return refund;
         std::optional<stripe::Request> request = stripe::create_refund(refund);
         base::result<std::string> answer = Errc::invalid_argument;
         if (request) answer = co_await client_.send(*request, deadline);
@@ -226,12 +262,7 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
         if (answer && !created) co_return Errc::protocol_error;
         refund.failed = !created || created->failed;
     }
-    if (!refund.failed) co_return base::result<void>();
-
-    base::log::warning("Stripe has refused a refund; the staff has to return the money",
-                       {{"entry", number(entry.number)}, {"reason", client_.problem()}});
-    refund.id = id;
-    co_return co_await note_refund(order, refund, deadline);
+    co_return refund;
 }
 
 } // namespace bookstore::roles::payments

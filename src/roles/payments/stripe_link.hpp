@@ -48,6 +48,10 @@ private:
     /// The amount of the payment, less those of `refunds` that have not failed.
     Call<std::int64_t> money_left(std::string payment_id, std::vector<stripe::Refund> refunds,
                                   base::TimePoint deadline);
+    /// Returns the payment's order as it was before.
+    Call<ReadOrderAnswer> review_refunds(std::string payment_id, base::TimePoint deadline);
+    /// Finds or creates it at Stripe. The result has the entry's number as its id.
+    Call<stripe::Refund> make_refund(shop::Entry entry, base::TimePoint deadline);
     /// `order`: nothing for a stray payment.
     Call<void> note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
                            base::TimePoint deadline);

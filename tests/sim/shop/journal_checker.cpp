@@ -246,8 +246,6 @@ private:
 
     static void check_recency(const JournalRead& read, const std::vector<KnownEntry>& known) {
         if (read.waits || read.entries.size() == read.limit) return;
-        // The limit counts the order's entry even if that concerns other items.
-        if (read.order != 0 && read.item != 0 && read.limit == 1) return;
         const std::uint64_t last = known_before(known, read.call);
         if (read.next < last)
             reject_read(read, "ends before entry " + to_string(last) + ", which was answered earlier");

@@ -17,13 +17,17 @@ using Problem = std::optional<std::string>;
 
 // ---- Money ----
 
-/// By the entry that asked for each, or by Stripe's id for one from the dashboard or from a lost entry.
-/// Without those that have failed.
-std::multimap<std::string, std::int64_t> refunds_at_stripe(const Session& session, const Ledger& ledger) {
+/// By the entry that asked for each, or by Stripe's id for one from the dashboard or from a lost entry,
+/// and for one that is `known` by it. Without those that have failed.
+std::multimap<std::string, std::int64_t>
+refunds_at_stripe(const Session& session, const Ledger& ledger,
+                  const std::map<std::string, std::int64_t>& known = {}) {
     std::multimap<std::string, std::int64_t> refunds;
     for (const auto& refund : session.refunds)
         if (refund.status != "failed")
-            refunds.emplace(ledger.asked_refunds.contains(refund.ours) ? refund.ours : refund.id,
+            refunds.emplace(ledger.asked_refunds.contains(refund.ours) && !known.contains(refund.id)
+                                ? refund.ours
+                                : refund.id,
                             refund.amount);
     return refunds;
 }
@@ -37,8 +41,8 @@ std::string text_of_refunds(const auto& refunds) {
 
 Problem compare_order(const Session& session, const Ledger& ledger, const Ledger::Order& order) {
     if (order.placed->total != session.amount) return "is an order with another total";
-    const auto made = refunds_at_stripe(session, ledger);
     const auto& known = order.states.last().refunds;
+    const auto made = refunds_at_stripe(session, ledger, known);
     if (std::ranges::equal(made, known)) return std::nullopt;
     return "has the refunds " + text_of_refunds(made) + ", but its order has " + text_of_refunds(known);
 }

@@ -269,6 +269,15 @@ TEST_CASE("a refund that is marked as failed is not tried again", "[roles][payme
     shop.scheduler.run_for(hold);
     CHECK(shop.refunds(checkout).empty());
     CHECK(shop.stuck_seconds("refunds") == 0);
+
+    stripe::Refund late{}; // an earlier request that Stripe executes only now
+    late.payment_id = shop.order(checkout).payment_id;
+    late.entry = shop::EntryNumber{std::stoull(failure.refund->id)};
+    late.currency = "USD";
+    late.amount = 100;
+    shop.stripe.answer(stripe::to_call(stripe::create_refund(late).value(), shop.config.stripe), shop.now());
+    shop.scheduler.run_for(hold);
+    CHECK(shop.order(checkout).refunded == 100);
 }
 
 TEST_CASE("a new leader does not repeat a refund whose answer and key are lost", "[roles][payments]") {
