@@ -38,7 +38,7 @@ ShopLink::Call<void> Sweep::commit(Object of_payment) {
     co_return co_await link_.review(of_payment.payment_id, deadline());
 }
 
-/// The next run begins `seconds_back` before the newest object.
+/// The next run begins `seconds_back` before the newest object, or at a slow payment.
 template <typename Object>
 ShopLink::Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::function<bool()> active) {
     for (;;) {
@@ -47,8 +47,7 @@ ShopLink::Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::fun
         if (!page) co_return page.error();
         for (const Object& object : page->objects) {
             list.newest = std::max(list.newest.value_or(object.created), object.created);
-            if (!list.filter.since)
-                list.filter.since = shop::later_by(object.created, -std::max(seconds_back, first_seconds));
+            if (!list.filter.since) list.filter.since = shop::later_by(object.created, -late_seconds);
             const std::uint64_t hash = hash_with_state(object);
             const bool is_done = list.done.contains(hash) || list.done_before.contains(hash);
             if (!is_done && object.created >= list.filter.since) {
@@ -57,11 +56,18 @@ ShopLink::Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::fun
                 if (!committed) co_return committed;
             }
             list.done.insert(hash);
+            if constexpr (std::is_same_v<Object, stripe::Session>)
+                if (object.state == stripe::Session::State::processing && link_.is_ours(object) &&
+                    object.created >= shop::later_by(list.newest.value_or(object.created), -late_seconds))
+                    list.oldest_unpaid = object.created;
         }
         list.filter.after = page->more ? page->objects.back().id : "";
         if (page->more) continue;
         list.done_before = std::exchange(list.done, {});
-        if (list.newest) list.filter.since = shop::later_by(*list.newest, -seconds_back);
+        if (list.newest) {
+            const base::WallTime since = shop::later_by(*list.newest, -seconds_back);
+            list.filter.since = std::min(since, std::exchange(list.oldest_unpaid, {}).value_or(since));
+        }
         co_return base::result<void>();
     }
 }
@@ -72,8 +78,8 @@ ShopLink::Call<void> Sweep::run(std::function<bool()> active) {
                               stripe::session_margin_seconds;
     // One list may fail for good, for example when a restricted key lacks the right to read it.
     const auto sessions = co_await read<stripe::Session>(sessions_, 2 * life, active);
-    const auto refunds = co_await read<stripe::Refund>(refunds_, refund_seconds, active);
-    const auto disputes = co_await read<stripe::Dispute>(disputes_, refund_seconds, active);
+    const auto refunds = co_await read<stripe::Refund>(refunds_, late_seconds, active);
+    const auto disputes = co_await read<stripe::Dispute>(disputes_, late_seconds, active);
     const base::result<void> result = !sessions ? sessions : !refunds ? refunds : disputes;
     co_return result;
 }

@@ -15,10 +15,9 @@ namespace bookstore::roles::payments {
 /// Each list is read back from its newest object by Stripe's clock, so a wrong clock here hides nothing.
 class Sweep {
 public:
-    /// The first run reads the sessions of this time: the longest that Stripe repeats an event.
-    static constexpr std::int64_t first_seconds = 3 * std::int64_t{86'400};
-    /// Every run reads the refunds and disputes of this time: a refund can fail that late.
-    static constexpr std::int64_t refund_seconds = 30 * std::int64_t{86'400};
+    /// A slow payment can arrive this late, and a refund can fail this late. The first run reads all objects
+    /// of this time. Later ones leave out the sessions that cannot be paid any more.
+    static constexpr std::int64_t late_seconds = 30 * std::int64_t{86'400};
 
     /// With `since`, the first run reads exactly the objects that were created from then on.
     Sweep(const NodeContext& context, StripeLink& link, std::optional<base::WallTime> since = {});
@@ -28,8 +27,9 @@ public:
 
 private:
     struct List {
-        stripe::Filter filter;                ///< of the next page
-        std::optional<base::WallTime> newest; ///< of all objects so far
+        stripe::Filter filter;                       ///< of the next page
+        std::optional<base::WallTime> newest;        ///< of all objects so far
+        std::optional<base::WallTime> oldest_unpaid; ///< of this run: a slow payment that may still arrive
         /// Hashes of the objects that are committed, with their state: of this run, and of the one before.
         std::set<std::uint64_t> done, done_before;
     };

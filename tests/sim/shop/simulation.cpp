@@ -218,9 +218,12 @@ void Simulation::wait_until_converged() {
 void Simulation::read_everything() {
     for (const HostId frontend : client_context_->frontends)
         spawn_client([this, frontend] { return clients_.front()->read_everything(frontend); });
-    if (stripe_) spawn_client([this] { return read_all_checkouts(); });
     const auto unknown = seen_.unknown;
     run_until([this] { return clients_running_ == 0; }, recovery_timeout, "the final reads");
+    // Those reads have replaced broken connections. Reads of orders could not: the faults may have used up
+    // their budget of retries.
+    if (stripe_) spawn_client([this] { return read_all_checkouts(); });
+    run_until([this] { return clients_running_ == 0; }, recovery_timeout, "the final reads of orders");
     if (seen_.unknown > unknown) fail("a read failed although there are no faults");
     wait_until_converged();
 }

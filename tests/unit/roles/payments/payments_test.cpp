@@ -334,7 +334,7 @@ TEST_CASE("events count in any order and any number", "[roles][payments]") {
     }
 }
 
-TEST_CASE("a sweep reads three days of sessions, and after a restore as many as it is told",
+TEST_CASE("a sweep reads 30 days of sessions, and after a restore as many as it is told",
           "[roles][payments][limits]") {
     PayingShop shop;
     const Reservation checkout = shop.open(shop.reserve()).value();
@@ -342,7 +342,7 @@ TEST_CASE("a sweep reads three days of sessions, and after a restore as many as 
     REQUIRE(shop.stripe.pay(checkout.session, shop.now()));
     Reservation foreign = checkout;
     foreign.checkout->url = "https://other.example";
-    foreign.expires_at = shop::later_by(shop.now(), Sweep::first_seconds + 2);
+    foreign.expires_at = shop::later_by(shop.now(), Sweep::late_seconds + 2);
     for (std::uint64_t id = 1; id <= 150; ++id) { // more than a page
         foreign.id = shop::EntryNumber{id};
         const auto request = stripe::create_session(foreign, "a@example.org", 1).value();
@@ -356,6 +356,23 @@ TEST_CASE("a sweep reads three days of sessions, and after a restore as many as 
     StripeLink link(shop.link, {});
     Sweep sweep(shop.link.context(), link, checkout.at);
     REQUIRE(shop.finish(sweep.run([] { return true; })));
+    CHECK(shop.current(checkout).status == "ordered");
+}
+
+TEST_CASE("without events, a slow payment after a forced release is found", "[roles][payments]") {
+    PayingShop shop;
+    const Reservation checkout = shop.open(shop.reserve()).value();
+    REQUIRE(shop.stripe.pay(checkout.session, shop.now(), true));
+    shop.force_release(checkout);
+    Reservation later = checkout;
+    later.checkout->url = "https://other.example";
+    later.expires_at = shop::later_by(shop.now(), 86'400);
+    const auto request = stripe::create_session(later, "a@example.org", 1).value();
+    shop.stripe.answer(stripe::to_call(request, shop.config.stripe), later.expires_at);
+    REQUIRE(shop.stripe.pay(shop.stripe.sessions().back().id, later.expires_at));
+    shop.scheduler.run_for(hold);
+    REQUIRE(shop.stripe.settle(checkout.session, true, shop.now()));
+    shop.scheduler.run_for(hold);
     CHECK(shop.current(checkout).status == "ordered");
 }
 
