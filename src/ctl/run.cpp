@@ -63,8 +63,14 @@ bool wants_no_colours(const std::vector<std::string>& environment) {
     });
 }
 
-std::optional<net::Tls> read_certificates(const net::TlsFiles& files) {
+std::optional<net::Tls> read_certificates(const Options& options) {
+    net::TlsFiles files = options.tls;
     if (files.authority.empty()) return std::nullopt;
+    // The timer's command line is the same for every shop, so it cannot name a certificate.
+    if (options.has("daily") && options.shop.client_cert_auth && files.certificate.empty()) {
+        files.certificate = options.shop.tls.certificate;
+        files.key = options.shop.tls.key;
+    }
     try {
         return net::Tls(files);
     } catch (const std::invalid_argument& e) {
@@ -77,7 +83,7 @@ int execute(const Options& options, const Terminal& terminal, bool colours) {
     const auto scheduler = net::make_loop_scheduler(loop);
     http::ClientLimits limits;
     limits.idle_connections_max = 1024; // one for each client of a bench
-    const auto tls = read_certificates(options.tls);
+    const auto tls = read_certificates(options);
     const net::ConnectOptions connect{tls ? &*tls : nullptr};
     http::Client http(loop, *scheduler, limits, connect);
     ShopClient shop(http, *scheduler, options.endpoints, options.timeout, options.admin_secret);

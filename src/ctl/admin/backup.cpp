@@ -1,7 +1,10 @@
+#include "ctl/admin/backup.hpp"
+
 #include <cerrno>
 #include <exception>
 #include <fstream>
 #include <system_error>
+#include <utility>
 
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
@@ -14,6 +17,7 @@
 #include <bookstore/base/output.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/roles/json.hpp>
+#include <bookstore/storage/file.hpp>
 
 #include "ctl/replicas.hpp"
 
@@ -24,21 +28,41 @@ using boost::asio::awaitable;
 using offline::BackupPart;
 namespace json = boost::json;
 
-awaitable<BackupPart> read_snapshot(Context& context, ReplicaSnapshot& from, offline::BackupWriter& out) {
+struct BackupTarget {
+    std::filesystem::path file;
+    std::optional<std::uint64_t> spare_bytes;
+    offline::BackupWriter writer{file};
+    std::uint64_t received_bytes = 0;
+
+    /// The writer needs room for the new part, and for a second copy of the first part when it joins them.
+    void make_sure_of_room(std::uint64_t part_bytes) {
+        const std::uint64_t needed = part_bytes + std::exchange(received_bytes, part_bytes);
+        if (!spare_bytes) return;
+        const auto folder = std::filesystem::absolute(file).parent_path();
+        const std::uint64_t free = storage::disk_space_at(folder).free_bytes;
+        if (free < needed + *spare_bytes)
+            throw CommandFailed(folder.string() + ": no room for a backup: " + std::to_string(free >> 20) +
+                                " MiB are free, and " + std::to_string((needed + *spare_bytes) >> 20) +
+                                " are needed; free disk space, or keep fewer backups");
+    }
+};
+
+awaitable<BackupPart> read_snapshot(Context& context, ReplicaSnapshot& from, BackupTarget& out) {
     const BackupPart part = co_await from.wait_until_complete();
+    out.make_sure_of_room(part.bytes);
     for (std::uint64_t offset = 0; offset < part.bytes;) {
         const std::string piece = co_await from.read(offset);
         if (context.interruption.happened()) throw CommandFailed("interrupted");
         if (piece.empty() || piece.size() > part.bytes - offset)
             throw CommandFailed(from.replica().name() + " sent another number of bytes than it announced");
-        out.append(from.replica().role, piece);
+        out.writer.append(from.replica().role, piece);
         offset += piece.size();
     }
     co_return part;
 }
 
 /// Drops the snapshot after a failure, too: the replica would refuse the next attempt for some time.
-awaitable<BackupPart> copy(Context& context, ReplicaSnapshot& from, offline::BackupWriter& out) {
+awaitable<BackupPart> copy(Context& context, ReplicaSnapshot& from, BackupTarget& out) {
     co_await from.begin();
     BackupPart part;
     std::exception_ptr failure;
@@ -154,20 +178,36 @@ awaitable<void> write_to_output(Context& context, const std::filesystem::path& p
 }
 
 awaitable<offline::BackupContents> write_backup(Context& context, const std::vector<ReplicaAddress>& replicas,
-                                                const std::string& secret,
-                                                const std::filesystem::path& file) {
-    offline::BackupWriter out(file);
+                                                const std::string& secret, const std::filesystem::path& file,
+                                                std::optional<std::uint64_t> spare_bytes) {
+    BackupTarget out{file, spare_bytes};
     offline::BackupSummary summary;
     summary.at = context.scheduler.wall_now();
     ReplicaSnapshot catalog = co_await choose_source(context, replicas, "catalog", secret);
     summary.catalog = co_await copy(context, catalog, out);
     ReplicaSnapshot orders = co_await choose_source(context, replicas, "order", secret);
     summary.order = co_await copy(context, orders, out);
-    co_return out.finish(summary);
+    co_return out.writer.finish(summary);
 }
 
 awaitable<int> backup(Context& context) {
-    const std::string name = context.options.arguments.front();
+    if (context.options.has("daily")) co_return co_await daily_backup(context);
+    for (const std::string option : {"keep", "wait"})
+        if (context.options.has(option)) throw UsageError("--" + option + ": allowed only with --daily");
+    co_await take_backup(context, context.options.arguments.front(), std::nullopt);
+    co_return 0;
+}
+
+constexpr CommandOption backup_options[] = {
+    {"secret-file", "FILE", "The cluster's credential, when it has one."},
+    {"daily", "", "FILE is a folder for one backup a day."},
+    {"keep", "N", "With --daily: the backups that the shop keeps: 7."},
+    {"wait", "SECONDS", "With --daily: for a backup that another host has\nbegun: 600."},
+};
+
+} // namespace
+
+awaitable<void> take_backup(Context& context, std::string name, std::optional<std::uint64_t> spare_bytes) {
     const bool to_output = name == "-";
     if (to_output && context.interactive)
         throw UsageError("-: the standard output is a terminal; allowed is a pipe or a file");
@@ -177,7 +217,7 @@ awaitable<int> backup(Context& context) {
     co_await report_backup(context, replicas, secret, "/v1/backup-begun");
     std::optional<offline::ScratchFolder> folder;
     const auto file = to_output ? folder.emplace().path() / "output" : std::filesystem::path(name);
-    const auto contents = co_await write_backup(context, replicas, secret, file);
+    const auto contents = co_await write_backup(context, replicas, secret, file, spare_bytes);
     if (to_output) co_await write_to_output(context, file);
     const bool reported = co_await report_backup(context, replicas, secret, "/v1/backup-stored");
     if (!reported)
@@ -189,14 +229,7 @@ awaitable<int> backup(Context& context) {
     else
         out << (to_output ? "standard output" : name) << ": written, read back and verified\n"
             << to_text(contents);
-    co_return 0;
 }
-
-constexpr CommandOption backup_options[] = {
-    {"secret-file", "FILE", "The cluster's credential, when it has one."},
-};
-
-} // namespace
 
 const Command backup_command{
     .name = "backup",
@@ -212,6 +245,10 @@ const Command backup_command{
         "FILE may be -: the backup is verified in $TMPDIR or /var/tmp, then written to the standard\n"
         "output; the summary goes to the standard error. Doctor and the metrics count a backup when it is\n"
         "on the disk, or when the reader of the pipe has taken it: check that reader's exit status, too.\n"
+        "With --daily, which the package's timer runs on every host, FILE is a folder. The command writes\n"
+        "daily-DATE.shop there, unless the shop has a backup of today, and removes the oldest. It tries "
+        "three\n"
+        "times, and then tells [mail] staff.\n"
         "\nExit status: 0 done; 1 failed, nothing is kept; 2 bad usage.\n",
     .options = backup_options,
     .arguments_min = 1,

@@ -1,32 +1,45 @@
+#include <algorithm>
+#include <filesystem>
+#include <list>
+
+#include <boost/algorithm/string/join.hpp>
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/restore.hpp>
 #include <bookstore/roles/node.hpp>
+#include <bookstore/storage/file.hpp>
 
-#include "ctl/command.hpp"
+#include "ctl/replicas.hpp"
 
 namespace bookstore::ctl {
 namespace {
 
+namespace fs = std::filesystem;
+
+offline::RestoreTarget target_of(const cluster::Config& config, cluster::Role role, unsigned id) {
+    const auto group = cluster::group_of(config, role);
+    return {group.name(), id, group.slots.size(), roles::supported_feature_level(config)};
+}
+
 /// Which replica of the group the backup becomes.
 offline::RestoreTarget target_of(const Options& options) {
     const auto role = options.setting("role");
-    if (!role) throw UsageError("--role is missing: allowed is catalog or order");
+    if (!role) throw UsageError("--role is missing: allowed is catalog or order, or --host for a whole host");
     const auto group_role = parse_group_role("--role=", *role);
     const cluster::Config config = read_cluster_config(options);
-    const auto group = cluster::group_of(config, group_role);
-    const auto replicas = static_cast<std::int64_t>(group.slots.size()) - (group.has_tie_breaker() ? 1 : 0);
-    const auto id = options.number("id", 0, 0, replicas - 1);
-    return {group.name(), static_cast<unsigned>(id), group.slots.size(),
-            roles::supported_feature_level(config)};
+    const auto id = options.number("id", 0, 0, std::ssize(config.of(group_role)) - 1);
+    return target_of(config, group_role, static_cast<unsigned>(id));
 }
 
-offline::Restored restore_from(const std::string& backup, const std::string& directory,
+offline::Restored restore_from(const offline::BackupInput& input, const fs::path& directory,
                                const offline::RestoreTarget& target) {
-    const offline::BackupInput input(backup);
     try {
         return offline::restore_backup(input.file(), directory, target);
     } catch (const std::runtime_error& failure) {
@@ -34,10 +47,129 @@ offline::Restored restore_from(const std::string& backup, const std::string& dir
     }
 }
 
+// A whole host
+
+struct HostProcess {
+    std::string name;                             ///< "catalog-0"
+    std::optional<offline::RestoreTarget> target; ///< of the first replica of a group; the others start empty
+};
+
+std::vector<HostProcess> processes_on(const std::string& host, const cluster::Config& config,
+                                      const std::vector<ReplicaAddress>& all) {
+    const auto named = net::parse_endpoint(host, 1);
+    std::vector<HostProcess> found;
+    std::vector<std::string> hosts;
+    for (const ReplicaAddress& process : all) {
+        if (std::ranges::count(hosts, process.endpoint.host) == 0) hosts.push_back(process.endpoint.host);
+        if (!named || process.endpoint.host != named->host) continue;
+        found.push_back({process.role + "-" + std::to_string(process.id), std::nullopt});
+        if (process.role != "frontend" &&
+            &*std::ranges::find(all, process.role, &ReplicaAddress::role) == &process)
+            found.back().target = target_of(config, parse_group_role("", process.role), process.id);
+    }
+    if (found.empty())
+        throw UsageError("--host=" + host + ": no replica line names it; allowed are " +
+                         boost::join(hosts, ", "));
+    return found;
+}
+
+/// A restored replica would lose to a group that runs. Replicas that wait for it do not serve yet.
+boost::asio::awaitable<void> require_group_stopped(Context& context, const std::vector<ReplicaAddress>& all,
+                                                   std::string group) {
+    const std::string secret = read_cluster_secret(context.options);
+    for (const ReplicaAddress& replica : all) {
+        if (replica.role != group) continue;
+        ReplicaSnapshot probe(context, replica, secret);
+        const std::optional<int> serves = co_await probe.rank();
+        if (serves)
+            throw CommandFailed(replica.name() + " still serves at " + net::to_string(replica.endpoint) +
+                                "; first run systemctl stop bookstored.target on every host");
+    }
+}
+
+/// Moves the former directories away only when the new ones are complete. Returns their new names.
+std::vector<std::string> replace_directories(const fs::path& top, const std::vector<HostProcess>& processes,
+                                             const std::string& backup, const std::string& time) {
+    std::list<storage::DataDirectory> locks;
+    for (const HostProcess& process : processes)
+        if (fs::exists(top / process.name / "lock")) locks.emplace_back(top / process.name);
+    std::optional<offline::BackupInput> input;
+    for (const HostProcess& process : processes) {
+        if (!process.target) continue;
+        if (!input) input.emplace(backup);
+        fs::remove_all(top / (process.name + ".restoring")); // of a command that has failed
+        restore_from(*input, top / (process.name + ".restoring"), *process.target);
+    }
+    std::vector<std::string> moved;
+    for (const HostProcess& process : processes) {
+        const fs::path directory = top / process.name;
+        if (fs::exists(directory)) {
+            moved.push_back(directory.string() + ".before-" + time);
+            storage::rename_durably(directory, moved.back());
+        }
+        if (process.target) storage::rename_durably(top / (process.name + ".restoring"), directory);
+    }
+    return moved;
+}
+
+/// systemd gives each data directory to the user of its unit.
+void start_units(const std::vector<HostProcess>& processes) {
+    std::vector<std::string> words{"systemctl", "enable", "--now", "--quiet"};
+    for (const HostProcess& process : processes)
+        words.push_back("bookstored@" + process.name);
+    std::vector<char*> arguments(words.size() + 1, nullptr);
+    std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+    pid_t child = 0;
+    int status = 0;
+    if (::posix_spawnp(&child, "systemctl", nullptr, nullptr, arguments.data(), environ) != 0 ||
+        ::waitpid(child, &status, 0) != child || status != 0)
+        throw CommandFailed("the data directories are ready, but this has failed: " +
+                            boost::join(words, " "));
+}
+
+boost::asio::awaitable<int> restore_host(Context& context, std::string host) {
+    const Options& options = context.options;
+    if (options.has("role") || options.has("id"))
+        throw UsageError("--host: allowed without --role and --id, which the configuration gives");
+    const cluster::Config config = read_cluster_config(options);
+    const auto all = co_await find_processes(context);
+    const std::vector<HostProcess> processes = processes_on(host, config, all);
+    std::vector<std::string> restored, empty;
+    for (const HostProcess& process : processes) {
+        (process.target ? restored : empty).push_back(process.name);
+        if (process.target) co_await require_group_stopped(context, all, process.target->group);
+    }
+    const bool has_units = options.arguments.size() == 1;
+    const fs::path top = fs::absolute(has_units ? "/var/lib/bookstored" : options.arguments[1]);
+    const auto moved = replace_directories(top, processes, options.arguments[0],
+                                           base::to_iso8601(context.scheduler.wall_now()));
+    if (has_units) start_units(processes);
+    if (context.json()) {
+        const boost::json::object out{{"restored", boost::json::array(restored.begin(), restored.end())},
+                                      {"empty", boost::json::array(empty.begin(), empty.end())},
+                                      {"moved", boost::json::array(moved.begin(), moved.end())}};
+        context.out << boost::json::serialize(out) << "\n";
+        co_return 0;
+    }
+    for (const HostProcess& process : processes)
+        context.out << process.name << (process.target ? ": restored" : ": empty")
+                    << (has_units ? ", started\n" : "\n");
+    for (const std::string& directory : moved)
+        context.out << directory << ": has the former data; remove it when the audit is clean\n";
+    context.out << (has_units ? "" : "Start these processes. ")
+                << "The shop serves when this is done on a majority of its hosts.\n";
+    co_return 0;
+}
+
 boost::asio::awaitable<int> restore(Context& context) {
+    const std::optional<std::string> host = context.options.setting("host");
+    if (host) co_return co_await restore_host(context, *host);
     const auto& arguments = context.options.arguments;
+    if (arguments.size() < 2)
+        throw UsageError(
+            "restore: an argument is missing; allowed is FILE --host=NAME, or FILE DIR --role=ROLE");
     const offline::RestoreTarget target = target_of(context.options);
-    const auto restored = restore_from(arguments[0], arguments[1], target);
+    const auto restored = restore_from(offline::BackupInput(arguments[0]), arguments[1], target);
     if (context.json()) {
         const boost::json::object out{{"group", target.group},
                                       {"node", restored.node},
@@ -58,6 +190,7 @@ boost::asio::awaitable<int> restore(Context& context) {
 }
 
 constexpr CommandOption restore_options[] = {
+    {"host", "NAME", "This host, as the replica lines name it."},
     {"role", "ROLE", "catalog or order."},
     {"id", "N", "Which replica of it: 0."},
 };
@@ -66,10 +199,15 @@ constexpr CommandOption restore_options[] = {
 
 const Command restore_command{
     .name = "restore",
-    .synopsis = "FILE DIR --role=ROLE [--id=N]",
-    .summary = "Turns a backup into the first replica of a group.",
+    .synopsis = "FILE [DIR]",
+    .summary = "Restores a host, or one replica, from a backup.",
     .details =
-        "Verifies the backup FILE and writes it into DIR, which must be empty. DIR becomes the data "
+        "With --host, on each host of a stopped shop: moves the data directories of its processes away,\n"
+        "restores the first replica of each group from the backup FILE if it is on this host, and starts "
+        "the\n"
+        "units. Other hosts do not read FILE. With DIR in the place of /var/lib/bookstored, nothing is "
+        "started.\n"
+        "\nWith --role: verifies FILE and writes it into DIR, which must be empty. DIR becomes the data "
         "directory\n"
         "of one catalog or order replica of the shop in --config: the only member of its group, at the\n"
         "version of the backup. Restore one replica of each role, and start the others on empty directories\n"
@@ -84,7 +222,7 @@ const Command restore_command{
         "command, the files belong to the owner of DIR.\n"
         "\nExit status: 0 done; 1 refused, or the backup is damaged; 2 bad usage.\n",
     .options = restore_options,
-    .arguments_min = 2,
+    .arguments_min = 1,
     .arguments_max = 2,
     .run = &restore,
 };

@@ -1,0 +1,194 @@
+/// \file
+/// The timer of each host runs `backup --daily`. The replicas know when a backup was last begun and last
+/// stored, so the first host takes it and the others see that. Nothing locks: at worst, a day has two
+/// backups.
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <ctime>
+#include <exception>
+#include <filesystem>
+#include <map>
+#include <regex>
+
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <unistd.h>
+
+#include <bookstore/outside/notifications.hpp>
+#include <bookstore/storage/file.hpp>
+
+#include "ctl/admin/backup.hpp"
+#include "ctl/admin/doctor_checks.hpp"
+#include "ctl/replicas.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+namespace fs = std::filesystem;
+
+constexpr int daily_attempts = 3;
+constexpr std::int64_t kept_days_default = 7, kept_days_max = 10'000;
+constexpr base::Duration daily_wait_default = base::seconds(600);
+constexpr base::Duration daily_retry_pause = base::seconds(30), daily_poll_pause = base::seconds(1);
+constexpr auto abandoned_after = std::chrono::hours(12); ///< the unit's time limit
+
+/// "2026-01-31", in the time zone of this host, which is that of its timer.
+std::string local_day(double unix_seconds) {
+    const auto time = static_cast<std::time_t>(unix_seconds);
+    std::tm parts{};
+    ::localtime_r(&time, &parts);
+    std::array<char, 32> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), "%F", &parts)};
+}
+
+struct DailyRun {
+    cluster::Config config;
+    fs::path folder;
+    std::size_t keep = 0;
+    base::Duration wait{};
+    std::string day;
+
+    fs::path file(std::string_view extension) const { return folder / ("daily-" + day).append(extension); }
+};
+
+enum class BackupOfDay { missing, begun, stored };
+
+/// Replicas that do not answer count as knowing nothing.
+awaitable<BackupOfDay> ask_about_backup(Context& context, const DailyRun& run) {
+    auto known = BackupOfDay::missing;
+    const auto replicas = co_await find_replicas(context);
+    for (const ReplicaAddress& replica : replicas) {
+        const auto answer = co_await send_to(context, replica.endpoint, "", http::Verb::get, "/metrics");
+        if (!answer || answer->status != 200) continue;
+        const double now = base::unix_seconds(context.scheduler.wall_now());
+        for (const doctor::Sample& sample : doctor::parse_metrics(answer->body)) {
+            if (sample.name == "bookstored_backup_timestamp_seconds" && local_day(sample.value) == run.day)
+                co_return BackupOfDay::stored;
+            if (sample.name == "bookstored_backup_attempt_timestamp_seconds" &&
+                std::abs(now - sample.value) < std::chrono::duration<double>(run.wait).count())
+                known = BackupOfDay::begun;
+        }
+    }
+    co_return known;
+}
+
+awaitable<void> pause_daily_run(Context& context, base::Duration time) {
+    const bool interrupted = co_await context.interruption.sleep(time);
+    if (interrupted) throw CommandFailed("interrupted");
+}
+
+/// Returns when the other backup is stored, or when `run.wait` has passed since one was last begun.
+awaitable<void> wait_for_other_backup(Context& context, const DailyRun& run) {
+    for (bool first = true;; first = false) {
+        const BackupOfDay known = co_await ask_about_backup(context, run);
+        if (known != BackupOfDay::begun) co_return;
+        if (first) context.err << "A backup was begun a moment ago; waiting for it.\n" << std::flush;
+        co_await pause_daily_run(context, std::min(run.wait, daily_poll_pause));
+    }
+}
+
+/// Returns false when the shop has the day's backup already. Throws the failure of the last attempt.
+awaitable<bool> take_unless_stored(Context& context, const DailyRun& run) {
+    if (fs::exists(run.file(".shop"))) co_return false;
+    co_await wait_for_other_backup(context, run);
+    for (int attempt = 1;; ++attempt) {
+        const BackupOfDay known = co_await ask_about_backup(context, run);
+        if (known == BackupOfDay::stored) co_return false;
+        try {
+            // The folder may be on the disk of a replica, which refuses writes below its reserve.
+            const std::optional<std::uint64_t> spare_bytes = 2 * run.config.storage.reserve_bytes;
+            const std::string file = run.file(".shop").string();
+            co_await take_backup(context, file, spare_bytes);
+            co_return true;
+        } catch (const std::runtime_error& failure) {
+            if (attempt == daily_attempts || context.interruption.happened()) throw;
+            context.warn(std::string(failure.what()) + "; will try again");
+        }
+        co_await pause_daily_run(context, std::min(run.wait, daily_retry_pause));
+    }
+}
+
+/// A killed command leaves its folder, which may be as large as a backup.
+void remove_abandoned_backups(const fs::path& folder) {
+    std::error_code ignored; // the backup reports an unusable folder, after it has told the replicas
+    for (const auto& entry : fs::directory_iterator(folder, ignored))
+        if (entry.path().filename().string().starts_with("backup.partial-") &&
+            entry.last_write_time(ignored) < fs::file_time_type::clock::now() - abandoned_after)
+            fs::remove_all(entry.path(), ignored);
+}
+
+/// An empty file stands for each backup that is elsewhere. So all hosts together keep `run.keep` backups, and
+/// days without one remove nothing.
+void remove_old_backups(Context& context, const DailyRun& run) {
+    if (!fs::exists(run.file(".shop")))
+        storage::File(run.file(".elsewhere"), storage::File::Mode::create).sync();
+    const std::regex daily_name(R"(daily-(\d{4}-\d\d-\d\d)\.(shop|elsewhere))");
+    std::map<std::string, std::vector<fs::path>> by_day;
+    for (const auto& entry : fs::directory_iterator(run.folder)) {
+        const std::string name = entry.path().filename().string();
+        std::smatch match;
+        // Later days come from a wrong clock, and must not displace today's backup.
+        if (std::regex_match(name, match, daily_name) && match.str(1) <= run.day)
+            by_day[match.str(1)].push_back(entry.path());
+    }
+    for (; by_day.size() > run.keep; by_day.erase(by_day.begin())) {
+        for (const fs::path& file : by_day.begin()->second) {
+            storage::remove_stepwise(file);
+            if (!context.json()) context.out << file.string() << ": removed\n";
+        }
+    }
+}
+
+awaitable<void> mail_backup_failure(Context& context, const DailyRun& run, std::string reason) {
+    std::array<char, 256> host{};
+    ::gethostname(host.data(), host.size() - 1);
+    const outside::Letter letter{
+        "The daily backup has failed on " + std::string(host.data()),
+        printable(reason) + "\n\nOlder backups are kept. Remove the cause, and run on that host:\n\n" +
+            "    systemctl start bookstored-backup\n"};
+    shop::Entry dated; // gives the mail its Date and Message-ID
+    dated.at = context.scheduler.wall_now();
+    const outside::Mail mail = outside::make_mail(run.config, dated, letter, std::nullopt);
+    const auto network = outside::make_curl_network(context.scheduler);
+    const outside::Reply reply =
+        co_await network->send(run.config.mail, mail, context.scheduler.now() + base::seconds(60));
+    if (outside::result_of_mail(reply) != outside::MailResult::sent)
+        context.warn("cannot tell the staff by mail: " + reply.problem);
+}
+
+awaitable<void> back_up_and_rotate(Context& context, const DailyRun& run) {
+    remove_abandoned_backups(run.folder);
+    const bool taken = co_await take_unless_stored(context, run);
+    if (!taken && context.json())
+        context.out << boost::json::serialize(boost::json::object{{"already_stored", run.day}}) << "\n";
+    else if (!taken)
+        context.out << "The shop has a backup of " << run.day << " already.\n";
+    remove_old_backups(context, run);
+}
+
+} // namespace
+
+awaitable<int> daily_backup(Context& context) {
+    const Options& options = context.options;
+    if (options.arguments.front() == "-") throw UsageError("-: allowed with --daily is a folder");
+    DailyRun run;
+    run.folder = options.arguments.front();
+    run.keep = static_cast<std::size_t>(options.number("keep", kept_days_default, 1, kept_days_max));
+    run.wait = options.duration("wait", daily_wait_default);
+    run.config = read_cluster_config(options);
+    run.day = local_day(base::unix_seconds(context.scheduler.wall_now()));
+    std::string reason;
+    try {
+        co_await back_up_and_rotate(context, run);
+        co_return 0;
+    } catch (const std::runtime_error& failure) {
+        if (run.config.mail.staff.empty() || context.interruption.happened()) throw;
+        reason = failure.what();
+    }
+    co_await mail_backup_failure(context, run, reason);
+    throw CommandFailed(reason);
+}
+
+} // namespace bookstore::ctl
