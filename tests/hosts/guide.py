@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import textwrap
 import time
 import unittest
 from pathlib import Path
@@ -17,8 +18,16 @@ HOSTS = TOP / 'tests' / 'hosts' / 'hosts'
 RELEASE = os.environ.get('HOSTS_RELEASE')
 TIMEOUT_S = 120      # in seconds: far more than a busy machine takes
 ALL = (1, 2, 3)
-COMMANDS = re.findall('(?m)^    (.*)', re.search(r'(?ms)^## Install$.*?^## ', (TOP / 'docs' / 'operations.md').read_text())[0])
-FOR_DRILLS = 'nftables', 'sqlite3'      # Debian's installer installs the first
+TOOLS = 'nftables', 'sqlite3', 'rsync'      # for the drills and the guide; Debian's installer installs the first
+
+
+def blocks_of(heading):
+    """The indented blocks of a section of the guide, each as a script."""
+    section = re.search(rf'(?ms)^#+ {heading}$.*?^#', (TOP / 'docs' / 'operations.md').read_text())[0]
+    return [textwrap.dedent(block) for block in re.findall(r'(?m)(?:^    .*\n)+', section)]
+
+
+COMMANDS = ''.join(blocks_of('Install')).splitlines()
 
 
 def run(*command, **options):
@@ -37,6 +46,11 @@ def wait_until(condition, what, seconds=TIMEOUT_S):
     while not condition():
         assert time.monotonic() < end, f'{what}: not within {seconds} s'
         time.sleep(0.1)
+
+
+def follow_block(host, block):
+    """Runs a block of the guide, which ends at the first command that fails."""
+    return on(host, f'set -eo pipefail\n{block}')
 
 
 def is_whole():
@@ -68,25 +82,28 @@ def make_packages(command, folder):
     return sorted(Path(folder).glob('*.deb'))
 
 
-def boot(folder):
+def boot(folder, count=len(ALL)):
     """Writes the packages to `folder`, and boots the hosts. Returns the packages."""
     packages = make_packages(COMMANDS[0], folder)
-    booted = run(HOSTS, 'up', len(ALL), timeout=1800, env={**os.environ, 'HOSTS_PACKAGES': ','.join([*FOR_DRILLS, *dependencies_of(packages)])})
+    booted = run(HOSTS, 'up', count, timeout=1800, env={**os.environ, 'HOSTS_PACKAGES': ','.join([*TOOLS, *dependencies_of(packages)])})
     if booted.returncode == 77:
         raise unittest.SkipTest(booted.stderr.strip())
     assert booted.returncode == 0, booted.stderr
     return packages
 
 
-def follow(packages, init_options=''):
-    """From the packages to a purchase through the second host."""
-    for host in ALL:
+def install(packages, hosts=ALL):
+    for host in hosts:
         for package in packages:
             run(HOSTS, 'copy', package, host, f'/root/{package.name}')
-    _, install, init, add, buy = COMMANDS
+        on(host, COMMANDS[1])
+
+
+def follow(packages, init_options=''):
+    """From the packages to a purchase through the second host."""
+    init, add, buy = COMMANDS[2:]
     began = time.monotonic()
-    for host in ALL:
-        on(host, install)
+    install(packages)
     printed = re.findall('(?m)^    (.*)', on(1, f'{init} {init_options}'))
     assert len(printed) == 2 * len(ALL), printed
     for command in printed:

@@ -92,6 +92,7 @@ class Packages(unittest.TestCase):
         after = on(2, state).splitlines()
         self.assertEqual(before[0], after[0])
         self.assertNotEqual(before[1], after[1])
+        self.assertEqual('active', on(2, 'systemctl is-active bookstored-backup.timer'))
 
     def test_7_removed_packages_leave_the_data_and_purged_ones_nothing(self):
         on(2, 'apt-get remove -y bookstored && ! pgrep -x bookstored && test -e /var/lib/bookstored/catalog-1/catalog/state.db')
