@@ -18,7 +18,7 @@
 
 namespace bookstore::ctl {
 
-extern const Command stripe_stand_in_command;
+extern const Command host_command, stripe_stand_in_command;
 
 std::span<const CommandGroup> command_groups() {
     static const std::array groups{
@@ -32,7 +32,8 @@ std::span<const CommandGroup> command_groups() {
                      {&import_command, &export_command, &set_command, &price_command, &unlist_command,
                       &restock_command, &count_command, &journal_command}},
         CommandGroup{"to set up and watch a shop",
-                     {&init_command, &status_command, &doctor_command, &audit_command, &member_command}},
+                     {&init_command, &host_command, &status_command, &doctor_command, &audit_command,
+                      &member_command}},
         CommandGroup{
             "to protect its data",
             {&backup_command, &verify_command, &restore_command, &recover_command, &upgrade_command}},

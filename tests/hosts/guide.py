@@ -42,10 +42,12 @@ def on(host, line, status=0):
 
 
 def wait_until(condition, what, seconds=TIMEOUT_S):
+    """Returns the first true value of `condition`."""
     end = time.monotonic() + seconds
-    while not condition():
+    while not (value := condition()):
         assert time.monotonic() < end, f'{what}: not within {seconds} s'
         time.sleep(0.1)
+    return value
 
 
 def follow_block(host, block):

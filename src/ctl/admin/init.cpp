@@ -1,3 +1,5 @@
+#include "ctl/admin/init.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -20,9 +22,6 @@ namespace {
 namespace fs = std::filesystem;
 namespace json = boost::json;
 
-constexpr std::string_view top_folder = "bookstore";
-constexpr std::size_t hosts_max = 100;
-
 struct Part {
     cluster::Role role;
     std::uint16_t port;
@@ -37,31 +36,11 @@ struct InitPlan {
     bool tls;
 };
 
-/// Folders and shell commands contain the names.
-std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments) {
-    std::vector<std::string> hosts;
-    for (const std::string& argument : arguments) {
-        const auto endpoint = net::parse_endpoint(argument, 1);
-        const bool is_host = endpoint && endpoint->port == 1 &&
-                             (std::isalnum(static_cast<unsigned char>(endpoint->host.front())) ||
-                              endpoint->host.front() == ':');
-        if (!is_host)
-            throw UsageError("'" + argument +
-                             "': allowed is the name or IP address of a host, without a port");
-        if (arguments.size() > 1 && net::is_loopback(*endpoint))
-            throw UsageError("'" + argument + "': the other hosts cannot reach it under this name");
-        if (std::ranges::find(hosts, endpoint->host) != hosts.end())
-            throw UsageError("'" + argument + "': given twice; allowed is once");
-        hosts.push_back(endpoint->host);
-    }
-    return hosts;
-}
-
 /// An odd number of at most five, because each purchase waits for a majority, and an even number tolerates no
 /// more failures. Two hosts get two replicas, so that the data is on both.
 std::size_t replicas_on(std::size_t hosts) {
     if (hosts < 3) return hosts;
-    return std::min<std::size_t>(hosts % 2 == 0 ? hosts - 1 : hosts, 5);
+    return std::min<std::size_t>(hosts % 2 == 0 ? hosts - 1 : hosts, usual_replicas_max);
 }
 
 std::string make_token() {
@@ -89,13 +68,6 @@ InitPlan make_plan(std::vector<std::string> hosts, bool tls) {
         plan.config += "\n[tls]\ncert-file = /etc/bookstored/cert.pem\nkey-file = /etc/bookstored/key.pem\n"
                        "trusted-ca-file = /etc/bookstored/ca.pem\n";
     return plan;
-}
-
-void write_file(const fs::path& file, const std::string& content, fs::perms permissions) {
-    std::ofstream stream(file, std::ios::binary);
-    fs::permissions(file, permissions);
-    stream << content << std::flush;
-    if (!stream) throw CommandFailed("cannot write " + file.string());
 }
 
 /// The files of one host, as they must be in its /etc/bookstored.
@@ -137,8 +109,7 @@ std::vector<std::string> commands_for(const InitPlan& plan) {
         if (net::is_loopback({host, 1})) {
             commands.insert(commands.end(), {"cp " + files + " /etc/bookstored/", start});
         } else {
-            const std::string bracketed = host.find(':') == std::string::npos ? host : "[" + host + "]";
-            commands.push_back("scp " + files + " root@" + bracketed + ":/etc/bookstored/");
+            commands.push_back(copy_command(files, host));
             commands.push_back("ssh root@" + host + " " + start);
         }
     }
@@ -192,6 +163,37 @@ constexpr CommandOption init_options[] = {
 };
 
 } // namespace
+
+std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments) {
+    std::vector<std::string> hosts;
+    for (const std::string& argument : arguments) {
+        const auto endpoint = net::parse_endpoint(argument, 1);
+        const bool is_host = endpoint && endpoint->port == 1 &&
+                             (std::isalnum(static_cast<unsigned char>(endpoint->host.front())) ||
+                              endpoint->host.front() == ':');
+        if (!is_host)
+            throw UsageError("'" + argument +
+                             "': allowed is the name or IP address of a host, without a port");
+        if (arguments.size() > 1 && net::is_loopback(*endpoint))
+            throw UsageError("'" + argument + "': the other hosts cannot reach it under this name");
+        if (std::ranges::find(hosts, endpoint->host) != hosts.end())
+            throw UsageError("'" + argument + "': given twice; allowed is once");
+        hosts.push_back(endpoint->host);
+    }
+    return hosts;
+}
+
+void write_file(const fs::path& file, const std::string& content, fs::perms permissions) {
+    std::ofstream stream(file, std::ios::binary);
+    fs::permissions(file, permissions);
+    stream << content << std::flush;
+    if (!stream) throw CommandFailed("cannot write " + file.string());
+}
+
+std::string copy_command(const std::string& files, const std::string& host) {
+    const std::string bracketed = host.find(':') == std::string::npos ? host : "[" + host + "]";
+    return "scp " + files + " root@" + bracketed + ":/etc/bookstored/";
+}
 
 const Command init_command{
     .name = "init",

@@ -34,8 +34,13 @@ offline::RestoreTarget target_of(const Options& options) {
     if (!role) throw UsageError("--role is missing: allowed is catalog or order, or --host for a whole host");
     const auto group_role = parse_group_role("--role=", *role);
     const cluster::Config config = read_cluster_config(options);
-    const auto id = options.number("id", 0, 0, std::ssize(config.of(group_role)) - 1);
-    return target_of(config, group_role, static_cast<unsigned>(id));
+    const auto& lines = config.of(group_role);
+    const unsigned first = config.ids(group_role).front();
+    const auto id = static_cast<unsigned>(options.number("id", first, 0, std::ssize(lines) - 1));
+    if (cluster::is_retired(lines[id]))
+        throw UsageError("--id=" + std::to_string(id) + ": is retired; allowed is another, such as " +
+                         std::to_string(first));
+    return target_of(config, group_role, id);
 }
 
 offline::Restored restore_from(const offline::BackupInput& input, const fs::path& directory,
@@ -192,7 +197,7 @@ boost::asio::awaitable<int> restore(Context& context) {
 constexpr CommandOption restore_options[] = {
     {"host", "NAME", "This host, as the replica lines name it."},
     {"role", "ROLE", "catalog or order."},
-    {"id", "N", "Which replica of it: 0."},
+    {"id", "N", "Which replica of it: the first that is not retired."},
 };
 
 } // namespace

@@ -93,7 +93,7 @@ TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({"sell"}) ==
           "'sell': not a command; allowed are search, lookup, buy, order, orders, paid, ship, cancel, "
           "return, slip, receipt, customer, erase, sales, payments, import, export, set, price, "
-          "unlist, restock, count, journal, init, "
+          "unlist, restock, count, journal, init, host, "
           "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
           "torture, check-history, stripe-stand-in, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");

@@ -1,0 +1,441 @@
+/// \file
+/// `host add` and `host remove` only write files and print commands: the shop changes its members when its
+/// processes have read the new replica lines. `host wait` watches that.
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/split.hpp>
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include <bookstore/net/certificates.hpp>
+#include <bookstore/roles/heartbeat.hpp>
+
+#include "ctl/admin/init.hpp"
+#include "ctl/replicas.hpp"
+#include "ctl/shop_api.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+using boost::asio::awaitable;
+using cluster::Replicas;
+using cluster::Role;
+namespace fs = std::filesystem;
+namespace json = boost::json;
+
+constexpr std::array host_roles{Role::catalog, Role::order, Role::frontend};
+
+// The replica lines
+
+std::vector<net::Endpoint>& lines_in(Replicas& replicas, Role role) {
+    return replicas[static_cast<std::size_t>(role)];
+}
+
+/// The processes that are not retired, such as "catalog-0", with their hosts.
+std::map<std::string, std::string> hosts_by_process(const Replicas& replicas) {
+    std::map<std::string, std::string> found;
+    for (const Role role : host_roles)
+        for (std::size_t id = 0; const net::Endpoint& line : replicas[static_cast<std::size_t>(role)]) {
+            const std::string name = std::string(to_string(role)) + "-" + std::to_string(id++);
+            if (!cluster::is_retired(line)) found[name] = line.host;
+        }
+    return found;
+}
+
+std::vector<std::string> hosts_in(const cluster::Config& config) {
+    std::vector<std::string> hosts;
+    for (const Role role : host_roles)
+        for (const net::Endpoint& address : config.addresses(role))
+            if (std::ranges::count(hosts, address.host) == 0) hosts.push_back(address.host);
+    return hosts;
+}
+
+/// Empty without --roles.
+std::set<Role> chosen_roles(const Options& options) {
+    std::set<Role> roles;
+    const auto given = options.setting("roles");
+    if (!given) return roles;
+    std::vector<std::string> names;
+    for (const std::string& name : boost::split(names, *given, boost::is_any_of(","))) {
+        const auto* role = std::ranges::find(host_roles, name, [](Role one) { return to_string(one); });
+        if (role == host_roles.end())
+            throw UsageError("--roles=" + *given + ": allowed are catalog, order and frontend, with commas");
+        roles.insert(*role);
+    }
+    return roles;
+}
+
+Replicas with_hosts(const cluster::Config& config, const std::vector<std::string>& hosts,
+                    const std::set<Role>& chosen) {
+    Replicas replicas = config.replicas;
+    const std::vector<std::string> present = hosts_in(config);
+    for (const std::string& host : hosts) {
+        if (std::ranges::count(present, host) > 0)
+            throw CommandFailed(host + " is a host of the shop already");
+        const bool is_local = net::is_loopback({present.front(), 1});
+        if (is_local != net::is_loopback({host, 1}))
+            throw CommandFailed(is_local ? host + " cannot reach " + present.front() +
+                                               "; first write this host's name into the replica lines, and "
+                                               "restart its processes"
+                                         : "the other hosts cannot reach " + host + " under this name");
+        for (const Role role : host_roles) {
+            auto& lines = lines_in(replicas, role);
+            const auto retired = static_cast<std::size_t>(std::ranges::count_if(lines, cluster::is_retired));
+            const bool is_usual = role == Role::frontend || lines.size() - retired < usual_replicas_max;
+            if (chosen.empty() ? is_usual : chosen.contains(role))
+                lines.push_back({host, config.addresses(role).front().port});
+            if (role != Role::frontend && lines.size() > cluster::group_lines_max)
+                throw CommandFailed("[" + std::string(to_string(role)) + "] would have more than " +
+                                    std::to_string(cluster::group_lines_max) + " replica lines");
+        }
+    }
+    return replicas;
+}
+
+Replicas without_hosts(const cluster::Config& config, const std::vector<std::string>& hosts) {
+    const std::vector<std::string> present = hosts_in(config);
+    for (const std::string& host : hosts)
+        if (std::ranges::count(present, host) == 0)
+            throw CommandFailed(host + " is not a host of the shop, which has " + boost::join(present, ", "));
+    Replicas replicas = config.replicas;
+    for (const Role role : host_roles) {
+        auto& lines = lines_in(replicas, role);
+        for (net::Endpoint& line : lines)
+            if (std::ranges::count(hosts, line.host) > 0) line = {};
+        if (std::ranges::all_of(lines, cluster::is_retired))
+            throw CommandFailed("no " + std::string(to_string(role)) +
+                                " process would be left; first add another host");
+    }
+    return replicas;
+}
+
+std::string contents_of_file(const fs::path& file) {
+    std::ifstream stream(file, std::ios::binary);
+    if (!stream) throw CommandFailed(file.string() + ": cannot be read; run this as root");
+    std::ostringstream text;
+    text << stream.rdbuf();
+    return text.str();
+}
+
+/// The text of the configuration with other replicas. Lines that keep their values keep their comments.
+std::string text_with(const cluster::Config& config, Replicas wanted) {
+    std::vector<std::string> text;
+    boost::split(text, contents_of_file(config.file), boost::is_any_of("\n"));
+    for (const Role role : host_roles) {
+        const auto &before = config.of(role), &after = lines_in(wanted, role);
+        const std::string key = std::string(to_string(role)) + ".replica";
+        const auto& origins = std::ranges::find(config.keys, key, &cluster::KeyInForce::key)->from;
+        // A line may have several values: those of the ids from `first` up to, and without, `end`.
+        for (std::size_t first = 0, end = 0; first < before.size(); first = end) {
+            const std::string& origin = origins.at(first); // "FILE:LINE"
+            const std::size_t number = std::stoul(origin.substr(origin.rfind(':') + 1));
+            if (number > text.size())
+                throw CommandFailed(origin + ": lines end with CR; allowed is LF or CR LF");
+            std::string& line = text[number - 1];
+            const std::string start = line.substr(0, line.find('=') + 1) + " ";
+            const auto line_for = [&](std::size_t id) {
+                if (!cluster::is_retired(after[id])) return start + to_string(after[id]);
+                return start + "retired" +
+                       (before[id] == after[id] ? "" : "    # was " + to_string(before[id]));
+            };
+            std::vector<std::string> lines;
+            bool changed = false;
+            for (; end < before.size() && origins[end] == origin; ++end) {
+                lines.push_back(line_for(end));
+                changed = changed || before[end] != after[end];
+            }
+            if (changed) line = boost::join(lines, "\n");
+            for (std::size_t id = end; end == before.size() && id < after.size(); ++id)
+                line += "\n" + line_for(id);
+        }
+    }
+    return boost::join(text, "\n");
+}
+
+/// Whether `other` has added or retired a process that `own` has not.
+bool is_ahead_of(const Replicas& other, const Replicas& own) {
+    for (std::size_t role = 0; role < own.size(); ++role)
+        for (std::size_t id = 0; id < other[role].size(); ++id)
+            if (id >= own[role].size() ||
+                (cluster::is_retired(other[role][id]) && !cluster::is_retired(own[role][id])))
+                return true;
+    return false;
+}
+
+// The running shop
+
+/// How the members of the shop compare with the replica lines of a file.
+struct MemberComparison {
+    bool known = false;     ///< both groups have named their members
+    std::string difference; ///< the first one; empty: none
+    std::string unlisted;   ///< a member for which the file has no line, not even a retired one
+};
+
+void compare_group(const json::value& group, const cluster::Config& config, MemberComparison& found) {
+    const std::string name(group.at("group").as_string());
+    const auto differs = [&](const std::string& how) {
+        if (found.difference.empty()) found.difference = "the " + name + " group " + how;
+    };
+    const json::value* members = group.as_object().if_contains("members");
+    if (members == nullptr) {
+        found.known = false;
+        return differs("names no members: it has no leader, or a process runs an earlier release");
+    }
+    if (const json::value& change = group.at("change"); change.is_object())
+        differs((change.at("state") == "refused" ? "refuses the change: " : "is changing: ") +
+                std::string(change.at("detail").as_string()));
+    auto expected = hosts_by_process(config.replicas);
+    std::erase_if(expected, [&](const auto& one) {
+        return !one.first.starts_with(name) && !one.first.starts_with("frontend");
+    });
+    const std::string hint = ": give every host the same file, and reload";
+    for (const json::value& member : members->as_array()) {
+        const std::string process(member.at("name").as_string());
+        const Role role = process.starts_with("frontend") ? Role::frontend : parse_group_role("", name);
+        if (std::stoul(process.substr(process.rfind('-') + 1)) >= config.of(role).size())
+            found.unlisted = process;
+        if (expected.erase(process) == 0) differs(std::string("still has ").append(process).append(hint));
+    }
+    if (!expected.empty()) differs("does not have " + expected.begin()->first + " yet" + hint);
+    const auto others = roles::member_or_default<std::vector<std::string>>(group, "files_differ");
+    if (!others.empty()) differs("finds other replica lines at " + boost::join(others, ", ") + hint);
+}
+
+awaitable<MemberComparison> compare_members(Context& context, const cluster::Config& config) {
+    MemberComparison found;
+    try {
+        const http::Response status = co_await fetch(context.shop, "/v1/status");
+        found = with_json(status, [&](const json::value& answer) {
+            MemberComparison compared{.known = true, .difference = "", .unlisted = ""};
+            for (const json::value& group : answer.at("groups").as_array())
+                compare_group(group, config, compared);
+            return compared;
+        });
+    } catch (const CommandFailed& failure) {
+        found.difference = failure.what();
+    }
+    co_return found;
+}
+
+awaitable<int> wait_for_members(Context& context) {
+    const auto deadline = context.scheduler.now() + context.options.duration("wait", base::seconds(600));
+    const cluster::Config& config = context.options.shop;
+    for (std::string shown;;) {
+        const MemberComparison found = co_await compare_members(context, config);
+        if (found.difference.empty()) break;
+        if (context.scheduler.now() >= deadline)
+            throw CommandFailed(printable(found.difference) + "; the change stays pending, so wait again");
+        if (std::exchange(shown, found.difference) != shown)
+            context.err << printable(shown) << "\n" << std::flush;
+        co_await pause_between_polls(context);
+    }
+    const std::vector<std::string> hosts = hosts_in(config);
+    if (context.json())
+        context.out << json::serialize(json::object{{"hosts", json::array(hosts.begin(), hosts.end())}})
+                    << "\n";
+    else
+        context.out << "The shop runs on " << boost::join(hosts, ", ") << ".\n";
+    co_return 0;
+}
+
+/// Two changes that begin with the same file would give one id to two hosts. A removal may begin during
+/// another change, because it cancels an addition that cannot complete.
+awaitable<void> require_current_file(Context& context, const cluster::Config& config, const Replicas& wanted,
+                                     bool adding) {
+    const fs::path written = fs::path(top_folder) / "bookstored.conf";
+    if (fs::exists(written)) {
+        const Replicas earlier = cluster::read_for_client(written).replicas;
+        if (earlier != wanted && is_ahead_of(earlier, config.replicas))
+            throw CommandFailed(
+                written.string() + " has a change that " + config.file.string() +
+                " lacks; run the commands of that change, or remove the first file if no host has it");
+    }
+    const MemberComparison found = co_await compare_members(context, config);
+    if (!found.unlisted.empty())
+        throw CommandFailed(config.file.string() + " is outdated: it has no line for " +
+                            printable(found.unlisted) + "; copy the file of another host");
+    if (!found.known)
+        context.warn("cannot compare the file with the shop: " + found.difference);
+    else if (adding && !found.difference.empty())
+        throw CommandFailed("another change is not complete: " + printable(found.difference));
+}
+
+// Files and commands
+
+/// The files that the configuration names, except the certificate and key of this host.
+std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
+    std::set<fs::path> files;
+    for (const cluster::KeyInForce& key : config.keys)
+        if (key.key.ends_with("-file") && key.key != "tls.cert-file" && key.key != "tls.key-file" &&
+            !key.values.front().empty())
+            files.insert(key.values.front());
+    for (const cluster::WebhookEndpoint& webhook : config.webhooks)
+        files.insert(webhook.secret_file);
+    if (const fs::path backups = config.file.parent_path() / "backup.env"; fs::exists(backups))
+        files.insert(backups);
+    return files;
+}
+
+/// Uses the authority of `init --tls`, or else files that the operator has put into the host's folder.
+void provide_certificate(const net::TlsFiles& tls, const std::string& host) {
+    const fs::path top(top_folder), folder = top / host;
+    const fs::path certificate = folder / tls.certificate.filename(), key = folder / tls.key.filename();
+    if (!fs::exists(top / "ca-key.pem")) {
+        if (fs::exists(certificate) && fs::exists(key)) return;
+        throw CommandFailed(host + " needs a certificate: put ca-key.pem and ca.pem of init --tls into " +
+                            top.string() + ", or let your own authority make " + certificate.string() +
+                            " and " + key.string());
+    }
+    net::write_certificates(top, {host});
+    if (contents_of_file(tls.authority).find(contents_of_file(top / "ca.pem")) == std::string::npos)
+        throw CommandFailed((top / "ca.pem").string() + " is not an authority of " + tls.authority.string() +
+                            "; it may belong to another shop");
+    fs::rename(folder / "cert.pem", certificate);
+    fs::rename(folder / "key.pem", key);
+}
+
+void write_new_host(Context& context, const cluster::Config& config, const std::string& host,
+                    const std::string& text) {
+    const auto is_beside_config = [&](const fs::path& file) {
+        std::error_code missing;
+        const bool found = fs::equivalent(file, config.file.parent_path() / file.filename(), missing);
+        if (!found)
+            context.warn("the commands do not create " + file.string() + " on " + host + "; do that first");
+        return found;
+    };
+    const fs::path folder = fs::path(top_folder) / host;
+    if (!config.tls.certificate.empty()) {
+        provide_certificate(config.tls, host);
+        is_beside_config(config.tls.certificate);
+        is_beside_config(config.tls.key);
+    }
+    fs::create_directory(folder);
+    write_file(folder / "bookstored.conf", text, fs::status(config.file).permissions());
+    for (const fs::path& file : files_for_all_hosts(config))
+        if (is_beside_config(file))
+            write_file(folder / file.filename(), contents_of_file(file), fs::status(file).permissions());
+}
+
+std::string units_on(const std::string& host, const Replicas& replicas) {
+    std::string units;
+    for (const auto& [process, its_host] : hosts_by_process(replicas))
+        if (its_host == host) units += " bookstored@" + process;
+    return units;
+}
+
+/// New hosts come first, so that a change never waits for them. `sync`, because a power cut must not bring
+/// the former file back.
+std::vector<std::string> commands_for_change(const cluster::Config& config, const Replicas& wanted,
+                                             const std::vector<std::string>& hosts, bool adding) {
+    const std::string top(top_folder);
+    std::vector<std::string> commands;
+    const auto on = [](const std::string& host, const std::string& line) {
+        return "ssh root@" + host + " '" + line + "'";
+    };
+    for (const std::string& host : adding ? hosts : std::vector<std::string>()) {
+        commands.push_back(copy_command((fs::path(top) / host / "*").string(), host));
+        commands.push_back(on(host, "systemctl enable --now" + units_on(host, wanted) +
+                                        " bookstored-backup.timer && sync -f /etc"));
+    }
+    for (const std::string& host : hosts_in(config)) {
+        commands.push_back(copy_command(top + "/bookstored.conf", host));
+        commands.push_back(on(host, "sync -f /etc && systemctl reload \"bookstored@*\""));
+    }
+    const std::string wait = "bookstorectl --config=" + top + "/bookstored.conf host wait";
+    if (adding) commands.push_back(wait);
+    for (const std::string& host : adding ? std::vector<std::string>() : hosts)
+        commands.push_back(wait + " && " +
+                           on(host, "systemctl disable --now" + units_on(host, config.replicas) +
+                                        " bookstored-backup.timer"));
+    return commands;
+}
+
+void print_change(Context& context, const std::vector<std::string>& commands, bool adding) {
+    if (context.json()) {
+        const json::object out{{"folder", top_folder},
+                               {"commands", json::array(commands.begin(), commands.end())}};
+        context.out << json::serialize(out) << "\n";
+        return;
+    }
+    context.out
+        << "The folder " << top_folder
+        << (adding ? " has the new configuration, and the secrets for each new host. Install the\n"
+                     "packages there, and run:"
+                   : " has the new configuration. Run:")
+        << "\n\n    " << boost::join(commands, "\n    ")
+        << "\n\nEach command can be repeated. For a host that is down, run its commands when it is back.\n";
+    if (!adding)
+        context.out << "A removed host keeps its data, its secrets, and perhaps the shop's only backups, in\n"
+                       "/var/backups/bookstored. Copy the backups, and then purge the package there.\n";
+}
+
+awaitable<int> change_hosts(Context& context, bool adding) {
+    const Options& options = context.options;
+    const auto hosts = parse_hosts({options.arguments.begin() + 1, options.arguments.end()});
+    const std::set<Role> roles = chosen_roles(options);
+    const cluster::Config config = read_cluster_config(options);
+    const Replicas wanted = adding ? with_hosts(config, hosts, roles) : without_hosts(config, hosts);
+    const std::string text = text_with(config, wanted);
+    co_await require_current_file(context, config, wanted, adding);
+
+    fs::create_directory(top_folder);
+    fs::permissions(top_folder, fs::perms::owner_all);
+    if (adding)
+        for (const std::string& host : hosts)
+            write_new_host(context, config, host, text);
+    write_file(fs::path(top_folder) / "bookstored.conf", text, fs::status(config.file).permissions());
+    print_change(context, commands_for_change(config, wanted, hosts, adding), adding);
+    co_return 0;
+}
+
+awaitable<int> run_host_command(Context& context) {
+    const Options& options = context.options;
+    const std::string& action = options.arguments.front();
+    const bool waiting = action == "wait", adding = action == "add";
+    if ((!waiting && !adding && action != "remove") || waiting != (options.arguments.size() == 1))
+        throw UsageError("host " + boost::join(options.arguments, " ") +
+                         ": allowed is add NAME..., remove NAME... or wait");
+    if (options.has("roles") && !adding) throw UsageError("--roles: allowed only with host add");
+    if (options.has("wait") && !waiting) throw UsageError("--wait: allowed only with host wait");
+    if (options.config.empty())
+        throw UsageError("--config is missing: run this on a host of the shop, or name its configuration");
+    if (waiting) co_return co_await wait_for_members(context);
+    co_return co_await change_hosts(context, adding);
+}
+
+constexpr CommandOption host_options[] = {
+    {"roles", "ROLE,...", "With add: the processes of each new host."},
+    {"wait", "SECONDS", "With wait: gives up after this time: 600."},
+};
+
+} // namespace
+
+extern const Command host_command;
+const Command host_command{
+    .name = "host",
+    .synopsis = "add|remove NAME... | wait",
+    .summary = "Grows or shrinks a running shop.",
+    .details =
+        "Run it as root on a host of the shop. add and remove change nothing themselves: they write the new\n"
+        "configuration to the folder bookstore, and print the commands that apply it. add also writes the\n"
+        "secrets and the certificate of each new host; with TLS it needs ca-key.pem and ca.pem of init in\n"
+        "that folder. A new host gets a frontend, and a replica of each group that has fewer than five.\n"
+        "wait returns when the members of the shop are those of this host's configuration.\n"
+        "\nExit status: 0 done; 1 refused, or the change is not complete in time; 2 bad usage.\n",
+    .options = host_options,
+    .arguments_min = 1,
+    .arguments_max = 1 + hosts_max,
+    .run = &run_host_command,
+};
+
+} // namespace bookstore::ctl

@@ -1,0 +1,29 @@
+#pragma once
+/// \file
+/// What `init` and `host` have in common: both write a folder for each host, and print commands.
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace bookstore::ctl {
+
+/// In the current directory.
+inline constexpr std::string_view top_folder = "bookstore";
+/// In one command.
+inline constexpr std::size_t hosts_max = 100;
+/// Further hosts get only a frontend, because each purchase waits for a majority.
+inline constexpr std::size_t usual_replicas_max = 5;
+
+/// Names or IP addresses that are safe in paths and shell commands. Throws UsageError.
+std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments);
+
+/// Throws CommandFailed.
+void write_file(const std::filesystem::path& file, const std::string& content,
+                std::filesystem::perms permissions);
+
+/// The command that copies `files` to /etc/bookstored of `host`.
+std::string copy_command(const std::string& files, const std::string& host);
+
+} // namespace bookstore::ctl

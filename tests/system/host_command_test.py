@@ -1,0 +1,166 @@
+"""The files and commands of `bookstorectl host`. tests/hosts/grow_test.py runs the commands on real hosts."""
+import json
+import shutil
+import signal
+import subprocess
+import tempfile
+import types
+import unittest
+from pathlib import Path
+
+from support.shop import BIN, ROLES, TIMEOUT_S, UNHURRIED, Process, Shop, wait_until
+
+WAIT = 'bookstorectl --config=bookstore/bookstored.conf host wait'
+
+
+class HostTest(unittest.TestCase):
+    def ctl(self, *arguments, status=0):
+        done = subprocess.run([BIN / 'bookstorectl', f'--config={self.config}', *arguments], cwd=self.folder,
+                              capture_output=True, text=True, timeout=2 * TIMEOUT_S)
+        self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        self.warnings = done.stderr
+        return done.stderr if status else done.stdout
+
+    def apply(self):
+        shutil.copy(self.folder / 'bookstore' / 'bookstored.conf', self.config)
+
+
+class Files(HostTest):
+    """No shop runs, and the command asks only a closed port on loopback."""
+
+    def setUp(self):
+        self.shop = self.enterContext(Shop(1, 1, 1))
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.top = self.folder / 'bookstore'
+        subprocess.run([BIN / 'bookstorectl', 'init', '--tls', 'a.test'], cwd=self.folder, check=True,
+                       stdout=subprocess.DEVNULL)
+        self.etc = (self.top / 'a.test').rename(self.folder / 'etc')
+        self.config = self.etc / 'bookstored.conf'
+        self.config.write_text(self.config.read_text().replace('/etc/bookstored', str(self.etc)))
+
+    def host(self, *arguments, status=0):
+        said = self.ctl(f'--endpoints={self.shop.frontend().address}', '--timeout=0.01', '--output=json', 'host',
+                        *arguments, status=status)
+        return said if status else json.loads(said)['commands']
+
+    def lines(self, role):
+        section = (self.top / 'bookstored.conf').read_text().split(f'[{role}]\n')[1].split('\n\n')[0]
+        return [line.removeprefix('replica = ') for line in section.splitlines()]
+
+    def test_a_new_host_gets_the_named_files_and_a_certificate_of_its_own(self):
+        (self.etc / 'backup.env').write_text('KEEP=3\n')
+        (self.etc / 'notes').write_text('not named by the configuration')
+        with self.config.open('a') as config:
+            config.write(f'[process]\ncatalog-file = {self.folder}/elsewhere.csv\n')
+        (self.folder / 'elsewhere.csv').write_text('title,topic,price,stock\n')
+        self.assertEqual(['scp bookstore/b.test/* root@b.test:/etc/bookstored/',
+                          "ssh root@b.test 'systemctl enable --now bookstored@catalog-1 bookstored@frontend-1 "
+                          "bookstored@order-1 bookstored-backup.timer && sync -f /etc'",
+                          'scp bookstore/bookstored.conf root@a.test:/etc/bookstored/',
+                          'ssh root@a.test \'sync -f /etc && systemctl reload "bookstored@*"\'',
+                          WAIT], self.host('add', 'b.test'))
+        self.assertIn('elsewhere.csv on b.test', self.warnings)
+        new = self.top / 'b.test'
+        same = ['admin-secret', 'backup.env', 'ca.pem', 'secret']
+        self.assertCountEqual([*same, 'bookstored.conf', 'cert.pem', 'key.pem'], [file.name for file in new.iterdir()])
+        for name in same:
+            self.assertEqual(*(((at / name).read_text(), (at / name).stat().st_mode) for at in (self.etc, new)))
+        subprocess.run(['openssl', 'verify', '-CAfile', self.etc / 'ca.pem', '-verify_hostname', 'b.test',
+                        new / 'cert.pem'], check=True, stdout=subprocess.DEVNULL)
+        self.assertEqual(self.config.read_text(), ''.join(
+            line for line in (new / 'bookstored.conf').read_text().splitlines(True) if 'b.test' not in line))
+
+    def test_ids_stay_and_groups_stop_at_five_replicas(self):
+        self.config.write_text(self.config.read_text().replace('a.test:3211', 'a.test:3211, b.test:3211'))
+        self.host('add', *(f'{name}.test' for name in 'cdef'))
+        self.assertEqual(['a.test:3211, b.test:3211', 'c.test:3211', 'd.test:3211', 'e.test:3211'],
+                         self.lines('catalog'))
+        self.apply()
+        self.assertEqual(f"{WAIT} && ssh root@b.test 'systemctl disable --now bookstored@catalog-1 "
+                         "bookstored-backup.timer'", self.host('remove', 'b.test')[-1])
+        self.apply()
+        self.host('add', 'b.test', '--roles=order')
+        self.assertEqual(['a.test:3211', 'retired    # was b.test:3211', 'c.test:3211', 'd.test:3211', 'e.test:3211'],
+                         self.lines('catalog'))
+        self.assertEqual([f'{name}.test:3212' for name in 'acdefb'], self.lines('order'))
+
+    def test_refusals(self):
+        for arguments, status, reason in ((('add', 'a.test'), 1, 'already'),
+                                          (('add', 'localhost'), 1, 'cannot reach'),
+                                          (('add', 'b;reboot'), 2, 'name or IP address'),
+                                          (('add', 'b.test', '--roles=cashier'), 2, 'allowed are catalog'),
+                                          (('add',), 2, 'allowed is add NAME'),
+                                          (('remove', 'b.test'), 1, 'not a host of the shop'),
+                                          (('remove', 'a.test'), 1, 'would be left')):
+            with self.subTest(arguments):
+                self.assertIn(reason, self.host(*arguments, status=status))
+        self.assertFalse((self.top / 'bookstored.conf').exists())
+
+        self.assertEqual(self.host('add', 'b.test'), self.host('add', 'b.test'))
+        self.assertIn('has a change that', self.host('add', 'c.test', status=1))
+        self.apply()
+        (self.top / 'ca-key.pem').unlink()
+        self.assertIn('c.test needs a certificate', self.host('add', 'c.test', status=1))
+        (self.top / 'b.test').rename(self.top / 'c.test')
+        self.host('add', 'c.test')
+
+        shutil.rmtree(self.top)
+        subprocess.run([BIN / 'bookstorectl', 'init', '--tls', 'z.test'], cwd=self.folder, check=True,
+                       stdout=subprocess.DEVNULL)
+        self.assertIn('another shop', self.host('add', 'c.test', status=1))
+        self.config.write_text(self.config.read_text() + '[order]\n' + 126 * 'replica = retired\n')
+        self.assertIn('more than 128', self.host('add', 'c.test', status=1))
+
+
+class RunningShop(HostTest):
+    def reload(self):
+        self.apply()
+        for process in self.shop.processes.values():
+            if process.running():
+                process.signal(signal.SIGHUP)
+
+    def test_a_shop_moves_to_another_host_and_is_restored_there(self):
+        self.shop = self.enterContext(Shop(1, 1, 1, settings=UNHURRIED))
+        self.folder, self.config = self.shop.folder, self.shop.config
+        self.shop.start()
+        order = self.shop.bought((1, 1), key='on-the-first-host')
+        self.ctl('host', 'wait')
+        first_file, first = self.config.read_text(), list(self.shop.processes.values())
+        self.ctl('host', 'add', '127.0.0.2')
+        self.reload()
+        wait_until(lambda: 'is changing' in self.ctl('host', 'wait', '--wait=0.01', status=1), what='the change')
+        self.assertIn('another change is not complete', self.ctl('host', 'add', '127.0.0.3', status=1))
+
+        host = types.SimpleNamespace(address='127.0.0.2', inside=lambda launch: launch())
+        second = [Process(self.shop, role, 1, self.shop[role, 0].port, host) for role in ROLES]
+        for process in second:
+            self.shop.processes[process.role, 1] = process
+            process.start()
+        self.assertIn('127.0.0.1, 127.0.0.2', self.ctl('host', 'wait'))
+
+        shutil.rmtree(self.folder / 'bookstore')
+        self.config = self.folder / 'outdated.conf'
+        self.config.write_text(first_file)
+        self.assertIn('is outdated', self.ctl('host', 'add', '127.0.0.3', status=1))
+        self.config = self.shop.config
+
+        self.ctl('host', 'remove', '127.0.0.1')
+        self.reload()
+        self.assertEqual('The shop runs on 127.0.0.2.\n', self.ctl('host', 'wait'))
+        for process in first:
+            process.kill()
+        self.assertEqual(order, self.shop.bought((1, 1), key='on-the-first-host', frontend=1))
+
+        self.ctl('backup', 'moved.shop')
+        for process in second:
+            process.kill()
+        self.assertIn('retired', self.ctl('restore', 'moved.shop', 'empty', '--role=order', '--id=0', status=2))
+        self.assertIn('order-1: restored', self.ctl('restore', 'moved.shop', self.folder, '--host=127.0.0.2'))
+        for process in second:
+            process.start()
+        wait_until(lambda: all(process.ready() for process in second), what='the restored shop')
+        self.assertEqual(order, self.shop.bought((1, 1), key='on-the-first-host', frontend=1))
+
+
+if __name__ == '__main__':
+    unittest.main()
