@@ -99,20 +99,24 @@ class Checkout(unittest.TestCase):
         self.browser.click('.actions .button', 'Add to cart')
         self.browser.click('.actions a', 'Go to the cart')
 
-    def fill_form(self, payment, delivery='post', name='Test Customer'):
+    def fill_form(self, payment, delivery='post'):
         browser = self.browser
         browser.click('.summary a', 'Go to checkout')
-        browser.type('#name', name)
+        browser.type('#name', 'Test Customer')
         browser.type('#email', self.email)
         browser.click(f'[value={delivery}]')
         for field, text in ADDRESS.items() if delivery == 'post' else ():
             browser.type(f'#{field}', text)
         browser.click(f'[value={payment}]')
 
-    def to_button(self, payment):
-        """One book is in the cart, the form is filled in, and the quote has come."""
-        self.add_to_cart(BREAD)
-        self.fill_form(payment)
+    def to_button(self, payment, name='Test Customer'):
+        """One book is in the cart, the form is filled in, and the quote has come. Storing is faster than typing."""
+        line = {'item': BREAD, 'title': 'Bread for Sunday', 'cost': 2950, 'quantity': 1}
+        form = {'name': name, 'email': self.email, 'delivery': 'post', 'payment': payment,
+                **ADDRESS, 'line2': '', 'state': '', 'country': 'DE'}
+        self.browser.store(f'bookstored:{PATH}cart', {'key': uuid.uuid4().hex, 'lines': [line]})
+        self.browser.run('sessionStorage.setItem(...arguments)', f'bookstored:{PATH}form', json.dumps(form))
+        self.browser.open('/?checkout')
         self.browser.find(BUTTON, '€33.40')
 
     def to_stripe(self):
@@ -158,7 +162,7 @@ class Checkout(unittest.TestCase):
         """The mishap comes before the shop has decided, and again before its answer has reached the browser."""
         held = Held()
         self.addCleanup(held.release)
-        self.browser.find(BUTTON, '€33.40')
+        self.browser.find(BUTTON, 'pay €33.40')
         self.proxy.keys.clear()
         with self.paused('order'):
             self.browser.click(BUTTON)
@@ -169,19 +173,16 @@ class Checkout(unittest.TestCase):
         mishap()
         held.release()
 
-    def from_cart_to_refund(self, payment, mishap=None):
+    def from_cart_to_refund(self, payment, step):
+        """`step` is the mishap that follows each step."""
         browser = self.browser
-        step = mishap or (lambda: None)
         self.add_to_cart(BREAD)
         step()
         self.fill_form(payment)
         step()
-        if mishap:
-            self.press_in_spite_of(mishap)
-        else:
-            browser.find('.bill', 'Shipping\n€3.90\nTotal\n€33.40\nIncludes 7% tax\n€2.19')
-            self.assertEqual(payment == 'stripe', bool(browser.all('.test-mark', 'no money moves')))
-            browser.click(BUTTON, 'pay €33.40')
+        browser.find('.bill', 'Shipping\n€3.90\nTotal\n€33.40\nIncludes 7% tax\n€2.19')
+        self.assertEqual(payment == 'stripe', bool(browser.all('.test-mark', 'no money moves')))
+        self.press_in_spite_of(step)
         if payment == 'stripe':
             browser.find('[value=cancel]')
             step()
@@ -220,17 +221,11 @@ class Checkout(unittest.TestCase):
         browser.find('.bill li', '1 returned')
         browser.find('.bill .refunded', '-€29.50')
 
-    def test_paying_later(self):
-        self.from_cart_to_refund('later')
-
     def test_paying_later_with_a_reload_at_each_step(self):
         self.from_cart_to_refund('later', self.reload)
 
     def test_paying_later_with_a_killed_frontend_at_each_step(self):
         self.from_cart_to_refund('later', self.kill_frontend)
-
-    def test_stripe(self):
-        self.from_cart_to_refund('stripe')
 
     def test_stripe_with_a_reload_at_each_step(self):
         self.from_cart_to_refund('stripe', self.reload)
@@ -314,11 +309,14 @@ class Checkout(unittest.TestCase):
         browser.find('#country').send_keys('United')
         browser.find('.option', 'Shipping\n€9.90')
         browser.type('#email', 'nobody@example')
+        browser.type('#line2', '東' * 67)
         browser.click(BUTTON, '€98.40')
+        browser.find('#line2 + .mistake', 'This is too long.')
         browser.find('#email:focus + .mistake', 'such as name@example.com')
         browser.find('#state + .mistake', 'Please fill this in.')
         self.assertEqual([], browser.all('.bill', 'tax'))
         browser.type('#state', 'NY')
+        browser.type('#line2', 'Yard')
         browser.type('#email', self.email + '\n')
         self.assertIsNone(browser.stored('attempt', PATH))
         links = [link.get_attribute('href') for link in browser.all('.legal a, footer a')]
@@ -329,9 +327,8 @@ class Checkout(unittest.TestCase):
 
     def test_a_hostile_name_stays_text_in_any_browser_with_the_link(self):
         browser, name = self.browser, '<img src=x onerror="document.title=1">&amp;\'</p>' + 'W' * 120
-        self.add_to_cart(BREAD)
-        self.fill_form('later', name=name)
-        browser.click(BUTTON, '€33.40')
+        self.to_button('later', name)
+        browser.click(BUTTON)
         order = self.the_order()
         link = f'/#/order/{order["order"]}/{order["key"]}'
         browser.forget()

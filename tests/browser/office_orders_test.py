@@ -1,6 +1,7 @@
 """Orders, papers, online payments and takings in the back office, in a shop with a checkout."""
 import csv
 import itertools
+import json
 import tempfile
 import unittest
 import uuid
@@ -8,7 +9,7 @@ from pathlib import Path
 
 from browser import EXPECTED_FAILURES, require_browser
 from office import Office
-from proxy import Held, Proxy, lost, problem
+from proxy import Held, Proxy, lost, page, problem
 from support.http import request
 from support.shop import TIMEOUT_S, UNHURRIED, Shop, wait_until
 from support.stripe import StripeStandIn, events_of
@@ -19,6 +20,7 @@ currency = EUR
 payment = later, stripe
 delivery = pickup 0
 delivery = post 3.90 DE AT
+delivery = express 3.90 DE
 tax = books 7
 tax = other 19
 tax = maps 5.5
@@ -74,7 +76,7 @@ class Orders(unittest.TestCase):
 
     def checkout(self, copies, delivery='post', payment='later', name='Test Customer'):
         """`copies` maps books to their quantities."""
-        customer = {'name': name, 'email': next(addresses), **({'address': ADDRESS} if delivery == 'post' else {})}
+        customer = {'name': name, 'email': next(addresses), **({'address': ADDRESS} if delivery != 'pickup' else {})}
         lines = [{'item': item, 'quantity': quantity} for item, quantity in copies.items()]
         body = {'lines': lines, 'delivery': delivery, 'payment': payment, 'customer': customer}
         return self.staff('POST', '/v1/checkouts', body)
@@ -235,7 +237,8 @@ class Orders(unittest.TestCase):
 
     def test_papers_print_without_the_page_around_them(self):
         office = self.office
-        number = self.checkout({self.add('Walden'): 2, self.add('Bookmark', cost=1190, tax_class='other'): 1})['order']
+        copies = {self.add('Walden'): 2, self.add('Bookmark', cost=1190, tax_class='other'): 1}
+        number = self.checkout(copies, 'express')['order']
         emulate = office.driver.execute_cdp_cmd
         self.addCleanup(emulate, 'Emulation.setEmulatedMedia', {'media': ''})
 
@@ -248,7 +251,8 @@ class Orders(unittest.TestCase):
             self.assertEqual([], office.all('nav, .button'))
             return ' '.join(office.find('body').text.split())
         slip, receipt = printed('Packing slip'), printed('Receipt')
-        for part in ('Example Books Ltd', 'Test Customer 1 Example Street 12345 Exampletown Germany', '2 Walden'):
+        for part in ('Example Books Ltd', 'Test Customer 1 Example Street 12345 Exampletown Germany', '2 Walden',
+                     'Shipping (express)'):
             self.assertIn(part, slip)
         self.assertNotIn('€', slip)
         for part in ('Tax number: DE000000000', 'Walden 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',
@@ -311,8 +315,15 @@ class Orders(unittest.TestCase):
 
         self.stripe.act(checkout['payment_url'], 'dispute', 'needs_response')
         wait_until(lambda: self.order(number).get('dispute'), what='the dispute')
-        office.go('Orders')
+
+        # The shop no longer offers Stripe.
+        def without_stripe(forward):
+            status, headers, body = forward()
+            return status, headers, body.replace(b'"payments":["later","stripe"]', b'"payments":["later"]')
+        self.proxy.faults['GET'].extend([without_stripe] * 100)
+        office.open('/office?orders')
         office.find('.attention .alarm', 'Payment disputed')
+        self.assertEqual([], office.all('.page-head a'))
 
     def test_a_checkout_is_released_and_its_late_payment_is_dealt_with(self):
         office, item = self.office, self.add('Villette', stock=1)
@@ -350,6 +361,17 @@ class Orders(unittest.TestCase):
             office.click(CONFIRM)
             office.find('.strays .pill', state)
         self.assertEqual(2, len(self.stripe.session(checkout['payment_url'])['refunds']))
+
+        # Browsers give these currencies no decimals. Coming back to the tab reads both lists of the page again.
+        stray, = self.staff('GET', '/v1/payments')['payments']
+        strays = [{**stray, 'id': number, 'currency': code} for number, code in enumerate(('IQD', 'RSD', 'JPY'), 1)]
+        both = page(200, json.dumps({'payments': strays, 'checkouts': []}), 'application/json')
+        office.open('/office?payments')
+        office.find('.strays li')
+        office.find('.checkouts .empty')
+        self.proxy.faults['GET'].extend([both, both])
+        office.run('document.dispatchEvent(new Event("visibilitychange"))')
+        self.wait_texts('.strays strong', ['1,640 JPY', '16.40 RSD', '1.640 IQD'])
 
 
 if __name__ == '__main__':

@@ -26,4 +26,6 @@ const dates = new Intl.DateTimeFormat(locale, {dateStyle: 'long', timeStyle: 'sh
 
 /** `cost` is in the smallest unit of the currency. */
 export const price = (cost: number) => prices.format(cost / 10 ** decimals);
+/** `rate` is in percent, as "5.5". */
+export const rate_text = (rate: string) => (Number(rate) / 100).toLocaleString(locale, {style: 'percent', maximumFractionDigits: 3});
 export const date = (iso: string) => dates.format(new Date(iso));

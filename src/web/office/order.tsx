@@ -1,6 +1,7 @@
 /** The page of one order. */
 import {useEffect, useRef, useState} from 'preact/hooks';
 import type {JournalEntry} from '../common/api';
+import {is_collected} from '../common/customer';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
@@ -8,8 +9,8 @@ import {price} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
 import {count_text} from './numbers';
 import {FormProps, forms} from './order_forms';
-import {Bill, OrderProblem, Pills, PostalAddress, Trouble, useFresh} from './order_parts';
-import {Order, OrderAction, TaggedOrder, allows, awaits_payment, dispute_state, is_collected, is_open, is_plain, owed, read_history, sum, with_owed} from './order_state';
+import {Bill, OrderProblem, Pills, PostalAddress, Trouble, delivery_text, useFresh} from './order_parts';
+import {Order, OrderAction, TaggedOrder, allows, awaits_payment, dispute_state, is_open, is_plain, owed, read_history, sum, with_owed} from './order_state';
 import {Paper, paper_kinds} from './papers';
 import {Card, PageHead} from './parts';
 import {staff_request} from './session';
@@ -155,7 +156,7 @@ function Facts({order, shop}: {order: Order; shop: Shop}) {
         <Card>
             <dl class="facts">
                 <dt>{facts.delivery}</dt>
-                <dd>{is_collected(order, shop) ? t.orders.collection : t.orders.bill.shipping} <span class="soft">({order.delivery})</span></dd>
+                <dd>{delivery_text(order, shop)}</dd>
                 {order.tracking && <><dt>{facts.tracking}</dt><dd>{order.tracking}</dd></>}
                 <dt>{facts.payment}</dt>
                 <dd>{facts.methods[order.payment_method ?? ''] ?? order.payment_method}{order.payment_id && <p class="mono soft">{order.payment_id}</p>}</dd>

@@ -1,15 +1,14 @@
 /** The forms with which the staff confirms an action on an order. */
 import {FunctionComponent} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
+import {country_name, is_country, is_email, is_too_long, tidy} from '../common/customer';
 import {Notice} from '../common/parts';
 import {price} from '../common/settings';
-import {byte_count} from './fields';
 import {count_text, parse_copies, parse_price, price_text} from './numbers';
 import {Confirm} from './order_parts';
 import {Line, Order, OrderAction, copies_left, is_open, is_unpaid, owed, refundable, sum} from './order_state';
 import {Field} from './parts';
 import {Change} from './session';
-import {country_name, is_country} from './shop';
 import {t} from './texts';
 
 export interface FormProps {
@@ -21,13 +20,9 @@ export interface FormProps {
     close: () => void;
 }
 
-/** The shop's limit for a tracking number or a reason. */
-const text_bytes_max = 200;
 const texts = t.orders.forms;
 
-const length_problem = (text: string, bytes_max = text_bytes_max) => byte_count(text.trim()) > bytes_max ? t.too_long : undefined;
-/** A tab from a pasted cell would make the shop refuse the text. */
-const tidy = (text: string) => text.replace(/\p{Cc}+/gu, ' ').trim();
+const length_problem = (member: string, text: string) => is_too_long(member, tidy(text)) ? t.too_long : undefined;
 const way_back = (order: Order) => order.payment_id ? texts.back_to_card : texts.back_by_hand;
 
 /** Problems show after the first attempt to send. Each attempt that fails moves the focus to the first of them. */
@@ -47,7 +42,7 @@ function Pay({order, send, ...rest}: FormProps) {
 
 function Ship({order, collected, send, ...rest}: FormProps) {
     const [tracking, setTracking] = useState('');
-    const problem = length_problem(tracking);
+    const problem = length_problem('tracking', tracking);
     const {submit} = useChecked(!problem, () => send('POST', 'shipment', tidy(tracking) ? {tracking: tidy(tracking)} : {}));
     return (
         <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} submit={submit}>
@@ -60,7 +55,7 @@ function Ship({order, collected, send, ...rest}: FormProps) {
 
 function Cancel({order, send, ...rest}: FormProps) {
     const [reason, setReason] = useState('');
-    const problem = length_problem(reason);
+    const problem = length_problem('reason', reason);
     const {submit} = useChecked(!problem, () => send('POST', 'cancellation', tidy(reason) ? {reason: tidy(reason)} : {}));
     return (
         <Confirm {...rest} dangerous title={texts.cancel} button={texts.cancel_button} submit={submit}>
@@ -142,9 +137,9 @@ type Part = 'name' | 'email' | typeof address_parts[number];
 
 function part_problem(part: Part, text: string) {
     if (text === '') return ['line2', 'postal_code', 'state'].includes(part) ? undefined : t.required;
-    if (part === 'email' && !/^[\w#$&'*+/=^`{|}~-]+(\.[\w#$&'*+/=^`{|}~-]+)*@[a-z\d-]+(\.[a-z\d-]+)+$/i.test(text)) return texts.bad_email;
+    if (part === 'email' && !is_email(text)) return texts.bad_email;
     if (part === 'country' && !is_country(text)) return texts.bad_country;
-    return length_problem(text, part === 'email' ? 254 : part === 'postal_code' ? 20 : text_bytes_max);
+    return length_problem(part, text);
 }
 
 function Correct({order, send, ...rest}: FormProps) {

@@ -3,15 +3,16 @@ import {ComponentChildren} from 'preact';
 import {useEffect, useRef} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Address, Problem} from '../common/api';
+import {address_lines, is_collected} from '../common/customer';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
-import {price} from '../common/settings';
+import {price, rate_text} from '../common/settings';
 import {ended} from './actions';
 import {count_text} from './numbers';
-import {Order, awaits_payment, dispute_state, is_collected, is_open, is_plain, owed, sum} from './order_state';
+import {Order, awaits_payment, dispute_state, is_open, is_plain, owed, sum} from './order_state';
 import {Explained} from './parts';
-import {Shop, country_name, rate_text} from './shop';
+import {Shop} from './shop';
 import {t} from './texts';
 
 /** An answer that is read again after each action. `name` stands for all that `ask` depends on. */
@@ -46,13 +47,18 @@ export function Pills({order, shop}: {order: Order; shop: Shop}) {
     );
 }
 
+/** With the configured name, unless that is a usual one: the staff must tell `express` from `post`. */
+export function delivery_text(order: Order, shop: Shop) {
+    const kind = is_collected(order, shop) ? t.orders.collection : t.orders.bill.shipping;
+    return order.delivery === 'pickup' || order.delivery === 'post' ? kind : `${kind} (${order.delivery})`;
+}
+
 /** <bdi> keeps a customer's right-to-left text from turning the text around it. */
 export function PostalAddress({name, address}: {name: string; address?: Address}) {
-    const lines = address ? [address.line1, address.line2, `${address.postal_code ?? ''} ${address.city}`.trim(), address.state, country_name(address.country)] : [];
     return (
         <address>
             <p><strong><bdi>{name}</bdi></strong></p>
-            {lines.filter(Boolean).map((line, index) => <p key={index}><bdi>{line}</bdi></p>)}
+            {address && address_lines(address).map((line, index) => <p key={index}><bdi>{line}</bdi></p>)}
         </address>
     );
 }

@@ -1,5 +1,6 @@
 /** Orders as the shop shows them, their history, and the actions that their state allows. */
 import type {JournalEntry, Order as ShownOrder} from '../common/api';
+import {is_collected} from '../common/customer';
 import {Options} from '../common/request';
 import {staff_request} from './session';
 import type {Shop} from './shop';
@@ -25,12 +26,6 @@ export const awaits_payment = (order: Order) => is_unpaid(order) && order.status
 export const copies_left = (line: Line) => line.quantity - (line.returned ?? 0);
 /** The money that the shop has received and not refunded. */
 export const refundable = (order: Order) => is_unpaid(order) ? 0 : order.total - (order.refunded ?? 0);
-
-/** The customer comes for the books. The address decides when the shop no longer offers the order's delivery. */
-export function is_collected(order: Order, shop: Shop) {
-    const delivery = shop.checkout?.deliveries.find(({name}) => name === order.delivery);
-    return delivery ? delivery.countries.length === 0 : !order.customer?.address;
-}
 
 /** A customer who collects may pay at the counter, so those books are packed before the payment. */
 export const is_to_pack = (order: Order, shop: Shop) => is_open(order) && (!is_unpaid(order) || is_collected(order, shop));

@@ -4,8 +4,8 @@ import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
 import {go, link} from '../common/route';
 import {price} from '../common/settings';
-import {Pills, Trouble, useFresh} from './order_parts';
-import {Order, awaits_payment, is_collected, is_plain, is_to_pack, needs_attention, with_owed} from './order_state';
+import {Pills, Trouble, delivery_text, useFresh} from './order_parts';
+import {Order, awaits_payment, is_plain, is_to_pack, needs_attention, with_owed} from './order_state';
 import {More, PageHead} from './parts';
 import {useStrayPayments} from './payments';
 import {staff_request} from './session';
@@ -75,7 +75,7 @@ function Row({order, shop}: {order: Order; shop: Shop}) {
             <div><a href={link({order: order.order})}>{t.orders.order(order.order)}</a><p class="soft small">{time_text(order.at)}</p></div>
             <div class="contents">
                 {name && <p><bdi>{name}</bdi></p>}
-                <p class={name ? 'soft small' : ''}>{!is_plain(order) && `${is_collected(order, shop) ? t.orders.collection : t.orders.bill.shipping} · `}{titles}</p>
+                <p class={name ? 'soft small' : ''}>{!is_plain(order) && `${delivery_text(order, shop)} · `}{titles}</p>
             </div>
             <Pills order={order} shop={shop} />
             <p class="sum number">{price(order.total)}</p>
@@ -100,7 +100,8 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     );
 }
 
-/** Trouble with card payments. It concerns old orders too, which no tab would show near its top. */
+/** Trouble with card payments. It concerns old orders too, which no tab would show near its top, and it outlasts the
+ *  shop's offer to pay online. */
 function Attention({shop}: {shop: Shop}) {
     const ticks = useTicks();
     const orders = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, shop, options)).value?.orders ?? [];
@@ -131,14 +132,13 @@ function Search({words, label}: {words: string; label: string}) {
 
 export function OrdersPage({chosen, words, shop}: {chosen: string; words: string; shop: Shop}) {
     const tab = shop.checkout ? tab_names.find(name => name === chosen) ?? 'new' : 'all';
-    const takes_cards = shop.checkout?.payments.includes('stripe');
     return (
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
-                {takes_cards && <a class="button" href="?payments">{t.payments.title}</a>}
+                {shop.checkout?.payments.includes('stripe') && <a class="button" href="?payments">{t.payments.title}</a>}
             </PageHead>
             <div class="stack">
-                {takes_cards && <Attention shop={shop} />}
+                {shop.checkout && <Attention shop={shop} />}
                 <section class="card order-list">
                     <div class="tools">
                         <Search words={words} label={shop.checkout ? t.orders.search : t.orders.search_number} />

@@ -3,8 +3,8 @@ import {Heading} from '../common/parts';
 import {link} from '../common/route';
 import {name} from '../common/settings';
 import {count_text} from './numbers';
-import {Bill, PostalAddress} from './order_parts';
-import {Order, awaits_payment, is_collected, is_open, is_plain, sum} from './order_state';
+import {Bill, PostalAddress, delivery_text} from './order_parts';
+import {Order, awaits_payment, is_open, is_plain, sum} from './order_state';
 import {Shop, date_text} from './shop';
 import {t} from './texts';
 
@@ -63,7 +63,7 @@ export function Paper({kind, order, shop}: Props & {kind: typeof paper_kinds[num
                 {order.customer && <PostalAddress {...order.customer} />}
                 <div>
                     <Heading>{`${t.papers[kind]} · ${t.orders.order(order.order)}`}</Heading>
-                    <p>{t.papers.ordered(date_text(order.at))}{!is_plain(order) && ` · ${is_collected(order, shop) ? t.orders.collection : t.orders.bill.shipping}`}</p>
+                    <p>{t.papers.ordered(date_text(order.at))}{!is_plain(order) && ` · ${delivery_text(order, shop)}`}</p>
                     {!is_receipt && order.tracking && <p>{t.orders.facts.tracking} {order.tracking}</p>}
                 </div>
                 {is_receipt ? <><Bill order={order} on_paper /><Payment order={order} shop={shop} /></> : <Contents order={order} shop={shop} />}

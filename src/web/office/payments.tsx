@@ -38,12 +38,15 @@ async function read_checkouts(wanted: number, options: Options) {
 
 export const useStrayPayments = (ticks = 0) => useFresh(`payments ${ticks}`, read_payments);
 
+/** The currencies that do not have two decimals in ISO 4217. Browsers have other numbers for some, such as IQD and RSD. */
+const no_decimals = 'BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX VND VUV XAF XOF XPF'.split(' ');
+const three_decimals = 'BHD IQD JOD KWD LYD OMR TND'.split(' ');
+
 /** A stray payment may be in another currency than the shop's. */
 function amount_text({amount, currency}: StrayPayment) {
     if (currency === document.documentElement.dataset['currency']) return price(amount);
-    if (!/^[A-Z]{3}$/.test(currency)) return `${amount} ${currency}`;
-    const format = new Intl.NumberFormat(locale, {style: 'currency', currency});
-    return format.format(amount / 10 ** format.resolvedOptions().maximumFractionDigits!);
+    const digits = no_decimals.includes(currency) ? 0 : three_decimals.includes(currency) ? 3 : 2;
+    return `${(amount / 10 ** digits).toLocaleString(locale, {minimumFractionDigits: digits})} ${currency}`;
 }
 
 function Payment({payment, current}: {payment: StrayPayment; current: boolean}) {

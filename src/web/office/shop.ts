@@ -38,10 +38,3 @@ export function today() {
     const parts = format_in_shop('en', {year: 'numeric', month: '2-digit', day: '2-digit'}).formatToParts();
     return ['year', 'month', 'day'].map(type => parts.find(part => part.type === type)!.value).join('-');
 }
-
-const countries = new Intl.DisplayNames(locale, {type: 'region'});
-export const is_country = (code: string) => /^[A-Z]{2}$/.test(code);
-export const country_name = (code: string) => is_country(code) ? countries.of(code) ?? code : code;
-
-/** `rate` is in percent, as "5.5". */
-export const rate_text = (rate: string) => (Number(rate) / 100).toLocaleString(locale, {style: 'percent', maximumFractionDigits: 3});

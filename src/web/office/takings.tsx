@@ -5,13 +5,13 @@ import type {SalesFigures} from '../common/api';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {go, link} from '../common/route';
-import {price} from '../common/settings';
+import {price, rate_text} from '../common/settings';
 import {DayPlot} from './day_plot';
 import {count_text} from './numbers';
 import {Trouble} from './order_parts';
 import {More, PageHead} from './parts';
 import {staff_request} from './session';
-import {rate_text, today} from './shop';
+import {today} from './shop';
 import {t} from './texts';
 
 interface Report<Row> { rows: (Row & SalesFigures)[]; total: SalesFigures }

@@ -3,10 +3,11 @@ import {ComponentChildren} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
 import {Answer, useAnswer} from '../common/answer';
 import type {CheckoutChoices, Quote} from '../common/api';
+import {country_name} from '../common/customer';
 import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
-import {choices, countries_of, country_name, delivery_name, fields_of, is_optional, mistake_in, offers_of, with_choices} from './choices';
+import {choices, countries_of, delivery_name, fields_of, is_optional, mistake_in, offers_of, with_choices} from './choices';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
 import {Bill, BindingButton, LegalLinks, TestMark, Trouble} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
@@ -28,7 +29,6 @@ const autocomplete: Record<string, string> = {
     city: 'address-level2',
     state: 'address-level1',
 };
-const lengths_max: Record<string, number> = {email: 254, postal_code: 20};
 
 interface Part {
     filled: Form;
@@ -43,7 +43,7 @@ function TextField({field, filled, checked}: Part & {field: keyof Form}) {
         <p class={`entry ${field}`}>
             <label for={field}>{t.fields[field]}{optional && <span class="soft"> ({t.optional})</span>}</label>
             <input class="field" id={field} name={field} type={(field === 'email' ? 'email' : 'text') as 'text'} autocomplete={autocomplete[field]}
-                spellcheck={false} maxLength={lengths_max[field] ?? 200} aria-required={!optional} value={filled[field]}
+                spellcheck={false} aria-required={!optional} value={filled[field]}
                 aria-invalid={mistake !== ''} aria-describedby={mistake ? `${field}-mistake` : undefined}
                 onInput={event => change(field, event.currentTarget.value)} />
             {mistake && <span class="mistake" id={`${field}-mistake`}>{mistake}</span>}

@@ -1,5 +1,6 @@
 /** What a shop with a checkout offers, and the customer's form for it. */
 import type {CheckoutChoices} from '../common/api';
+import {is_email, is_too_long, tidy} from '../common/customer';
 import {backOff, pause, request} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
@@ -25,9 +26,6 @@ export async function load_choices() {
 export const offers_of = ({deliveries}: CheckoutChoices, delivery: string) => deliveries.filter(({name}) => name === delivery);
 /** Empty: the delivery needs no address. */
 export const countries_of = (offered: CheckoutChoices, delivery: string) => offers_of(offered, delivery).flatMap(({countries}) => countries);
-
-const regions = new Intl.DisplayNames(locale, {type: 'region'});
-export const country_name = (code: string) => /^[A-Z]{2}$/.test(code) ? regions.of(code) ?? code : code;
 
 /** The names come from the configuration. The usual ones are translated. */
 export function delivery_name(name: string) {
@@ -56,15 +54,10 @@ export function fields_of({country}: Form): (keyof Form)[] {
 export const is_optional = (field: keyof Form, {country}: Form) =>
     field === 'line2' || (field === 'postal_code' && without_postal_codes.includes(country));
 
-/** A pasted text may have tabs, which the shop refuses. */
-export const tidy = (text: string) => text.replace(/\p{Cc}/gu, ' ').trim();
-
-/** As the shop accepts it. */
-const email_address = /^[\w#$&'*+/=^`{|}~-]+(\.[\w#$&'*+/=^`{|}~-]+)*@[a-z\d-]+(\.[a-z\d-]+)+$/i;
-
 /** What the customer must mend in a field; empty: nothing. */
 export function mistake_in(field: keyof Form, form: Form) {
     const text = tidy(form[field]);
     if (text === '') return is_optional(field, form) ? '' : t.missing;
-    return field === 'email' && !email_address.test(text) ? t.bad_email : '';
+    if (is_too_long(field, text)) return t.too_long;
+    return field === 'email' && !is_email(text) ? t.bad_email : '';
 }

@@ -3,10 +3,11 @@ import {ComponentChildren} from 'preact';
 import {useEffect} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {CheckoutChoices, Order} from '../common/api';
+import {address_lines, is_collected} from '../common/customer';
 import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {date, name, price} from '../common/settings';
-import {choices, countries_of, country_name, delivery_name} from './choices';
+import {choices, delivery_name} from './choices';
 import {ordering} from './ordering';
 import {Bill, TestMark, Trouble} from './parts';
 import {t} from './texts';
@@ -25,17 +26,17 @@ function Fact({title, children}: {title: string; children: ComponentChildren}) {
     return <section class="fact"><h2>{title}</h2>{children}</section>;
 }
 
-const Lines = ({of}: {of: (string | undefined)[] | undefined}) => of?.length ? <p class="text-lines">{of.filter(Boolean).join('\n')}</p> : null;
+const Lines = ({of}: {of: string[] | undefined}) => of?.length ? <p class="text-lines">{of.join('\n')}</p> : null;
 
 interface Shown {
     order: Order;
     offered: CheckoutChoices | null;
-    is_collected: boolean;
+    collected: boolean;
 }
 
-function State({order: {status, payment, refunded = 0, total}, is_collected}: Shown) {
+function State({order: {status, payment, refunded = 0, total}, collected}: Shown) {
     const progress = status === 'cancelled' ? t.states.cancelled
-        : status === 'open' ? t.states.open : payment === undefined ? t.states.completed : is_collected ? t.states.collected : t.states.shipped;
+        : status === 'open' ? t.states.open : payment === undefined ? t.states.completed : collected ? t.states.collected : t.states.shipped;
     return (
         <p class="states">
             <span class={`pill ${status === 'cancelled' ? 'bad' : status === 'open' ? 'lead' : 'good'}`}>{progress}</span>
@@ -46,9 +47,9 @@ function State({order: {status, payment, refunded = 0, total}, is_collected}: Sh
     );
 }
 
-function HowToPay({order, offered, is_collected}: Shown) {
+function HowToPay({order, offered, collected}: Shown) {
     const bank = offered?.bank_details ?? [];
-    const at_counter = is_collected && order.status === 'open';
+    const at_counter = collected && order.status === 'open';
     const ask = at_counter ? (bank.length > 0 ? t.please_pay_either : t.please_pay_there) : bank.length > 0 ? t.please_transfer : t.please_pay;
     return (
         <Fact title={t.how_to_pay}>
@@ -59,23 +60,23 @@ function HowToPay({order, offered, is_collected}: Shown) {
     );
 }
 
-function Delivery({order: {delivery = '', status, customer, tracking}, offered, is_collected}: Shown) {
+function Delivery({order: {delivery = '', status, customer, tracking}, offered, collected}: Shown) {
     const address = customer?.address;
     return (
         <Fact title={delivery_name(delivery)}>
-            {is_collected && <Lines of={offered?.pickup} />}
-            {is_collected && status === 'open' && <p>{t.name_the_number}</p>}
-            {address && <Lines of={[customer.name, address.line1, address.line2, [address.postal_code, address.city].filter(Boolean).join(' '), address.state, country_name(address.country)]} />}
+            {collected && <Lines of={offered?.pickup} />}
+            {collected && status === 'open' && <p>{t.name_the_number}</p>}
+            {address && <Lines of={[customer.name, ...address_lines(address)]} />}
             {tracking && <p>{t.tracking} {/^https:\/\/\S+$/.test(tracking) ? <a href={tracking} rel="noreferrer">{tracking}</a> : <strong>{tracking}</strong>}</p>}
         </Fact>
     );
 }
 
 function Details(shown: Shown) {
-    const {order, is_collected} = shown;
+    const {order, collected} = shown;
     const {customer, refunded = 0, refunds = []} = order;
-    const is_failed = refunds.some(refund => refund.failed) && refunds.at(-1)!.failed;
-    const has_delivery = order.delivery && order.status !== 'cancelled' && (is_collected || customer || order.tracking);
+    const is_failed = refunds.at(-1)?.failed;
+    const has_delivery = order.delivery && order.status !== 'cancelled' && (collected || customer || order.tracking);
     return (
         <div class="facts">
             {order.status === 'cancelled' && <Fact title={t.states.cancelled}><p>{order.payment === 'unpaid' ? t.cancelled_unpaid : t.cancelled}</p></Fact>}
@@ -104,9 +105,7 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
         return () => { if (ordering.value.state === 'ordered') ordering.value = {state: 'idle'}; };
     }, []);
     if (!key || refused) return <div class="single"><Heading>{t.order(number)}</Heading><p class="lead">{t.bad_link}</p></div>;
-    // The shop may no longer offer the order's delivery.
-    const is_offered = offered?.deliveries.some(delivery => delivery.name === order?.delivery);
-    const is_collected = is_offered ? countries_of(offered!, order!.delivery!).length === 0 : order?.customer !== undefined && !order.customer.address;
+    const collected = order !== undefined && is_collected(order, {checkout: offered});
     return (
         <div class="narrow order">
             <p class="printed name">{name}</p>
@@ -116,10 +115,10 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
                 <>
                     <div class="order-head">
                         <p class="soft">{is_new && `${t.order(number)} · `}{date(order.at)}</p>
-                        <State order={order} offered={offered} is_collected={is_collected} />
+                        <State order={order} offered={offered} collected={collected} />
                     </div>
                     <div class="checkout wide">
-                        <Details order={order} offered={offered} is_collected={is_collected} />
+                        <Details order={order} offered={offered} collected={collected} />
                         <section class="card summary" aria-label={t.your_order}>
                             <Bill {...order} />
                             {order.payment_method === 'stripe' && <TestMark />}

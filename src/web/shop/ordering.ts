@@ -1,11 +1,12 @@
 /** Turning the cart into one checkout, and following its payment. The request is stored with its key before it is sent, and
  *  repeated until the shop itself answers: see "One checkout, whatever happens" in docs/architecture/web.md. */
 import type {Checkout, Problem, Quote} from '../common/api';
+import {tidy} from '../common/customer';
 import {Refusal, backOff, pause, request} from '../common/request';
 import {route} from '../common/route';
 import {retention_ms} from '../common/settings';
 import {signal} from '../common/signal';
-import {fields_of, load_choices, tidy} from './choices';
+import {fields_of, load_choices} from './choices';
 import {Attempt, Form, Line, Payment, add_to_cart, attempt, cart, empty_form, form, orders, payments, remember, set_cost, set_lines, unanswered} from './stored';
 
 export type Ordering =

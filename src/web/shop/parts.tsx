@@ -2,7 +2,7 @@
 import type {Quote} from '../common/api';
 import {Cover} from '../common/cover';
 import {Notice} from '../common/parts';
-import {locale, price} from '../common/settings';
+import {price, rate_text} from '../common/settings';
 import {choices, delivery_name} from './choices';
 import type {Line} from './stored';
 import {t} from './texts';
@@ -44,8 +44,6 @@ interface Amounts {
     is_stale?: boolean; ///< other amounts are on their way
 }
 
-const percent = new Intl.NumberFormat(locale, {style: 'percent', maximumFractionDigits: 3});
-
 /** The lines and sums of a quote, a checkout or an order. */
 export function Bill({lines, total, delivery, shipping = 0, tax = [], refunded = 0, before = [], is_stale = false}: Amounts) {
     const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
@@ -71,8 +69,8 @@ export function Bill({lines, total, delivery, shipping = 0, tax = [], refunded =
                 {delivery && row(t.subtotal, price(total - shipping))}
                 {delivery && row(delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
                 {row(t.total, price(total), 'sum')}
-                {tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(percent.format(Number(rate) / 100)), price(amount), 'soft small'))}
-                {refunded > 0 && row(t.states.refunded, price(-refunded), 'refunded')}
+                {tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
+                {refunded > 0 && row(t.refund, price(-refunded), 'refunded')}
             </dl>
         </div>
     );

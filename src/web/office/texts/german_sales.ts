@@ -58,7 +58,7 @@ export const german_sales: typeof english_sales = {
             pays_at_counter: 'Der Kunde holt die Bücher ab und hat noch nicht bezahlt.',
             pay_by: day => `Ohne Zahlung wird die Bestellung am ${day} storniert.`,
             ship: 'Die Bestellung ist bezahlt. Packen und versenden Sie die Bücher.',
-            hand_over: 'Die Bestellung ist bezahlt. Legen Sie die Bücher zurück, bis der Kunde kommt.',
+            hand_over: 'Die Bestellung ist bezahlt. Legen Sie die Bücher beiseite, bis der Kunde kommt.',
             sent_unpaid: 'Die Bücher sind aus dem Haus, aber die Bestellung ist noch nicht bezahlt.',
             completed: 'Diese Bestellung ist abgeschlossen.',
             cancelled: 'Diese Bestellung ist storniert.',
