@@ -324,6 +324,7 @@ class Checkout(unittest.TestCase):
         browser.find('footer', '1 Quay Street\nTax number: DE000000000')
         browser.click(BUTTON)
         self.assertEqual('NY', self.the_order(9840)['customer']['address']['state'])
+        browser.find('.fact', 'Yard\nBerlin NY 10115\nUnited States')
 
     def test_a_hostile_name_stays_text_in_any_browser_with_the_link(self):
         browser, name = self.browser, '<img src=x onerror="document.title=1">&amp;\'</p>' + 'W' * 120

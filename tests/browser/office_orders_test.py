@@ -99,7 +99,6 @@ class Orders(unittest.TestCase):
 
     def listed(self, tab, among):
         """Those of the orders `among` that the tab lists, in its order."""
-        self.office.open('/office?orders')
         self.office.click('.tabs a', tab)
         self.office.find('.tabs [aria-current=true]', tab)
         self.office.find('.order-list .orders li, .order-list .empty')
@@ -180,6 +179,7 @@ class Orders(unittest.TestCase):
             self.checkout({item: 1}, delivery)['order'] for delivery in ('post', 'post', 'pickup', 'post', 'post')]
         for number, action in ((paid, 'payment'), (on_invoice, 'shipment'), (cancelled, 'cancellation')):
             self.staff('POST', f'/v1/orders/{number}/{action}', {})
+        self.office.open('/office?orders')
         self.assertEqual([collected, paid, unpaid], self.listed('New', numbers))
         self.assertEqual([on_invoice, collected, unpaid], self.listed('Waiting for payment', numbers))
         self.assertEqual([paid, collected], self.listed('To pack', numbers))

@@ -15,8 +15,11 @@ const countries = new Intl.DisplayNames(locale, {type: 'region'});
 export const is_country = (code: string) => /^[A-Z]{2}$/.test(code);
 export const country_name = (code: string) => is_country(code) ? countries.of(code) ?? code : code;
 
+/** In the order of the country's post. */
 export function address_lines({line1, line2 = '', postal_code = '', city, state = '', country}: Address) {
-    return [line1, line2, `${postal_code} ${city}`.trim(), state, country_name(country)].filter(Boolean);
+    const place = ['US', 'CA', 'AU', 'NZ'].includes(country) ? [[city, state, postal_code].filter(Boolean).join(' ')]
+        : ['GB', 'IE'].includes(country) ? [city, state, postal_code] : [`${postal_code} ${city}`.trim(), state];
+    return [line1, line2, ...place, country_name(country)].filter(Boolean);
 }
 
 /** The customer comes for the books. The address decides when the shop no longer offers the order's delivery. */
