@@ -30,10 +30,13 @@ ShownOrder parse_order(const http::Response& response) {
 /// Without the empty ones.
 TextLines postal_lines(const shop::Customer& customer) {
     TextLines lines{customer.name};
-    if (const auto& address = customer.address)
-        lines.insert(lines.end(), {address->line1, address->line2,
-                                   boost::trim_copy(address->postal_code + " " + address->city),
-                                   address->state, address->country});
+    if (const auto& address = customer.address) {
+        const std::string place = address->state.empty()
+                                      ? address->postal_code + " " + address->city
+                                      : address->city + ", " + address->state + " " + address->postal_code;
+        lines.insert(lines.end(),
+                     {address->line1, address->line2, boost::trim_copy(place), address->country});
+    }
     std::erase(lines, "");
     return lines;
 }

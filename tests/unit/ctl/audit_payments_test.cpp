@@ -30,14 +30,19 @@ Found compare(const std::vector<shop::Entry>& entries, std::int64_t paid,
     for (const shop::Entry& entry : entries)
         comparison.add(entry);
     comparison.add(
-        stripe::Session{.state = paid > 0 ? stripe::Session::State::paid : stripe::Session::State::processing,
+        stripe::Session{.id = "cs_1",
+                        .url = "",
+                        .state = paid > 0 ? stripe::Session::State::paid : stripe::Session::State::processing,
                         .shop = url,
                         .payment_id = "pi_1",
                         .currency = "EUR",
                         .amount = paid});
     for (const std::int64_t amount : refunds)
-        comparison.add(
-            stripe::Refund{.payment_id = "pi_1", .amount = std::abs(amount), .failed = amount < 0});
+        comparison.add(stripe::Refund{.id = "re_1",
+                                      .payment_id = "pi_1",
+                                      .currency = "EUR",
+                                      .amount = std::abs(amount),
+                                      .failed = amount < 0});
     return comparison.differences();
 }
 

@@ -12,8 +12,11 @@ using base::Errc;
 using shop::later_by;
 
 constexpr base::WallTime noon{1'769'860'800'000};
-const cluster::StripeSettings test_account{.secret_key = StripeStandIn::Options{}.secret_key,
-                                           .api_url = "http://127.0.0.1:1"};
+
+cluster::StripeSettings account_with(std::string secret_key = StripeStandIn::Options{}.secret_key) {
+    return {{}, {}, std::move(secret_key), "", "http://127.0.0.1:1"};
+}
+const cluster::StripeSettings test_account = account_with();
 
 shop::Reservation checkout_of(std::int64_t cost, const std::string& currency = "EUR", std::uint64_t id = 41) {
     shop::Reservation checkout{shop::EntryNumber{id},
@@ -38,10 +41,10 @@ struct Account : StripeStandIn {
         const Error error = parse_error(ask(request).body).value();
         return error.code.empty() ? error.type : error.code;
     }
-    Session open(const shop::Reservation& checkout = checkout_of(1'200)) {
+    stripe::Session open(const shop::Reservation& checkout = checkout_of(1'200)) {
         return parse_session(ask(request_for(checkout)).body).value();
     }
-    Session read(const std::string& id) { return parse_session(ask(read_session(id)).body).value(); }
+    stripe::Session read(const std::string& id) { return parse_session(ask(read_session(id)).body).value(); }
     Event last_event() { return parse_event(take_events(now).back()).value(); }
 
     base::WallTime now = noon;
@@ -139,7 +142,8 @@ TEST_CASE("the stand-in replays a key for a day, and only with the same paramete
     CHECK(stripe.open().id == session.id);
     CHECK(stripe.error_of(request_for(checkout_of(1'200), "b@example.org")) == "idempotency_error");
     REQUIRE(stripe.pay(session.id, noon));
-    const Request refund = create_refund({.payment_id = stripe.read(session.id).payment_id,
+    const Request refund = create_refund({.id = "",
+                                          .payment_id = stripe.read(session.id).payment_id,
                                           .entry = shop::EntryNumber{7},
                                           .currency = "EUR",
                                           .amount = 1'000})
@@ -162,8 +166,7 @@ TEST_CASE("the stand-in refuses what Stripe refuses", "[outside][stand-in][limit
     Request unknown = request_for(checkout_of(1'200));
     unknown.form += "&colour=red";
     CHECK(stripe.error_of(unknown) == "parameter_unknown");
-    CHECK(stripe.answer(to_call(unknown, {.secret_key = "sk_other", .api_url = test_account.api_url}), noon)
-              .status == 401);
+    CHECK(stripe.answer(to_call(unknown, account_with("sk_other")), noon).status == 401);
     stripe.now = later_by(noon, session_margin_seconds + 1); // less than 30 minutes are left
     CHECK(stripe.error_of(request_for(checkout_of(1'200))) == "parameter_invalid_integer");
 

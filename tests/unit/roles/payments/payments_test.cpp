@@ -24,9 +24,9 @@ cluster::Config with_stripe() {
     config.checkout.payments = {"stripe"};
     config.checkout.url = "https://books.example";
     config.checkout.hold = hold;
-    config.stripe = {.secret_key = StripeStandIn::Options{}.secret_key,
-                     .webhook_secret = StripeStandIn::Options{}.webhook_secret,
-                     .api_url = "http://127.0.0.1:1"};
+    config.stripe.secret_key = StripeStandIn::Options{}.secret_key;
+    config.stripe.webhook_secret = StripeStandIn::Options{}.webhook_secret;
+    config.stripe.api_url = "http://127.0.0.1:1";
     return config;
 }
 
@@ -217,7 +217,7 @@ TEST_CASE("without events, a payment after a forced release becomes an order or 
 
     REQUIRE(shop.stripe.refund(checkout.session, 30, shop.now()));
     const shop::ChangeStrayPayment again{shop::ChangeStrayPayment::Action::refund, shop.stray().payment_id};
-    REQUIRE(shop.finish(shop.link.propose(again, shop.deadline())));
+    REQUIRE(shop.finish(shop.link.propose(again, shop.deadline())).has_value());
     shop.scheduler.run_for(hold);
     CHECK(shop.refunds(checkout).at(2).amount == 70);
     CHECK(shop.stray().status == "refunded");
@@ -263,7 +263,7 @@ TEST_CASE("a refund that is marked as failed is not tried again", "[roles][payme
     shop.change(checkout, shop::ChangeOrder::Action::cancel);
     shop::ChangeOrder failure{shop::ChangeOrder::Action::note_refund, checkout.order};
     failure.refund = shop::Refund{shop.order(checkout).refunds.at(0).id, 100, true};
-    REQUIRE(shop.finish(shop.link.change(failure, shop.deadline())));
+    REQUIRE(shop.finish(shop.link.change(failure, shop.deadline())).has_value());
     shop.scheduler.run_for(base::seconds(1));
     shop.is_down = false;
     shop.scheduler.run_for(hold);
