@@ -75,6 +75,22 @@ std::string query(const std::filesystem::path& state, const char* sql) {
     return storage::test::Shell(state / "state.db").run(sql);
 }
 
+/// Makes four entries.
+void pay_and_dispute(shop::CatalogState& catalog, shop::OrderState& orders) {
+    const base::WallTime at{7};
+    const auto stored = orders.apply(shop::StoreCustomer{1, {"A Reader", "reader@example.org"}, at});
+    shop::Reserve reserve{"paid", {{item, 1}}};
+    reserve.checkout = {"stripe", "pickup", {}, "EUR", "u", std::get<shop::CustomerStored>(stored).id, 1'800};
+    auto checkout = std::get<shop::Reserved>(catalog.apply(reserve)).reservation;
+    checkout.session = "cs";
+    catalog.apply(shop::ChangeReservation::of(shop::ChangeReservation::Action::open_session, checkout, {}));
+    const auto paid = catalog.apply(shop::ConfirmPayment{checkout.id, {item}, "cs", "pi", 100, "EUR"});
+    shop::ChangeOrder dispute{shop::ChangeOrder::Action::note_dispute,
+                              std::get<shop::Reserved>(paid).reservation.order, "under_review"};
+    dispute.known = shop::OrderView::of(shop::Order{dispute.order, "paid", at, checkout.lines, 100});
+    REQUIRE(std::holds_alternative<shop::OrderChanged>(catalog.apply(dispute)));
+}
+
 TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's position",
           "[offline][backup]") {
     const TemporaryFolder folder;
@@ -86,7 +102,9 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
         catalog.apply(shop::LoadCatalog{0, true, {{item, "A title", "ds", 100, 50}}});
         catalog.apply(shop::StartJournal{});
         catalog.apply(shop::Sell{"kept", {{item, 2}}, base::WallTime{7}});
+        pay_and_dispute(catalog, orders);
         follow(catalog, orders);
+        orders.apply(shop::AdvanceFollower{"mail", orders.cursor().number});
     };
     saved.catalog.clear();
     saved.orders.clear();
@@ -96,7 +114,7 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
     trade(later, saved.orders);
     later.apply(shop::Sell{"cut", {{item, 3}}, base::WallTime{8}});
     follow(later, saved.orders);
-    CHECK(saved.write(folder.path() / "backup").orders == 1);
+    CHECK(saved.write(folder.path() / "backup").orders == 2);
 
     CHECK(restore_backup(folder.path() / "backup", folder.path() / "order", {"order", 0, 1}).digest ==
           expected.digest());
@@ -105,7 +123,7 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
         CHECK(query(folder.path() / "order/order",
                     ("SELECT count(*) > 0 FROM " + std::string(table.name)).c_str()) == "1\n");
     restore_backup(folder.path() / "backup", folder.path() / "catalog", {"catalog", 0, 1});
-    CHECK(query(folder.path() / "catalog/catalog", "SELECT count(*) FROM waiting_entries") == "2\n");
+    CHECK(query(folder.path() / "catalog/catalog", "SELECT count(*) FROM waiting_entries") == "6\n");
 }
 
 } // namespace

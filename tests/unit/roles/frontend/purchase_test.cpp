@@ -1,5 +1,7 @@
 #include <catch2/catch.hpp>
 
+#include <bookstore/roles/checkout_protocol.hpp>
+
 #include "unit/roles/frontend/shop_fixture.hpp"
 
 using namespace bookstore;
@@ -214,11 +216,18 @@ TEST_CASE("GET does not buy in a shop that has switched it off", "[frontend][ord
 
 TEST_CASE("an order is read with its purchase's key or by an administrator", "[frontend][order]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::find_order] = [](const Call& call) -> Answer {
+    const shop::Order order{
+        shop::OrderNumber{17}, "its-key", base::WallTime{0}, {{shop::ItemId{2}, "T", 1, 200}}, 200};
+    const bool of_earlier_release = GENERATE(false, true); // the order replicas
+    shop->transport.answerers[method::read_order] = [=](const Call& call) -> Answer {
+        if (of_earlier_release) return Errc::protocol_error;
+        ReadOrderAnswer found;
+        if (call.as<ReadOrder>().number == order.number) found.order = shop::OrderView::of(order);
+        return encode(found);
+    };
+    shop->transport.answerers[method::find_order] = [=](const Call& call) -> Answer {
         FindOrderAnswer found;
-        if (call.as<FindOrderRequest>().number == 17)
-            found.order = shop::Order{
-                shop::OrderNumber{17}, "its-key", base::WallTime{0}, {{shop::ItemId{2}, "T", 1, 200}}, 200};
+        if (of_earlier_release && call.as<FindOrderRequest>().number == 17) found.order = order;
         return encode(found);
     };
     const auto get = [&](std::string target, http::Headers headers) {
@@ -288,20 +297,22 @@ TEST_CASE("without a configured administrator anybody reads orders", "[frontend]
     const auto shop = std::make_unique<Shop>(std::move(config));
     shop->node->start();
     shop->scheduler.run_for({});
-    shop->transport.answerers[method::find_order] = [](const Call&) -> Answer {
-        return encode(FindOrderAnswer{shop::Order{shop::OrderNumber{17}, "k", base::WallTime{0}, {}, 0}});
+    shop->transport.answerers[method::read_order] = [](const Call&) -> Answer {
+        const shop::Order order{
+            shop::OrderNumber{17}, "k", base::WallTime{0}, {{shop::ItemId{2}, "T", 1, 200}}, 200};
+        return encode(ReadOrderAnswer{shop::OrderView::of(order)});
     };
     CHECK(shop->get("/v1/orders/17").status == 200);
 }
 
 TEST_CASE("an order is looked up at another replica when one fails", "[frontend][order]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::find_order] = [first = true](const Call&) mutable -> Answer {
+    shop->transport.answerers[method::read_order] = [first = true](const Call&) mutable -> Answer {
         if (std::exchange(first, false)) return Errc::timed_out;
-        return encode(FindOrderAnswer{});
+        return encode(ReadOrderAnswer{});
     };
     CHECK(shop->get("/v1/orders/17").status == 404);
-    const auto calls = shop->transport.made(method::find_order);
+    const auto calls = shop->transport.made(method::read_order);
     REQUIRE(calls.size() == 2);
     CHECK(calls[0]->to != calls[1]->to);
 }

@@ -354,7 +354,7 @@ TEST_CASE("a sweep reads 30 days of sessions, and after a restore as many as it 
     CHECK(shop.current(checkout).status == "expired");
 
     StripeLink link(shop.link, {});
-    Sweep sweep(shop.link.context(), link, checkout.at);
+    Sweep sweep(shop.link.context(), link, shop::later_by(checkout.at, -1));
     REQUIRE(shop.finish(sweep.run([] { return true; })));
     CHECK(shop.current(checkout).status == "ordered");
 }
