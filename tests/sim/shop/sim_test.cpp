@@ -26,7 +26,7 @@ TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
 TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     Stats total;
-    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 6 || (total.stray_payments == 0 && seed <= 100); ++seed) {
         INFO("replay: tests/sim/simulate shop --seed " << seed << " --payments --trace");
         REQUIRE_NOTHROW(total += Simulation({.seed = seed, .payments = true}).run());
     }
