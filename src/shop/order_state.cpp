@@ -182,8 +182,8 @@ std::int64_t wrapping_sum(std::int64_t a, std::int64_t b, bool subtract = false)
 
 struct OrderState::Impl {
     OrderOutcome apply(const FollowJournal& command) {
-        std::vector<StoredEntry> entries;
-        entries.reserve(command.page.entries.size());
+        std::vector<StoredEntry>& entries = followed;
+        entries.clear();
         Cursor end = command.page.after;
         for (const std::string& bytes : command.page.entries) {
             auto entry = decode_entry(bytes);
@@ -296,6 +296,7 @@ struct OrderState::Impl {
         tables, {order_changes_table, "order_changes", checkout_level}, &cursor.changes_digest};
     record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
     Customers customers{tables};
+    std::vector<StoredEntry> followed; ///< the last page; entries are large, so its memory is used again
 };
 
 OrderState::OrderState() : impl_(std::make_unique<Impl>()) {}
