@@ -8,7 +8,7 @@
 
 namespace bookstore::replication {
 
-struct Node;
+struct Node; // NOLINT(cppcoreguidelines-virtual-class-destructor): it is final
 
 /// Loop thread only. Each round makes a checkpoint, which empties SQLite's write-ahead log, compacts the log
 /// up to where it ended in the round before, and begins a new segment. The allowed time has four rounds and

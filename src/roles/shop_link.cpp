@@ -79,7 +79,7 @@ ShopLink::Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command,
         auto found = co_await read(wanted, deadline);
         if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
         if (!found->order) co_return base::Errc::not_found;
-        command.known = std::move(*found->order);
+        command.known = std::move(found->order).value_or(shop::OrderView());
         command.seen = found->seen;
         shop::CatalogCommand proposed = command;
         auto outcome = co_await propose(std::move(proposed), deadline, repeat);

@@ -396,19 +396,18 @@ CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry)
     const auto& expected = command.terms.expected;
     if (expected && std::ranges::count(*expected, order.version) == 0) return Refused{Reason::other_version};
 
-    Entry decided = entry;
-    if (auto outcome = decide_order(catalog, command, order, decided)) return std::move(*outcome);
-    decided.order = command.order;
-    if (decided.refund > 0) decided.payment_id = order.payment_id;
+    if (auto outcome = decide_order(catalog, command, order, entry)) return std::move(*outcome);
+    entry.order = command.order;
+    if (entry.refund > 0) entry.payment_id = order.payment_id;
     if (held == nullptr)
         catalog.holdings.put(HeldOrder{command.order, catalog.journal.head().number, 0, order});
-    publish(catalog, decided);
-    if (decided.type == entry_type::order_refunded && command.refund && command.refund->failed) {
-        decided.number = {};
-        decided.type = entry_type::refund_failed;
-        publish(catalog, decided);
+    publish(catalog, entry);
+    if (entry.type == entry_type::order_refunded && command.refund && command.refund->failed) {
+        entry.number = {};
+        entry.type = entry_type::refund_failed;
+        publish(catalog, entry);
     }
-    return OrderChanged{decided.number};
+    return OrderChanged{entry.number};
 }
 
 } // namespace bookstore::shop

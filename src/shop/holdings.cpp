@@ -21,7 +21,8 @@ void enter_or_leave(auto& index, const auto& value, std::int64_t sign) {
 }
 
 void add_to(auto& counts, const auto& key, std::int64_t more) {
-    if ((counts[key] += more) == 0) counts.erase(key);
+    const std::int64_t sum = counts[key] += more;
+    if (sum == 0) counts.erase(key);
 }
 
 std::int64_t count_in(const auto& counts, const auto& key) {

@@ -107,7 +107,8 @@ class Checkouts(unittest.TestCase):
         def quote(**members):
             return self.shop.post('/v1/quotes', {'lines': lines, **members})
         german = quote(delivery='post', country='DE').json()
-        self.assertEqual((390, [{'rate': '7', 'amount': 124}], 1889), (german['shipping'], german['tax'], german['total']))
+        self.assertEqual((390, [{'rate': '7', 'amount': 124}], 1889),
+                         (german['shipping'], german['tax'], german['total']))
         self.assertEqual([{'rate': '10', 'amount': 172}], quote(delivery='post', country='at').json()['tax'])
         self.assertEqual([{'rate': '7', 'amount': 98}], quote(delivery='pickup', country='AT').json()['tax'])
         self.assertIn('AT, DE', quote(delivery='post', country='FR').json()['detail'])

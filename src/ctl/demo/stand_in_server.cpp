@@ -264,7 +264,8 @@ awaitable<int> serve_stand_in(Context& context) {
     const auto executor = co_await boost::asio::this_coro::executor;
     StandInServer server(context, static_cast<boost::asio::io_context&>(executor.context()), address,
                          std::move(receivers), rate);
-    context.out << "A stand-in for Stripe, which moves no money: " << server.options().url << std::endl;
+    context.out << "A stand-in for Stripe, which moves no money: " << server.options().url << '\n'
+                << std::flush;
     TaskGroup tasks(executor);
     server.start(tasks);
     while (!context.interruption.happened())

@@ -112,6 +112,7 @@ store_customer(ShopLink& link, shop::StoreCustomer command, base::TimePoint dead
 /// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
 awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reserve command,
                                         shop::StoreCustomer customer, base::TimePoint deadline) {
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
     shop::NewCheckout& terms = command.checkout.value();
     shop::CatalogCommand proposed = command;
     auto outcome = co_await context.link.propose(proposed, deadline);
