@@ -8,6 +8,7 @@
 #include <bookstore/base/log.hpp>
 
 #include "replication/node.hpp"
+#include "replication/trace.hpp"
 
 namespace bookstore::replication {
 namespace {
@@ -48,7 +49,10 @@ void RaftDriver::step(consensus::Event event) noexcept {
     while (!events_.empty() && !halted_) {
         auto next = std::move(events_.front());
         events_.pop_front();
-        carry_out(raft_->step(std::move(next), node_.env.scheduler.now()));
+        const auto now = node_.env.scheduler.now();
+        carry_out(base::log::enabled(base::log::Level::trace)
+                      ? traced_step(*raft_, std::move(next), now, node_.options.group, node_.identity.node)
+                      : raft_->step(std::move(next), now));
         if (events_.empty() && !halted_) node_.on_idle();
     }
     running_ = false;

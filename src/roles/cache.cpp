@@ -11,6 +11,7 @@
 #include <boost/intrusive/list.hpp>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
 
 namespace bookstore::roles {
@@ -108,6 +109,12 @@ std::size_t bytes_of(std::string_view key, const CachedResponse& response) {
     return bytes;
 }
 
+/// `bookstorectl demo` shows the cache from these lines.
+void trace_cache(std::string_view message, std::string_view key) {
+    constexpr auto level = base::log::Level::trace;
+    if (base::log::enabled(level)) base::log::write(level, message, {{"key", key}});
+}
+
 } // namespace
 
 struct Cache::Impl {
@@ -146,6 +153,7 @@ void Cache::reset(std::uint64_t fence) {
 }
 
 void Cache::Impl::erase_all() {
+    trace_cache("cache emptied", "all");
     by_key.clear();
     by_alias.clear();
     entries.clear();
@@ -230,6 +238,7 @@ bool Cache::Impl::is_stale(const Ticket& ticket, const CachedResponse& response)
 }
 
 void Cache::Impl::insert(std::string_view key, CachedResponse response, std::size_t bytes) {
+    trace_cache("cache stored", key);
     entries.push_front({std::string(key), std::move(response), bytes, {}, {}});
     Entry& entry = entries.front();
     by_key.emplace(entry.key, entries.begin());
@@ -245,6 +254,7 @@ void Cache::Impl::insert(std::string_view key, CachedResponse response, std::siz
 }
 
 void Cache::Impl::erase(const Entry& entry) {
+    trace_cache("cache removed", entry.key);
     const auto found = by_key.find(entry.key);
     const auto erased = found->second;
     by_key.erase(found);
