@@ -11,6 +11,10 @@ from pathlib import Path
 from support import http
 from support.shop import BIN, TIMEOUT_S, free_ports, wait_until
 
+# Timings with which a busy host changes no leader and ends no lease.
+STEADY = {**os.environ, 'BOOKSTORED_CONSENSUS_ELECTION_MS': '1200', 'BOOKSTORED_CACHE_LEASE_MS': '5000', 'BOOKSTORED_HTTP_REQUEST_MS': '6000',
+          'BOOKSTORED_HEALTH_FALL': '30'}
+
 
 def consecutive_ports(count):
     """The first of them."""
@@ -26,6 +30,8 @@ class Demo:
     def __init__(self, *options, layout='3+3+2', stdout=subprocess.PIPE, env=None):
         self.port = consecutive_ports(1 + sum(map(int, layout.split('+'))))
         self.address = f'127.0.0.1:{self.port}'
+        if not any(option.startswith('--customers') for option in options):
+            options += ('--customers=8',)
         self.process = subprocess.Popen([BIN / 'bookstorectl', 'demo', f'--port={self.port}', f'--layout={layout}', *options],
                                         stdin=subprocess.PIPE, stdout=stdout, stderr=subprocess.STDOUT, text=True, env=env)
         self.names, self.last = [], None
@@ -65,8 +71,9 @@ class Demo:
 
     def leader(self, group):
         found = []
-        self.wait(lambda processes, _: found.extend(n for n, p in processes.items() if group in p.get('leads', {})) or found, f'a leader of {group}')
-        return found[0]
+        self.wait(lambda processes, _: found.extend((p['leads'][group], n) for n, p in processes.items() if group in p.get('leads', {})) or found,
+                  f'a leader of {group}')
+        return max(found)[1]
 
     def wait_sales(self, more=20):
         """Until the customers have bought so much more."""
@@ -76,6 +83,17 @@ class Demo:
     def type(self, command):
         self.process.stdin.write(command + '\n')
         self.process.stdin.flush()
+
+    def do(self, words):
+        """What the demo says that it has done."""
+        done = command(self.port, *words.split())
+        assert done.returncode == 0, done.stderr
+        return done.stdout.strip()
+
+    def refusal(self, words):
+        refused = command(self.port, *words.split())
+        assert refused.returncode == 1, refused.stdout + refused.stderr
+        return refused.stderr
 
     def end(self):
         """As with Ctrl-C: what the demo has printed. Nothing may be lost."""
@@ -113,25 +131,52 @@ class DemoTest(unittest.TestCase):
             demo.wait(lambda processes, _: not processes[killed]['running'] and any('catalog' in p.get('leads', {}) for p in processes.values()),
                       'another leader')
             demo.wait_sales()
-            self.assertEqual(0, command(demo.port, 'restart', killed).returncode)
+            self.assertEqual(f'{killed} was restarted', demo.do('restart catalog-leader'))
             demo.wait(lambda processes, _: processes[killed]['ready'], 'the return of the process')
             demo.wait_sales()
             printed = demo.end()
-        self.assertRegex(printed, f'{killed} +was killed')
+        self.assertIn(f'\n{killed} was killed\n', printed)
+        self.assertRegex(printed, r'\ncatalog-\d now leads the catalog group, in term \d+\n')
+        self.assertNotRegex(printed, r'\w=')     # no line of a log
 
     def test_paused_disconnected_and_slow_processes(self):
         with Demo(layout='3+1+2') as demo:
             demo.wait_sales()
             for word, shows in (('pause', lambda p: p['paused']), ('disconnect', lambda p: not p['connected']), ('slow', lambda p: p['delay_ms'] > 0)):
-                target = demo.leader('catalog')
-                with self.subTest(word=word, target=target):
-                    demo.type(f'{word} {target}')
+                with self.subTest(word=word):
+                    demo.leader('catalog')
+                    target = wait_until(lambda: command(demo.port, word, 'catalog-leader').stdout).split()[0]
+                    self.assertIn('already', demo.refusal(f'{word} {target}'))
                     demo.wait(lambda processes, _: shows(processes[target]), f'{word} in the timeline')
                     demo.wait_sales()
-                    demo.type(f'resume {target}')
+                    self.assertEqual(f'{target} was resumed', demo.do('resume catalog-leader'))
+                    self.assertIn('is not paused, disconnected or slow', demo.refusal(f'resume {target}'))
                     demo.wait(lambda processes, _: not shows(processes[target]) and processes[target]['ready'], f'the end of {word}')
             lost = [m for moment in demo.moments() for m in moment['messages'] if m[5] == -1]
             self.assertTrue(lost, 'the disconnected process was sent nothing')
+            demo.end()
+
+    def test_a_split_and_a_wiped_disk(self):
+        with Demo(layout='3+1+2') as demo:
+            demo.wait_sales(5)
+            self.assertEqual('catalog-0 was split off, with frontend-1', demo.do('split catalog-0 frontend-1'))
+            self.assertIn('split already', demo.refusal('split catalog-1'))
+            demo.wait(lambda p, _: p['frontend-1']['lease_ms'] == 0 and p['catalog-0']['catalog']['role'] == 'pre-candidate', 'a side without a leader')
+            demo.wait_sales()
+            demo.do('heal')
+            crossing = [m for moment in demo.moments() if moment['processes'][1].get('split_off') for m in moment['messages'] if m[5] == -1]
+            self.assertEqual({True}, {(m[1] in (1, 3)) != (m[2] in (1, 3)) for m in crossing})      # frontend-1 and catalog-0
+
+            demo.wait(lambda processes, _: all(p['ready'] for p in processes.values()), 'the end of the split')
+            before = demo.last['processes'][4]['catalog']['commit']
+            self.assertEqual('catalog-1 lost its disk', demo.do('wipe catalog-1'))
+            self.assertIn('1 of 3 voters have a disk', demo.refusal('wipe catalog-2'))
+            self.assertIn('would lose its majority', demo.refusal('wipe order-0'))
+            self.assertIn('nothing on its disk', demo.refusal('wipe frontend-0'))
+            demo.wait(lambda processes, _: 'catalog' not in processes['catalog-1'], 'an empty disk')
+            demo.do('restart catalog-1')
+            demo.wait(lambda p, _: (replica := p['catalog-1'].get('catalog')) and replica['voter'] and replica['commit'] > before, 'a new voter')
+            demo.wait_sales(5)
             demo.end()
 
     def pay_for_a_book(self, shop):
@@ -161,9 +206,9 @@ class DemoTest(unittest.TestCase):
 
     def test_a_recording_is_shown_again(self):
         file = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'lesson'
-        with Demo(f'--record={file}', layout='1+1+1') as demo:
+        with Demo(f'--record={file}', '--logs', layout='1+1+1') as demo:
             demo.wait_sales(3)
-            demo.end()
+            self.assertIn('catalog-0 elected leader group=catalog', demo.end())
         recorded = file.read_text().splitlines()
         with Demo(f'--replay={file}', layout='1+1+1') as replay:
             self.assertEqual(['frontend-0', 'order-0', 'catalog-0'], replay.names)
@@ -183,7 +228,10 @@ class DemoTest(unittest.TestCase):
         self.assertIn('start one: bookstorectl demo', command(port, 'kill', 'catalog-0').stderr)
         with Demo(layout='1+1+1') as demo:
             for words, text in ((['break', 'catalog-0'], 'allowed is one of kill'), (['kill'], 'and a process'),
-                                (['kill', 'catalog-7'], 'allowed are frontend-0, order-0, catalog-0')):
+                                (['kill', 'catalog-7'], 'allowed are frontend-0, order-0, catalog-0'), (['heal'], 'is not split'),
+                                (['split', *demo.names], 'no process is left'), (['buy', 'order-0'], 'only frontends'),
+                                (['buy', 'frontend-0', 'twice'], 'lose-answer or split-leader'), (['stock', 'many'], 'the number of copies'),
+                                (['repeat', 'frontend-0'], 'no purchase to repeat'), (['start', 'customers'], 'are not stopped')):
                 refused = command(demo.port, *words)
                 self.assertEqual(1, refused.returncode)
                 self.assertIn(text, refused.stderr)

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
 #include <optional>
 #include <span>
@@ -24,6 +23,7 @@
 #include <bookstore/roles/http_api.hpp>
 
 #include "ctl/demo/demo_cluster.hpp"
+#include "ctl/demo/demo_commands.hpp"
 #include "ctl/demo/demo_customers.hpp"
 #include "ctl/demo/demo_timeline.hpp"
 #include "ctl/shop_api.hpp"
@@ -53,10 +53,8 @@ std::vector<std::string> split_words(const std::string& text) {
     return words;
 }
 
-std::string seconds_text(base::Duration time, int decimals) {
-    std::array<char, 32> text{};
-    std::snprintf(text.data(), text.size(), "%.*f", decimals, static_cast<double>(time.count()) / 1e9);
-    return text.data();
+std::int64_t whole_ms(base::Duration time) {
+    return std::chrono::duration_cast<base::milliseconds>(time).count();
 }
 
 // The page
@@ -64,10 +62,10 @@ std::string seconds_text(base::Duration time, int decimals) {
 /// Serves the page on loopback.
 class PageServer {
 public:
-    /// `execute`: what people type or click; none in a replay. All arguments outlive the server. Throws
-    /// std::system_error when the port is in use.
+    /// `execute`: what people type or click, and its result; none in a replay. All arguments outlive the
+    /// server. Throws std::system_error when the port is in use.
     PageServer(asio::io_context& loop, base::Scheduler& scheduler, const Timeline& timeline,
-               std::uint16_t port, std::function<void(const std::string& command)> execute)
+               std::uint16_t port, std::function<json::object(const std::string& command)> execute)
         : timeline_(timeline),
           execute_(std::move(execute)),
           router_(routes(), {}),
@@ -115,18 +113,19 @@ private:
         if (!request.header("Content-Type"))
             return http::problem(415, "Content-Type must be application/json.");
         if (auto refusal = roles::refuse_unless_json(request.header("Content-Type"))) return *refusal;
+        json::object result;
         try {
-            execute_(std::string(json::parse(request.body).at("command").as_string()));
+            result = execute_(std::string(json::parse(request.body).at("command").as_string()));
         } catch (const UsageError& e) {
             return http::problem(400, e.what());
         } catch (const std::exception&) {
             return http::problem(400, R"(The body must be like {"command": "kill catalog-1"}.)");
         }
-        return http::json_response("{}");
+        return http::json_response(json::serialize(result));
     }
 
     const Timeline& timeline_;
-    std::function<void(const std::string&)> execute_;
+    std::function<json::object(const std::string&)> execute_;
     base::Metrics metrics_;
     http::Router router_;
     http::Server server_;
@@ -162,19 +161,27 @@ public:
           began_(context.scheduler.now()),
           timeline_(describe_cluster(), context.options.setting("record").value_or("")),
           page_(loop_, context.scheduler, timeline_, port_,
-                [this](const std::string& command) { execute(split_words(command)); }),
+                [this](const std::string& command) { return execute(split_words(command)); }),
           cluster_(context, loop_, layout_, parse_catalog(context.options.setting("catalog").value_or("lab")),
                    static_cast<std::uint16_t>(port_ + 1),
                    {.on_event = [this](std::size_t process, std::string_view level,
                                        std::string_view text) { add_event(process, level, text); },
-                    .on_message = [this](const SeenMessage& message) { add_message(message); }}),
-          customers_(context, cluster_.frontends(), [this](cluster::Role role) { return servers(role); }),
+                    .on_change = [this](std::size_t process,
+                                        StateChange change) { add_change(process, std::move(change)); },
+                    .on_message = [this](const SeenMessage& message) { add_message(message); },
+                    .origin = began_}),
+          customers_(context, cluster_.frontends(), cluster_.frontends(true),
+                     [this](cluster::Role role) { return servers(role); }),
           tasks_(executor),
           customer_tasks_(executor),
+          requests_(context, customers_, cluster_.network(), customer_tasks_),
+          commands_(cluster_, customers_, requests_,
+                    [this](std::optional<std::size_t> process, std::string_view level,
+                           std::string_view text) { add_event(process, level, text); }),
           input_(loop_) {}
 
     awaitable<int> run() {
-        const std::int64_t customers = context_.options.number("customers", 8, 1, 100);
+        const std::int64_t customers = context_.options.number("customers", 3, 1, 100);
         const base::Duration time = context_.options.duration("seconds", base::seconds(86'400));
         print("The lab:  " + page_.url() + "\nThe shop: " + shop_url() + "\nThe back office: " + shop_url() +
               "office");
@@ -191,6 +198,8 @@ public:
             if (!context_.interruption.happened()) {
                 co_await customers_.enter();
                 customers_.start(customer_tasks_, static_cast<std::size_t>(customers));
+                print("The shop is open. Use the page, or type a command such as: kill catalog-leader. "
+                      "Ctrl-C ends the lab.");
                 static_cast<void>(co_await context_.interruption.sleep(time));
                 co_await close_shop();
             }
@@ -198,6 +207,7 @@ public:
             failure = std::current_exception();
         }
         stopped_ = true;
+        customers_.stop();
         co_await cluster_.stop();
         input_.close();
         co_await tasks_.wait();
@@ -216,28 +226,30 @@ private:
         return {{"shop", shop_url()},
                 {"began", base::to_iso8601(context_.scheduler.wall_now())},
                 {"processes", std::move(processes)},
+                {"customers", Network::customers},
+                {"book", followed_book},
                 {"message_kinds", json::array(message_kinds.begin(), message_kinds.end())}};
     }
 
     /// A paused process counts as one that can answer until it has missed a check, as with a load balancer.
     std::vector<net::Endpoint> servers(cluster::Role role) const {
         std::vector<net::Endpoint> all;
-        const std::size_t count = layout_.size(), customers = count;
-        for (std::size_t process = 0; process < count; ++process) {
+        for (std::size_t process = 0; process < cluster_.processes().size(); ++process) {
             const ProcessView& view = cluster_.processes()[process];
             if (view.role != role || !view.ready) continue;
-            all.push_back(role == cluster::Role::frontend ? cluster_.network().address(customers, process)
-                                                          : cluster_.address(process));
+            all.push_back(role == cluster::Role::frontend
+                              ? cluster_.network().address(Network::customers, process)
+                              : cluster_.address(process));
         }
         return all;
     }
 
     // What happens
 
-    std::int64_t time_us() const {
-        return std::chrono::duration_cast<std::chrono::microseconds>(context_.scheduler.now() - began_)
-            .count();
+    std::int64_t time_us(base::TimePoint time) const {
+        return std::chrono::duration_cast<std::chrono::microseconds>(time - began_).count();
     }
+    std::int64_t time_us() const { return time_us(context_.scheduler.now()); }
 
     /// `process`: none for the customers.
     void add_event(std::optional<std::size_t> process, std::string_view level, std::string_view text) {
@@ -245,9 +257,14 @@ private:
         json::object event{{"at_us", time_us()}, {"level", level}, {"text", printable(text)}};
         if (process) event["process"] = *process;
         events_.push_back(std::move(event));
-        if (context_.json()) return;
-        context_.out << seconds_text(context_.scheduler.now() - began_, 3) << "  " << padded(name, 11) << " "
-                     << printable(text) << std::endl;
+        const bool from_log = level == "info" || level == "warning";
+        if (!from_log || context_.options.has("logs")) {
+            print(name + " " + printable(text));
+        } else if (const LogLine line{level, text};
+                   text.starts_with("elected leader") && customers_.is_open()) {
+            print(name + " now leads the " + std::string(line.field("group")) + " group, in term " +
+                  std::string(line.field("term")));
+        }
     }
 
     /// Some time after a command: what it meant to customers. Waits until all are served again.
@@ -256,17 +273,27 @@ private:
         if (!report_at_ || context_.scheduler.now() < *report_at_ || customers_.longest_wait() > normal)
             return;
         report_at_.reset();
-        add_event(std::nullopt, "result",
-                  "waited at most " + seconds_text(customers_.take_slowest(), 2) + " s for a purchase");
+        if (const base::Duration slowest = customers_.take_slowest(); slowest > base::Duration{})
+            add_event(std::nullopt, "result",
+                      "waited at most " + std::to_string(whole_ms(slowest)) + " ms for a purchase");
     }
 
     void add_message(const SeenMessage& message) {
-        constexpr std::size_t shown_max = 2'000; // of one moment
         if (messages_.size() >= shown_max) return;
-        const std::int64_t delay_ms = std::chrono::duration_cast<base::milliseconds>(message.delay).count();
-        messages_.push_back(json::array{time_us(), message.from, message.to,
-                                        static_cast<int>(message.what.kind),
-                                        static_cast<int>(message.what.part), message.lost ? -1 : delay_ms});
+        json::array shown{time_us(),
+                          message.from,
+                          message.to,
+                          static_cast<int>(message.what.kind),
+                          static_cast<int>(message.what.part),
+                          message.lost ? -1 : whole_ms(message.delay)};
+        if (!message.what.contents.empty()) shown.emplace_back(message.what.contents);
+        messages_.emplace_back(std::move(shown));
+    }
+
+    void add_change(std::size_t process, StateChange change) {
+        if (changes_.size() >= shown_max) return;
+        changes_.push_back(
+            json::array{change.at_us.value_or(time_us()), process, change.part, std::move(change.members)});
     }
 
     awaitable<void> record_moments() {
@@ -275,35 +302,59 @@ private:
             co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + interval);
             report_wait();
             json::array processes;
-            for (std::size_t process = 0; process < layout_.size(); ++process)
+            for (std::size_t process = 0; process < cluster_.processes().size(); ++process)
                 processes.push_back(describe_process(process));
-            timeline_.add({{"time_ms", time_us() / 1'000},
-                           {"processes", std::move(processes)},
-                           {"messages", std::exchange(messages_, {})},
-                           {"events", std::exchange(events_, {})},
-                           {"purchases", describe_purchases()}});
+            json::object moment{{"time_ms", time_us() / 1'000},
+                                {"processes", std::move(processes)},
+                                {"messages", std::exchange(messages_, {})},
+                                {"changes", std::exchange(changes_, {})},
+                                {"events", std::exchange(events_, {})},
+                                {"purchases", describe_purchases()}};
+            if (customers_.resting()) moment["resting"] = true;
+            if (requests_.latest().number != 0) moment["request"] = describe_request();
+            timeline_.add(moment);
         }
     }
 
     json::object describe_process(std::size_t process) const {
         const ProcessView& view = cluster_.processes()[process];
-        const auto delay = std::chrono::duration_cast<base::milliseconds>(cluster_.network().delay(process));
-        json::object out{{"running", view.running},
+        const Network& network = cluster_.network();
+        json::object out{{"name", view.name()},
+                         {"running", view.running},
                          {"paused", view.paused},
-                         {"connected", cluster_.network().connected(process)},
-                         {"delay_ms", delay.count()},
+                         {"connected", network.connected(process)},
+                         {"delay_ms", whole_ms(network.delay(process))},
                          {"ready", view.ready}};
+        if (network.is_split_off(process)) out["split_off"] = true;
+        if (view.wiped) out["wiped"] = true;
         if (view.role == cluster::Role::frontend) {
-            out["lease_ms"] = view.lease_ms;
+            out["lease_ms"] =
+                std::max<std::int64_t>(0, whole_ms(view.lease_until - context_.scheduler.now()));
             out["hits"] = view.cache_hits;
             out["misses"] = view.cache_misses;
         } else {
             out["version"] = view.version;
         }
+        if (view.stock) out["stock"] = *view.stock;
         json::object leads;
-        for (const auto& [group, term] : view.leads)
-            leads[group] = term;
+        for (const auto& [part, state] : view.state.parts()) {
+            out[part] = state;
+            if (const auto term = view.state.leads(part)) leads[part] = *term;
+        }
         if (!leads.empty()) out["leads"] = std::move(leads);
+        return out;
+    }
+
+    json::object describe_request() const {
+        constexpr std::array<std::string_view, 3> kinds{"lookup", "buy", "stock"};
+        const SingleRequest& request = requests_.latest();
+        json::object out{{"number", request.number},
+                         {"kind", kinds.at(static_cast<std::size_t>(request.kind))}};
+        if (request.began) out["began_us"] = time_us(*request.began);
+        if (request.ended) {
+            out["ended_us"] = time_us(*request.ended);
+            out["status"] = request.status;
+        }
         return out;
     }
 
@@ -322,11 +373,13 @@ private:
 
     // What people do
 
-    void execute(const std::vector<std::string>& words) {
+    json::object execute(const std::vector<std::string>& words) {
         constexpr base::Duration observed = base::seconds(4);
-        cluster_.execute(words);
+        if (stopped_) throw UsageError("the demo is ending");
+        const std::string done = commands_.execute(words);
         customers_.take_slowest();
         report_at_ = context_.scheduler.now() + observed;
+        return {{"done", done}, {"at_us", time_us()}};
     }
 
     /// Standard input is opened again, because O_NONBLOCK would also apply to the output on the same
@@ -382,17 +435,21 @@ private:
         if (!context_.json()) context_.out << line << std::endl;
     }
 
+    static constexpr std::size_t shown_max = 2'000; ///< messages of one moment, and changes
+
     Context& context_;
     asio::io_context& loop_;
     const Layout layout_;
     const std::uint16_t port_;
     const base::TimePoint began_;
-    json::array events_, messages_; ///< since the last moment
+    json::array events_, messages_, changes_; ///< since the last moment
     Timeline timeline_;
     PageServer page_;
     Cluster cluster_;
     Customers customers_;
     TaskGroup tasks_, customer_tasks_;
+    SingleRequests requests_;
+    Commands commands_;
     asio::posix::stream_descriptor input_;
     std::optional<base::TimePoint> report_at_; ///< after a command
     bool stopped_ = false;
@@ -424,6 +481,9 @@ awaitable<int> command(Context& context) {
         throw CommandFailed("no demo answers at " + net::to_string(page) + " (" + response.error().message() +
                             "); start one: bookstorectl demo");
     require_success(*response);
+    const std::string done = with_json(
+        *response, [](const json::value& result) { return std::string(result.at("done").as_string()); });
+    if (!context.json()) context.out << printable(done) << "\n";
     co_return 0;
 }
 
@@ -439,9 +499,10 @@ awaitable<int> run_demo(Context& context) {
 constexpr CommandOption demo_options[] = {
     {"layout", "C+O+F", "Catalogs, orders and frontends, 1 to 7 each: 3+3+2."},
     {"catalog", "NAME", "lab (seven books) or classics (about 100, with a checkout): lab."},
-    {"customers", "N", "1 to 100: 8."},
+    {"customers", "N", "1 to 100: 3."},
     {"port", "PORT", "Of the page: 3280. The processes use the next ones."},
     {"seconds", "N", "Ends by itself."},
+    {"logs", "", "Prints the logs of all processes."},
     {"record", "FILE", "Keeps everything that happens."},
     {"replay", "FILE", "Shows a recording instead of a cluster."},
 };
@@ -451,7 +512,7 @@ constexpr CommandOption demo_options[] = {
 
 const Command demo_command{
     .name = "demo",
-    .synopsis = "[COMMAND NAME]",
+    .synopsis = "[COMMAND [NAME...]]",
     .summary = "Shows a live cluster on this host that people can break.",
     .details =
         "Starts a new cluster whose data is temporary, lets simulated customers buy, and serves a page that\n"
@@ -464,10 +525,21 @@ const Command demo_command{
         "  disconnect NAME   drops all messages from and to it\n"
         "  slow NAME         delays each message from and to it by 200 ms\n"
         "  resume NAME       undoes pause, disconnect and slow\n"
-        "NAME is a process, e.g. catalog-1, or the leader of a group: catalog-leader, order-leader.\n",
+        "  wipe NAME         kills it and empties its disk\n"
+        "  split NAME...     separates these processes from all others\n"
+        "  heal              ends the split\n"
+        "NAME is a process, e.g. catalog-1, or the leader of a group: catalog-leader, order-leader.\n"
+        "After a fault, restart and resume with such a name mean the former leader.\n"
+        "\nSingle requests are about book 2, and stop the customers:\n"
+        "  lookup FRONTEND   reads the book\n"
+        "  buy FRONTEND      buys a copy; with lose-answer or split-leader as a third word, under that "
+        "fault\n"
+        "  repeat FRONTEND   sends the latest purchase again, with the same key\n"
+        "  stock N           sets the number of copies\n"
+        "  stop customers, start customers\n",
     .options = demo::demo_options,
     .arguments_min = 0,
-    .arguments_max = 2,
+    .arguments_max = 1 + demo::Network::customers,
     .run = &demo::run_demo,
 };
 

@@ -62,24 +62,6 @@ std::vector<std::pair<Role, unsigned>> Layout::processes() const {
     return all;
 }
 
-std::string_view LogLine::field(std::string_view key) const {
-    const std::string wanted = " " + std::string(key) + "=";
-    const std::size_t found = text.find(wanted);
-    if (found == std::string_view::npos) return {};
-    const std::string_view value = text.substr(found + wanted.size());
-    return value.substr(0, value.find(' '));
-}
-
-/// "2026-01-31T12:00:00.000Z info  catalog-0: elected leader group=catalog term=7"
-LogLine parse_log_line(std::string_view line) {
-    constexpr std::size_t time_size = 24;
-    const std::size_t name_end = line.find(": ");
-    if (line.size() <= time_size || line[time_size - 1] != 'Z' || name_end == std::string_view::npos)
-        return {"warning", line};
-    const std::string_view level = line.substr(time_size + 1);
-    return {level.substr(0, level.find(' ')), line.substr(name_end + 2)};
-}
-
 // A process
 
 /// Loop thread only. Its coroutine keeps it alive until the process has ended.
@@ -157,7 +139,7 @@ Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, DemoCa
       watchers_(std::move(watchers)),
       network_(loop, context.scheduler, layout.size(), first_port, watchers_.on_message),
       program_(std::filesystem::read_symlink("/proc/self/exe").parent_path() / "bookstored"),
-      running_(layout.size()) {
+      children_(layout.size()) {
     if (!std::filesystem::exists(program_))
         throw CommandFailed(program_.string() + " is missing: it belongs beside bookstorectl");
     for (const auto& [role, id] : layout.processes())
@@ -180,8 +162,8 @@ Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, DemoCa
 }
 
 Cluster::~Cluster() {
-    for (const Running& one : running_)
-        if (one.child) one.child->signal(SIGKILL);
+    for (const auto& child : children_)
+        if (child) child->signal(SIGKILL);
     std::error_code ignored;
     std::filesystem::remove_all(folder_, ignored);
 }
@@ -242,16 +224,20 @@ void Cluster::start(TaskGroup& tasks) {
 void Cluster::start(std::size_t process) {
     ProcessView& view = views_[process];
     const std::string name = view.name();
-    std::vector<std::string> command{program_, "--instance=" + name, "--config=" + config_file().string(),
+    std::vector<std::string> command{program_,
+                                     "--instance=" + name,
+                                     "--config=" + config_file().string(),
                                      "--data-dir=" + (folder_ / name).string(),
-                                     "--catalog-file=" + (folder_ / "books").string()};
+                                     "--catalog-file=" + (folder_ / "books").string(),
+                                     "--log-level=trace"};
+    if (std::exchange(view.wiped, false)) command.emplace_back("--first-start=0");
     // Each process reaches the others through relays of its own. Options may differ, unlike the file.
     for (std::size_t other = 0; other < views_.size(); ++other)
         command.push_back("--" + std::string(to_string(views_[other].role)) +
                           ".replica=" + net::to_string(network_.address(process, other)));
-    running_[process].child = std::make_shared<Child>(command);
+    children_[process] = std::make_shared<Child>(command);
     view.running = true;
-    const auto task = [this, process, child = running_[process].child] {
+    const auto task = [this, process, child = children_[process]] {
         return Child::watch(
             child, loop_, [this, process](const std::string& line) { on_line(process, line); },
             [this, process](const std::string& how) { on_end(process, how); });
@@ -261,14 +247,15 @@ void Cluster::start(std::size_t process) {
 
 void Cluster::on_line(std::size_t process, const std::string& line) {
     const LogLine log = parse_log_line(line);
-    auto& leads = views_[process].leads;
-    const std::string group(log.field("group"));
-    if (log.text.starts_with("elected leader"))
-        leads[group] = std::strtoull(std::string(log.field("term")).c_str(), nullptr, 10);
-    else if (log.text.starts_with("follows") || log.text.starts_with("has no leader"))
-        leads.erase(group);
-    else if (log.text.starts_with("listening"))
-        network_.open(process);
+    if (log.level == "trace") {
+        const auto origin =
+            std::chrono::duration_cast<std::chrono::microseconds>(watchers_.origin.time_since_epoch());
+        if (auto change = views_[process].state.read(log, origin.count()))
+            watchers_.on_change(process, std::move(*change));
+        return;
+    }
+    if (log.level == "debug") return;
+    if (log.text.starts_with("listening")) network_.open(process);
     if (!stopping_) watchers_.on_event(process, log.level, with_names(std::string(log.text)));
 }
 
@@ -282,18 +269,26 @@ std::string Cluster::with_names(std::string text) const {
 }
 
 void Cluster::on_end(std::size_t process, const std::string& how) {
-    const ProcessView& before = views_[process];
-    views_[process] = {.role = before.role, .id = before.id};
+    ProcessView& view = views_[process];
+    const bool expected = std::exchange(view.ending, false);
+    view.running = view.paused = view.ready = false;
+    view.lease_until = {};
+    view.state.end();
+    children_[process] = nullptr;
     network_.close(process);
-    const Running was = std::exchange(running_[process], {});
-    if (!was.end_expected && !stopping_) watchers_.on_event(process, "error", how);
-    if (was.restarts && !stopping_) start(process);
+    if (view.wiped) remove_data(process);
+    if (!expected && !stopping_) watchers_.on_event(process, "error", how);
+    if (std::exchange(view.restarts, false) && !stopping_) start(process);
 }
 
 awaitable<void> Cluster::watch(std::size_t process) {
     constexpr base::Duration interval = base::milliseconds(200);
     while (!stopping_) {
         if (views_[process].running) co_await read_status(process);
+        const ProcessView& view = views_[process];
+        if (watches_stock_ && view.role == Role::catalog && view.running &&
+            view.stock_version != view.version)
+            co_await read_stock(process);
         co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + interval);
     }
 }
@@ -304,9 +299,9 @@ awaitable<void> Cluster::read_status(std::size_t process) {
     const bool frontend = view.role == Role::frontend;
     http::ClientRequest request;
     request.target = frontend ? "/v1/status" : "/heartbeat";
-    const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
+    const base::TimePoint asked = context_.scheduler.now(), deadline = asked + base::seconds(1);
     const auto response = co_await context_.http.send(address(process), std::move(request), deadline);
-    if (!response || response->status != 200) {
+    if (!response || response->status != 200 || !view.running) {
         view.ready = false;
         co_return;
     }
@@ -317,9 +312,32 @@ awaitable<void> Cluster::read_status(std::size_t process) {
         co_return;
     }
     view.ready = status.at("frontend").at("ready").as_bool();
-    view.lease_ms = status.at("lease").at("remaining_ms").to_number<std::int64_t>();
+    view.lease_until =
+        asked + base::milliseconds(status.at("lease").at("remaining_ms").to_number<std::int64_t>());
     view.cache_hits = status.at("cache").at("hits").to_number<std::uint64_t>();
     view.cache_misses = status.at("cache").at("misses").to_number<std::uint64_t>();
+}
+
+/// /resync answers from the server's own data, current or not.
+awaitable<void> Cluster::read_stock(std::size_t process) {
+    http::ClientRequest request;
+    request.target = "/resync?limit=1&after=" + std::to_string(followed_book - 1);
+    const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
+    const auto response = co_await context_.http.send(address(process), std::move(request), deadline);
+    ProcessView& view = views_[process];
+    if (!response || response->status != 200 || !watches_stock_ || !view.running) co_return;
+    const auto books = boost::json::parse(response->body);
+    if (books.as_array().empty()) co_return;
+    view.stock = books.at(0).at("stock").to_number<std::int64_t>();
+    view.stock_version = header_number(*response, "Bookstore-Version");
+}
+
+void Cluster::watch_stock(bool watches) {
+    if (std::exchange(watches_stock_, watches) == watches) return;
+    for (ProcessView& view : views_) {
+        view.stock.reset();
+        view.stock_version = 0;
+    }
 }
 
 bool Cluster::can_sell() const {
@@ -335,7 +353,7 @@ awaitable<void> Cluster::wait_until_open() {
     while (!can_sell() && !context_.interruption.happened()) {
         const bool none_runs = std::ranges::none_of(views_, &ProcessView::running);
         if (none_runs || context_.scheduler.now() > end)
-            throw CommandFailed("the shop does not open; the logs above say why");
+            throw CommandFailed("the shop does not open; --logs shows why");
         co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(20));
     }
 }
@@ -366,117 +384,62 @@ awaitable<void> Cluster::stop() {
     constexpr base::Duration timeout = base::seconds(15);
     stopping_ = true;
     if (stripe_) stripe_->stop();
-    for (const Running& one : running_) {
-        if (!one.child) continue;
-        one.child->signal(SIGTERM);
-        one.child->signal(SIGCONT);
+    for (const auto& child : children_) {
+        if (!child) continue;
+        child->signal(SIGTERM);
+        child->signal(SIGCONT);
     }
     const base::TimePoint end = context_.scheduler.now() + timeout;
     while (std::ranges::any_of(views_, &ProcessView::running)) {
         if (context_.scheduler.now() > end)
-            for (const Running& one : running_)
-                if (one.child) one.child->signal(SIGKILL);
+            for (const auto& child : children_)
+                if (child) child->signal(SIGKILL);
         co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(20));
     }
 }
 
-std::vector<net::Endpoint> Cluster::frontends() const {
+std::vector<net::Endpoint> Cluster::frontends(bool direct) const {
     std::vector<net::Endpoint> all;
     for (std::size_t process = 0; process < views_.size(); ++process)
-        if (views_[process].role == Role::frontend) all.push_back(network_.address(views_.size(), process));
+        if (views_[process].role == Role::frontend)
+            all.push_back(network_.address(direct ? process : Network::customers, process));
     return all;
 }
 
-// Commands
-
-struct Cluster::Word {
-    std::string_view name, done;
-    void (Cluster::*action)(std::size_t process);
-};
-
-std::span<const Cluster::Word> Cluster::words() {
-    static constexpr Word all[] = {
-        {"kill", "was killed", &Cluster::kill},      {"restart", "was restarted", &Cluster::restart},
-        {"pause", "was paused", &Cluster::pause},    {"disconnect", "was disconnected", &Cluster::disconnect},
-        {"slow", "was slowed down", &Cluster::slow}, {"resume", "was resumed", &Cluster::resume},
-    };
-    return all;
-}
-
-void Cluster::execute(std::span<const std::string> words_given) {
-    const auto all = words();
-    const auto word = words_given.empty() ? all.end() : std::ranges::find(all, words_given[0], &Word::name);
-    if (word == all.end() || words_given.size() != 2) {
-        std::string names;
-        for (const Word& one : all)
-            names += (names.empty() ? "" : ", ") + std::string(one.name);
-        throw UsageError("allowed is one of " + names + ", and a process: kill catalog-1");
-    }
-    const std::size_t process = find(words_given[1]);
-    (this->*word->action)(process);
-    watchers_.on_event(process, "action", word->done);
-}
-
-std::size_t Cluster::find(const std::string& name) const {
-    std::string names;
-    std::size_t leader = views_.size();
-    std::uint64_t term = 0;
-    for (std::size_t process = 0; process < views_.size(); ++process) {
-        const ProcessView& view = views_[process];
-        if (view.name() == name) return process;
-        names += (names.empty() ? "" : ", ") + view.name();
-        for (const auto& [group, led_term] : view.leads)
-            if (name == group + "-leader" && led_term > term) leader = process, term = led_term;
-    }
-    if (leader < views_.size()) return leader;
-    if (name == "catalog-leader" || name == "order-leader")
-        throw UsageError("the group has no leader at the moment; try again, or name a process: " + names);
-    throw UsageError("'" + name + "' is no process; allowed are " + names);
-}
-
-void Cluster::require_running(std::size_t process) const {
-    if (!views_[process].running)
-        throw UsageError(views_[process].name() + " does not run; start it: restart " +
-                         views_[process].name());
-}
+// Faults and repairs
 
 void Cluster::kill(std::size_t process) {
-    require_running(process);
-    running_[process].end_expected = true;
-    running_[process].child->signal(SIGKILL);
+    views_[process].ending = true;
+    views_[process].restarts = false;
+    children_[process]->signal(SIGKILL);
 }
 
 void Cluster::restart(std::size_t process) {
-    if (!views_[process].running) return start(process);
-    running_[process].end_expected = running_[process].restarts = true;
-    running_[process].child->signal(SIGTERM);
-    running_[process].child->signal(SIGCONT);
-    views_[process].paused = false;
+    ProcessView& view = views_[process];
+    if (!view.running) return start(process);
+    if (!view.ending) children_[process]->signal(SIGTERM);
+    view.ending = view.restarts = true;
+    pause(process, false);
 }
 
-void Cluster::pause(std::size_t process) {
-    require_running(process);
-    running_[process].child->signal(SIGSTOP);
-    views_[process].paused = true;
+void Cluster::pause(std::size_t process, bool paused) {
+    if (children_[process]) children_[process]->signal(paused ? SIGSTOP : SIGCONT);
+    views_[process].paused = paused;
 }
 
-void Cluster::resume(std::size_t process) {
-    require_running(process);
-    running_[process].child->signal(SIGCONT);
-    views_[process].paused = false;
-    network_.slow(process, {});
-    network_.connect(process);
+void Cluster::wipe(std::size_t process) {
+    views_[process].wiped = true;
+    views_[process].running ? kill(process) : remove_data(process);
 }
 
-void Cluster::disconnect(std::size_t process) {
-    require_running(process);
-    network_.disconnect(process);
-}
-
-void Cluster::slow(std::size_t process) {
-    constexpr base::Duration delay = base::milliseconds(200);
-    require_running(process);
-    network_.slow(process, delay);
+void Cluster::remove_data(std::size_t process) {
+    ProcessView& view = views_[process];
+    std::error_code failure;
+    std::filesystem::remove_all(folder_ / view.name(), failure);
+    if (failure) watchers_.on_event(process, "error", "keeps some of its data: " + failure.message());
+    view.state = {};
+    view.stock.reset();
+    view.version = view.stock_version = 0;
 }
 
 } // namespace bookstore::ctl::demo

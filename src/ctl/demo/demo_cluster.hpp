@@ -1,12 +1,11 @@
 #pragma once
 /// \file
-/// The processes of `demo`: a real cluster on this host, and the faults that people cause in it.
+/// The processes of `demo`: a real cluster on this host.
 #include <cstdint>
 #include <filesystem>
 #include <functional>
-#include <map>
 #include <memory>
-#include <span>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,6 +18,7 @@
 
 #include "ctl/command.hpp"
 #include "ctl/demo/demo_network.hpp"
+#include "ctl/demo/demo_state.hpp"
 #include "ctl/demo/stand_in_server.hpp"
 
 namespace bookstore::ctl::demo {
@@ -33,6 +33,8 @@ struct Layout {
     std::vector<std::pair<cluster::Role, unsigned>> processes() const;
 };
 
+static_assert(std::size_t{3} * Layout::processes_max <= Network::customers);
+
 /// "3+3+2": catalogs, orders, frontends. Throws UsageError.
 Layout parse_layout(const std::string& text);
 
@@ -42,29 +44,28 @@ enum class DemoCatalog { lab, classics };
 /// Throws UsageError.
 DemoCatalog parse_catalog(const std::string& text);
 
-/// A line of a process's log, without its time. Views point into the line.
-struct LogLine {
-    std::string_view level; ///< "info"
-    std::string_view text;  ///< "elected leader group=catalog term=7"
-
-    /// The value of a `key=value` without spaces; empty when there is none.
-    std::string_view field(std::string_view key) const;
-};
-/// A line that bookstored did not write, such as a message of the C library, is all text.
-LogLine parse_log_line(std::string_view line);
+/// The book of single requests. Both catalogues have it.
+inline constexpr std::uint64_t followed_book = 2;
 
 /// What is known about a process.
 struct ProcessView {
     cluster::Role role = cluster::Role::catalog;
     unsigned id = 0;
     bool running = false;
+    bool ending = false;   ///< somebody has asked for its end
+    bool restarts = false; ///< starts again as soon as it has ended
+    bool wiped = false;    ///< its disk is empty, or will be as soon as it has ended
     bool paused = false;
-    bool ready = false;                           ///< it says that it can serve
-    std::map<std::string, std::uint64_t> leads{}; ///< groups that it leads, and the terms
-    std::uint64_t version = 0;                    ///< of a replica's data
-    std::int64_t lease_ms = 0;                    ///< a frontend's: time left
+    bool ready = false; ///< it says that it can serve
+    ProcessState state{};
+    std::uint64_t version = 0;           ///< of a replica's data
+    std::optional<std::int64_t> stock{}; ///< of `followed_book` in a catalog server's data; see watch_stock()
+    std::uint64_t stock_version = 0;
+    base::TimePoint lease_until{}; ///< a frontend's
     std::uint64_t cache_hits = 0, cache_misses = 0;
 
+    /// It runs, and will continue or start again.
+    bool stays() const { return running && (!ending || restarts); }
     std::string name() const { return std::string(to_string(role)) + "-" + std::to_string(id); }
 };
 
@@ -74,7 +75,9 @@ public:
     struct Watchers {
         /// `process`: its number. `level`: as in a log.
         std::function<void(std::size_t process, std::string_view level, std::string_view text)> on_event;
+        std::function<void(std::size_t process, StateChange change)> on_change;
         Network::Watcher on_message;
+        base::TimePoint origin; ///< of the times in states and their changes
     };
 
     /// Process N listens on port `first_port` + N. `context` and `loop` outlive the cluster. Throws
@@ -94,25 +97,26 @@ public:
     /// Ends every process.
     boost::asio::awaitable<void> stop();
 
-    /// The words of a person: "kill catalog-1". Throws UsageError, which says what is allowed.
-    void execute(std::span<const std::string> words);
+    /// Ends a running process at once.
+    void kill(std::size_t process);
+    /// Starts the process, if need be after ending it in good order.
+    void restart(std::size_t process);
+    void pause(std::size_t process, bool paused);
+    /// Kills the process if it runs, and removes its data.
+    void wipe(std::size_t process);
+    /// Whether to ask each catalog server for its stock of `followed_book` after each change.
+    void watch_stock(bool watches);
 
     const std::vector<ProcessView>& processes() const { return views_; }
     const Network& network() const { return network_; }
-    /// The frontends, as customers reach them.
-    std::vector<net::Endpoint> frontends() const;
+    Network& network() { return network_; }
+    /// The frontends, as customers reach them, or past the relays.
+    std::vector<net::Endpoint> frontends(bool direct = false) const;
     /// Where a process listens.
     net::Endpoint address(std::size_t process) const { return network_.address(process, process); }
 
 private:
     class Child;
-    struct Running {
-        std::shared_ptr<Child> child; ///< null: it does not run
-        bool end_expected = false;    ///< somebody asked for it
-        bool restarts = false;        ///< starts again as soon as it has ended
-    };
-    struct Word;
-    static std::span<const Word> words();
 
     void write_files(DemoCatalog catalog);
     void write_checkout(std::ostream& config) const;
@@ -124,15 +128,8 @@ private:
     void on_end(std::size_t process, const std::string& how);
     boost::asio::awaitable<void> watch(std::size_t process);
     boost::asio::awaitable<void> read_status(std::size_t process);
-
-    std::size_t find(const std::string& name) const;
-    void require_running(std::size_t process) const;
-    void kill(std::size_t process);
-    void restart(std::size_t process);
-    void pause(std::size_t process);
-    void resume(std::size_t process);
-    void disconnect(std::size_t process);
-    void slow(std::size_t process);
+    boost::asio::awaitable<void> read_stock(std::size_t process);
+    void remove_data(std::size_t process);
 
     Context& context_;
     boost::asio::io_context& loop_;
@@ -140,8 +137,9 @@ private:
     Network network_;
     std::filesystem::path program_, folder_;
     std::vector<ProcessView> views_;
-    std::vector<Running> running_;
-    std::unique_ptr<StandInServer> stripe_; ///< null without a checkout
+    std::vector<std::shared_ptr<Child>> children_; ///< by process; null: it does not run
+    std::unique_ptr<StandInServer> stripe_;        ///< null without a checkout
+    bool watches_stock_ = false;
     bool stopping_ = false;
 };
 

@@ -18,11 +18,12 @@ constexpr base::Duration check_time = base::seconds(2);
 } // namespace
 
 Customers::Customers(Context& context, std::vector<net::Endpoint> frontends,
+                     std::vector<net::Endpoint> direct,
                      std::function<std::vector<net::Endpoint>(cluster::Role)> servers)
     : context_(context),
       frontends_(std::move(frontends)),
       servers_(std::move(servers)),
-      reader_(context.http, context.scheduler, frontends_, check_time) {}
+      reader_(context.http, context.scheduler, std::move(direct), check_time) {}
 
 awaitable<void> Customers::enter() {
     const http::Response response = co_await fetch(reader_, "/v1/books?limit=1000");
@@ -32,6 +33,7 @@ awaitable<void> Customers::enter() {
 }
 
 void Customers::start(TaskGroup& tasks, std::size_t count) {
+    started_visits_ = true;
     for (std::size_t customer = 0; customer < count; ++customer) {
         const base::Random rng(context_.random.next());
         const auto task = [this, rng] { return visit(rng); };
@@ -49,7 +51,6 @@ bool Customers::is_watched(ItemId item) const {
     return std::ranges::binary_search(items_, item);
 }
 
-/// As a load balancer would.
 net::Endpoint Customers::choose_frontend() const {
     const std::vector<net::Endpoint> ready = servers_(cluster::Role::frontend);
     const std::vector<net::Endpoint>& choice = ready.empty() ? frontends_ : ready;
@@ -60,19 +61,19 @@ awaitable<void> Customers::visit(base::Random rng) {
     constexpr std::uint64_t mean_pause_ms = 500;
     while (!stopped_) {
         co_await pause(base::milliseconds(rng.below(2 * mean_pause_ms)));
-        const ItemId item = items_[rng.below(items_.size())];
-        static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + decimal(item)));
+        if (resting_) continue;
+        const ItemId seen = items_[rng.below(items_.size())], item = items_[rng.below(items_.size())];
+        static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + decimal(seen)));
         while (context_.scheduler.now() < hold_until_)
             co_await pause(base::milliseconds(2));
         std::string key = rng.uuid();
-        if (!stopped_) co_await buy(item, std::move(key));
+        if (!stopped_ && !resting_) co_await buy(item, std::move(key));
     }
 }
 
 awaitable<void> Customers::buy(ItemId item, std::string key) {
     constexpr base::Duration timeout = base::seconds(15); // after the shop has closed
-    ++started_;
-    keys_.insert(key);
+    count_purchase(key);
     const auto waiting = waiting_since_.insert(context_.scheduler.now());
     std::optional<base::TimePoint> leaves;
     bool sold_out = false;
@@ -103,6 +104,10 @@ awaitable<void> Customers::deliver(ItemId item) {
     request.body = R"({"reason": "delivery", "changes": [{"item": )" + decimal(item) + R"(, "delta": 20}]})";
     const base::TimePoint deadline = context_.scheduler.now() + attempt_time;
     static_cast<void>(co_await context_.http.send(choose_frontend(), std::move(request), deadline));
+}
+
+void Customers::count_purchase(const std::string& key) {
+    if (keys_.insert(key).second) ++started_;
 }
 
 void Customers::confirmed(const http::Response& response, const std::string& key) {

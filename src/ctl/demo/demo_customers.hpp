@@ -33,8 +33,9 @@ struct Counts {
 /// have an answer. A book that is sold out gets a delivery.
 class Customers {
 public:
-    /// `frontends`: all of them. `servers`: those of a role that can answer, as far as health checks know.
-    Customers(Context& context, std::vector<net::Endpoint> frontends,
+    /// `frontends`: all of them, as customers reach them. `direct`: the same past the relays, for the check.
+    /// `servers`: those of a role that can answer, as far as health checks know.
+    Customers(Context& context, std::vector<net::Endpoint> frontends, std::vector<net::Endpoint> direct,
               std::function<std::vector<net::Endpoint>(cluster::Role)> servers);
 
     /// Reads the catalogue. Throws CommandFailed.
@@ -43,8 +44,20 @@ public:
     void start(TaskGroup& tasks, std::size_t count);
     /// No new purchases. The tasks end when every purchase has an answer, or after some seconds.
     void stop() { stopped_ = true; }
+    /// Between start() and stop().
+    bool is_open() const { return started_visits_ && !stopped_; }
+    /// No new requests while they rest. Customers who wait for an answer continue, and so does the check.
+    void rest(bool rests) { resting_ = rests; }
+    bool resting() const { return resting_; }
     /// One more check. False when the shop could not be read.
     boost::asio::awaitable<bool> check();
+
+    /// As a load balancer would.
+    net::Endpoint choose_frontend() const;
+    /// A purchase with `key` is sent, perhaps again.
+    void count_purchase(const std::string& key);
+    /// It has an answer. Call once for each key. Throws CommandFailed for an unexpected one.
+    void confirmed(const http::Response& response, const std::string& key);
 
     const Counts& counts() const { return counts_; }
     std::uint64_t bought() const { return bought_; }
@@ -59,7 +72,6 @@ private:
     boost::asio::awaitable<void> deliver(shop::ItemId item);
     /// The check covers the first catalogue. Books that people add may be too many to read twice a second.
     bool is_watched(shop::ItemId item) const;
-    net::Endpoint choose_frontend() const;
     boost::asio::awaitable<void> check_regularly();
     std::uint64_t lasting(std::uint64_t unexplained);
     boost::asio::awaitable<std::uint64_t> read_sold();
@@ -67,14 +79,13 @@ private:
     boost::asio::awaitable<void> compare_orders(std::uint64_t& after, bool are_new);
     boost::asio::awaitable<base::result<http::Response>> get(net::Endpoint server, std::string target);
     boost::asio::awaitable<void> pause(base::Duration time);
-    void confirmed(const http::Response& response, const std::string& key);
 
     Context& context_;
     std::vector<net::Endpoint> frontends_;
     std::function<std::vector<net::Endpoint>(cluster::Role)> servers_;
     ShopClient reader_; ///< for checks
     std::vector<shop::ItemId> items_;
-    bool stopped_ = false;
+    bool started_visits_ = false, resting_ = false, stopped_ = false;
     base::TimePoint hold_until_{}; ///< no new purchase begins before
 
     std::uint64_t started_ = 0, bought_ = 0;

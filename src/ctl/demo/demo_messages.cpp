@@ -10,6 +10,8 @@
 #include <bookstore/roles/protocol.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
+#include "ctl/demo/demo_contents.hpp"
+
 namespace bookstore::ctl::demo {
 namespace {
 
@@ -39,7 +41,8 @@ Recognized recognize_polled(rpc::Method method, std::string_view payload) {
     if (method == roles::method::fetch_journal) {
         const auto fetched = record::decode<roles::FetchJournalAnswer>(payload);
         // It brings entries, as a leader's request does.
-        if (fetched && !fetched->page.entries.empty()) return {MessageKind::replication, request};
+        if (fetched && !fetched->page.entries.empty())
+            return {MessageKind::replication, request, answer_contents(method, payload)};
     } else if (method == roles::method::read_journal) {
         const auto read = record::decode<roles::ReadJournalAnswer>(payload);
         if (read && !read->entries.empty()) return {MessageKind::read, answer};
@@ -50,7 +53,6 @@ Recognized recognize_polled(rpc::Method method, std::string_view payload) {
 MessageKind kind_of(const rpc::Frame& frame) {
     const rpc::Method method = frame.method;
     if (const auto of_group = group_method(static_cast<std::uint16_t>(method))) {
-        if (*of_group == GroupMethod::propose) return MessageKind::purchase;
         if (*of_group == GroupMethod::read_index) return MessageKind::read;
         if (*of_group == GroupMethod::snapshot) return MessageKind::replication;
         return MessageKind::other;
@@ -67,7 +69,17 @@ MessageKind kind_of(const rpc::Frame& frame) {
 
 MessageKind kind_of_http(std::string_view request) {
     if (request.starts_with("GET /heartbeat")) return MessageKind::health;
-    return request.starts_with("POST /v1/orders") ? MessageKind::purchase : MessageKind::read;
+    if (request.starts_with("POST /v1/orders")) return MessageKind::purchase;
+    return request.starts_with("GET ") ? MessageKind::read : MessageKind::other;
+}
+
+bool is_message(const boost::json::object& contents, std::string_view name) {
+    return contents.contains("is") && contents.at("is").as_string() == name;
+}
+
+Recognized answer_with(MessageKind kind, boost::json::object contents) {
+    const MessagePart part = is_message(contents, "refused") ? refusal : answer;
+    return {kind, part, std::move(contents)};
 }
 
 } // namespace
@@ -87,7 +99,7 @@ void MessageReader::read_request(std::string_view bytes) {
     }
     requested_ = kind_of_http(bytes);
     awaits_response_ = true;
-    sink_(true, {requested_, request});
+    sink_(true, {requested_, request, http_request_contents(bytes)});
 }
 
 void MessageReader::read_response(std::string_view bytes) {
@@ -97,7 +109,7 @@ void MessageReader::read_response(std::string_view bytes) {
         protocol_ = upgraded ? Protocol::frames : Protocol::unknown;
         if (upgraded) read_frames(false, bytes.substr(end + 4));
     } else if (std::exchange(awaits_response_, false)) {
-        sink_(false, {requested_, bytes.starts_with("HTTP/1.1 5") ? refusal : answer});
+        sink_(false, answer_with(requested_, http_response_contents(bytes)));
     }
 }
 
@@ -127,40 +139,48 @@ Recognized MessageReader::recognize(const rpc::Frame& frame) {
     if (frame.kind == rpc::FrameKind::answer) {
         const auto call = calls_.extract(frame.id);
         const auto [method, kind] = call.empty() ? Call{} : call.mapped();
-        if (frame.error != 0) return {kind, refusal};
+        if (frame.error != 0) {
+            const std::string reason = make_error_code(static_cast<base::Errc>(frame.error)).message();
+            return {kind, refusal, {{"is", "refused"}, {"reason", reason}}};
+        }
         return kind == MessageKind::other ? recognize_polled(method, frame.payload)
-                                          : Recognized{kind, answer};
+                                          : answer_with(kind, answer_contents(method, frame.payload));
     }
-    if (frame.kind == rpc::FrameKind::message &&
-        group_method(static_cast<std::uint16_t>(frame.method)) == GroupMethod::raft)
-        return recognize_raft(frame.payload);
-    const MessageKind kind = kind_of(frame);
+    const auto method = static_cast<std::uint16_t>(frame.method);
+    if (frame.kind == rpc::FrameKind::message && group_method(method) == GroupMethod::raft)
+        return recognize_raft(method < roles::order_group_methods ? "catalog" : "order", frame.payload);
+    boost::json::object contents = call_contents(frame.method, frame.payload);
+    const MessageKind kind = is_message(contents, "buy") ? MessageKind::purchase : kind_of(frame);
     if (frame.kind == rpc::FrameKind::call) {
         if (calls_.size() >= calls_max) calls_.clear();
         calls_.emplace(frame.id, Call{frame.method, kind});
     }
-    return {kind, request};
+    return {kind, request, std::move(contents)};
 }
 
-Recognized MessageReader::recognize_raft(std::string_view payload) {
+Recognized MessageReader::recognize_raft(std::string_view group, std::string_view payload) {
     base::ByteReader in(payload);
     in.varint(); // the group's generation
     const auto message = consensus::decode_message(in.raw(in.remaining()));
     if (!message) return {MessageKind::other, request};
+    const auto recognized = [&](MessageKind kind, MessagePart part) {
+        return Recognized{kind, part, raft_contents(group, *message)};
+    };
     if (const auto* append = std::get_if<consensus::AppendRequest>(&message->body))
-        return {append->entries.empty() ? MessageKind::heartbeat : MessageKind::replication, request};
+        return recognized(append->entries.empty() ? MessageKind::heartbeat : MessageKind::replication,
+                          request);
     if (const auto* reply = std::get_if<consensus::AppendReply>(&message->body)) {
-        if (!reply->success) return {MessageKind::replication, refusal};
+        if (!reply->success) return recognized(MessageKind::replication, refusal);
         // A follower acknowledges new entries and heartbeats in the same way.
         const bool more = number(reply->match) > acknowledged_;
         acknowledged_ = std::max(acknowledged_, number(reply->match));
-        return {more ? MessageKind::replication : MessageKind::heartbeat, answer};
+        return recognized(more ? MessageKind::replication : MessageKind::heartbeat, answer);
     }
     if (const auto* vote = std::get_if<consensus::VoteReply>(&message->body))
-        return {MessageKind::vote, vote->granted ? answer : refusal};
+        return recognized(MessageKind::vote, vote->granted ? answer : refusal);
     const bool election = std::holds_alternative<consensus::VoteRequest>(message->body) ||
                           std::holds_alternative<consensus::TimeoutNow>(message->body);
-    return {election ? MessageKind::vote : MessageKind::other, request};
+    return recognized(election ? MessageKind::vote : MessageKind::other, request);
 }
 
 } // namespace bookstore::ctl::demo

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <unordered_map>
 
+#include <boost/json/object.hpp>
+
 #include <bookstore/rpc/frame.hpp>
 
 namespace bookstore::ctl::demo {
@@ -15,7 +17,7 @@ enum class MessageKind : std::uint8_t {
     heartbeat,    ///< of a Raft leader
     replication,  ///< log entries, and entries of the journal for the order group
     vote,         ///< elections and transfers of leadership
-    purchase,     ///< customers, frontends and order servers; and other changes of the catalogue
+    purchase,     ///< between customers, frontends, order servers and the catalog's leader
     read,         ///< books, orders and the journal
     lease,        ///< of a frontend's cache
     invalidation, ///< of cached answers
@@ -30,8 +32,9 @@ inline constexpr std::array<std::string_view, 9> message_kinds{
 enum class MessagePart : std::uint8_t { request, answer, refusal };
 
 struct Recognized {
-    MessageKind kind;
-    MessagePart part;
+    MessageKind kind = MessageKind::other;
+    MessagePart part = MessagePart::request;
+    boost::json::object contents{}; ///< see demo_contents.hpp
 };
 
 /// Reads along on one connection, which may begin as HTTP and continue with the frames of rpc::TcpTransport.
@@ -56,7 +59,7 @@ private:
     void read_response(std::string_view bytes);
     void read_frames(bool from_client, std::string_view bytes);
     Recognized recognize(const rpc::Frame& frame);
-    Recognized recognize_raft(std::string_view payload);
+    Recognized recognize_raft(std::string_view group, std::string_view payload);
 
     Sink sink_;
     Protocol protocol_ = Protocol::http;

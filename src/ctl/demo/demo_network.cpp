@@ -1,7 +1,9 @@
 #include "ctl/demo/demo_network.hpp"
 
+#include <algorithm>
 #include <list>
 #include <string>
+#include <utility>
 
 #include <boost/asio/write.hpp>
 
@@ -36,23 +38,36 @@ struct Stream {
 struct Network::State : std::enable_shared_from_this<State> {
     struct Process {
         bool connected = true;
+        bool split_off = false;
         base::Duration delay{};
         std::vector<std::shared_ptr<tcp::acceptor>> relays; ///< to this process
         std::unique_ptr<base::Timer> timeout;
     };
 
-    State(asio::io_context& l, base::Scheduler& s, std::size_t count, std::uint16_t port, Watcher w)
-        : loop(l), scheduler(s), processes(count + 1), first_port(port), watcher(std::move(w)) {}
+    State(asio::io_context& l, base::Scheduler& s, std::size_t c, std::uint16_t port, Watcher w)
+        : loop(l),
+          scheduler(s),
+          count(c),
+          processes(customers + 1),
+          first_port(port),
+          watcher(std::move(w)) {}
 
     bool passes(const Stream& stream) const {
-        return processes[stream.from].connected && processes[stream.to].connected;
+        const Process &from = processes[stream.from], &to = processes[stream.to];
+        return from.connected && to.connected && (stream.from == customers || from.split_off == to.split_off);
     }
     base::Duration delay(const Stream& stream) const {
         return processes[stream.from].delay + processes[stream.to].delay;
     }
-    void report(const Stream& stream, bool from_client, Recognized what) {
-        SeenMessage seen{stream.from, stream.to, what, delay(stream), !passes(stream)};
+    void report(Stream& stream, bool from_client, Recognized what) {
+        SeenMessage seen{stream.from, stream.to, std::move(what), delay(stream),
+                         stream.lost_something || !passes(stream)};
         if (!from_client) std::swap(seen.from, seen.to);
+        if (trap && !seen.lost && trap(seen)) {
+            trap = nullptr;
+            seen.lost = stream.lost_something = true;
+            if (passes(stream)) stream.close();
+        }
         watcher(seen);
     }
 
@@ -64,6 +79,11 @@ struct Network::State : std::enable_shared_from_this<State> {
                     stream->close();
     }
 
+    void reset_split_off() {
+        for (std::size_t process = 0; process < count; ++process)
+            if (processes[process].split_off) reset(process);
+    }
+
     static asio::awaitable<void> accept(std::shared_ptr<State> self, std::shared_ptr<tcp::acceptor> relay,
                                         std::size_t from, std::size_t to);
     static asio::awaitable<void> run(std::shared_ptr<State> self, std::shared_ptr<Stream> stream);
@@ -72,9 +92,12 @@ struct Network::State : std::enable_shared_from_this<State> {
 
     asio::io_context& loop;
     base::Scheduler& scheduler;
-    std::vector<Process> processes; ///< and the customers
+    std::size_t count;
+    std::vector<Process> processes; ///< by number, up to the customers
     std::uint16_t first_port;
     Watcher watcher;
+    Trap trap;
+    std::unique_ptr<base::Timer> split_timeout;
     std::list<std::weak_ptr<Stream>> streams;
 };
 
@@ -90,7 +113,7 @@ asio::awaitable<void> Network::State::accept(std::shared_ptr<State> self,
         auto stream = std::make_shared<Stream>(self->loop, std::move(socket), from, to, nullptr);
         stream->reader =
             MessageReader([state = self.get(), connection = stream.get()](bool from_client, Recognized what) {
-                state->report(*connection, from_client, what);
+                state->report(*connection, from_client, std::move(what));
             });
         self->streams.remove_if([](const auto& weak) { return weak.expired(); });
         self->streams.push_back(stream);
@@ -141,6 +164,8 @@ Network::~Network() {
     for (const auto& weak : state_->streams)
         if (const auto stream = weak.lock()) stream->close();
     state_->watcher = [](const SeenMessage&) {};
+    state_->trap = nullptr;
+    state_->split_timeout.reset();
 }
 
 net::Endpoint Network::address(std::size_t from, std::size_t to) const {
@@ -152,7 +177,7 @@ void Network::open(std::size_t process) {
     auto& relays = state_->processes[process].relays;
     if (!relays.empty()) return;
     for (std::size_t from = 0; from < state_->processes.size(); ++from) {
-        if (from == process) continue;
+        if (from == process || (from >= state_->count && from != customers)) continue;
         const net::Endpoint where = address(from, process);
         const tcp::endpoint local(asio::ip::make_address(where.host), where.port);
         try {
@@ -188,6 +213,26 @@ void Network::connect(std::size_t process) {
 
 bool Network::connected(std::size_t process) const {
     return state_->processes[process].connected;
+}
+
+void Network::split(const std::vector<std::size_t>& side) {
+    state_->reset_split_off();
+    for (std::size_t process = 0; process < state_->count; ++process)
+        state_->processes[process].split_off = std::ranges::count(side, process) > 0;
+    state_->split_timeout = state_->scheduler.after(rpc::Limits().dead_time,
+                                                    [state = state_.get()] { state->reset_split_off(); });
+}
+
+bool Network::is_split_off(std::size_t process) const {
+    return state_->processes[process].split_off;
+}
+
+bool Network::is_split() const {
+    return std::ranges::any_of(state_->processes, &State::Process::split_off);
+}
+
+void Network::set_trap(Trap trap) {
+    state_->trap = std::move(trap);
 }
 
 void Network::slow(std::size_t process, base::Duration delay) {

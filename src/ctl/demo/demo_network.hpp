@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// The network between the processes of `demo`: a relay for each pair of processes. It forwards their
-/// connections, reports their messages, and can cut a process off or delay its messages.
+/// connections, reports their messages, and can cut processes off or delay their messages.
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -24,14 +24,18 @@ struct SeenMessage {
     bool lost = false;      ///< the relay drops it
 };
 
-/// Loop thread only. Processes have the numbers 0 to count - 1; `count` stands for the customers, who open
-/// connections but accept none.
+/// Loop thread only. Processes have the numbers 0 to count - 1. The customers open connections but accept
+/// none.
 ///
 /// Each process listens on 127.0.0.1. Process N reaches the others on the same ports of 127.0.(N + 1).1,
 /// where the relays listen. So the relays know both ends of each connection, and need no ports of their own.
 class Network {
 public:
     using Watcher = std::function<void(const SeenMessage&)>;
+    /// Returns true for the message that it catches. It may change the network.
+    using Trap = std::function<bool(const SeenMessage&)>;
+
+    static constexpr std::size_t customers = 21; ///< their number, above those of all processes
 
     /// Process N listens on port `first_port` + N. `loop` and `scheduler` outlive the network.
     Network(boost::asio::io_context& loop, base::Scheduler& scheduler, std::size_t count,
@@ -51,6 +55,16 @@ public:
     void disconnect(std::size_t process);
     void connect(std::size_t process);
     bool connected(std::size_t process) const;
+
+    /// The same for everything between the processes of `side` and the others. Customers reach both sides. An
+    /// empty side ends the split.
+    void split(const std::vector<std::size_t>& side);
+    bool is_split_off(std::size_t process) const;
+    bool is_split() const;
+
+    /// The first message that `trap` catches is lost. Its connection ends, unless the trap has cut it off.
+    /// Replaces the trap before; empty: none.
+    void set_trap(Trap trap);
 
     /// Delays what the process sends and is sent. 0: not at all.
     void slow(std::size_t process, base::Duration delay);

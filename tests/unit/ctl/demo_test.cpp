@@ -2,6 +2,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <catch2/catch.hpp>
 #include <unistd.h>
 
@@ -44,7 +46,9 @@ namespace {
 /// Collects what a reader recognises, as "> purchase" and "< purchase", with a ! for a refusal.
 struct Seen {
     std::string all;
+    boost::json::value contents; ///< of the last message
     MessageReader reader{[this](bool from_client, Recognized message) {
+        contents = message.contents;
         all += from_client ? '>' : '<';
         all += message_kinds[static_cast<std::size_t>(message.kind)];
         if (message.part == MessagePart::refusal) all += '!';
@@ -131,6 +135,79 @@ TEST_CASE("messages are recognised on a stream between processes") {
     seen.reader.read(true, std::string(64, 'x')); // unreadable: the reader gives up
     seen.reader.read(true, call);
     CHECK(seen.take().empty());
+}
+
+TEST_CASE("a purchase shows its contents, but not its whole key") {
+    using boost::json::parse;
+    Seen seen;
+    seen.reader.read(true, "POST /v1/orders HTTP/1.1\r\nIdempotency-Key: 0123456789abcdef\r\n\r\n"
+                           R"({"lines":[{"item":3}]})");
+    CHECK(seen.contents == parse(R"({"is": "buy", "key": "01234567", "book": 3})"));
+    seen.reader.read(false, "HTTP/1.1 409 Conflict\r\n\r\n"
+                            R"({"detail": "Sold out."})");
+    CHECK(seen.contents == parse(R"({"is": "refused", "reason": "Sold out."})"));
+    CHECK(seen.take() == ">purchase <purchase! ");
+
+    seen.reader.read(true, "GET / HTTP/1.1\r\nUpgrade: " + std::string(rpc::upgrade_protocol) + "\r\n\r\n");
+    seen.reader.read(false, "HTTP/1.1 101 Switching Protocols\r\n\r\n");
+    const auto propose = [&](const shop::CatalogCommand& command) {
+        const rpc::Method method{roles::catalog_group_methods +
+                                 static_cast<int>(replication::GroupMethod::propose)};
+        seen.reader.read(true, frame(rpc::FrameKind::call, method, 1,
+                                     replication::encode_commands({shop::encode(command)})));
+    };
+    propose(shop::Sell{"0123456789abcdef", {{shop::ItemId{3}}}});
+    CHECK(seen.contents == parse(R"({"is": "buy", "key": "01234567", "book": 3})"));
+    const replication::BatchResult repeated{
+        {shop::encode(shop::CatalogOutcome(shop::AlreadySold{shop::OrderNumber{7}}))}};
+    seen.reader.read(false, frame(rpc::FrameKind::answer, {}, 1, replication::encode(repeated)));
+    CHECK(seen.contents == parse(R"({"is": "bought", "order": 7, "before": true})"));
+    propose(shop::HashKeys{});
+    CHECK(seen.take() == ">purchase <purchase >other ");
+
+    consensus::AppendRequest append{.prev_index = consensus::LogIndex{4}};
+    for (std::uint64_t index = 5; index < 25; ++index)
+        append.entries.push_back({consensus::LogIndex{index}, consensus::Term{2}, consensus::EntryKind::noop,
+                                  std::make_shared<const std::string>()});
+    seen.reader.read(true, raft(append));
+    CHECK(seen.contents.at("first") == 5);
+    CHECK(seen.contents.at("last") == 24);
+    CHECK(seen.contents.at("entries").as_array().size() == 8);
+}
+
+TEST_CASE("the trace of a process tells what it believes, also after its end") {
+    using boost::json::parse;
+    ProcessState state;
+    const auto read = [&](const std::string& text) {
+        const auto change = state.read({"trace", text}, 1'000);
+        return change ? boost::json::value(change->members) : boost::json::value();
+    };
+    const auto replica = [&](const std::string& rest) {
+        return read("raft state group=catalog slot=1 term=3 voter=true voters=3 last=9 durable=9 terms=2,3 " +
+                    rest);
+    };
+    CHECK(
+        replica("at_us=1500 role=follower leader=0 commit=8 timer_us=1900") ==
+        parse(
+            R"({"slot": 1, "role": "follower", "term": 3, "leader": 0, "voter": true, "voters": 3, "last": 9,
+                    "durable": 9, "commit": 8, "terms": [2, 3], "timer": [500, 900]})"));
+    CHECK(replica("at_us=1600 role=follower leader=0 commit=9 timer_us=1900") == parse(R"({"commit": 9})"));
+    CHECK(replica("at_us=1700 role=follower leader=0 commit=9 timer_us=1900").is_null());
+    replica("at_us=2000 role=leader leader=1 commit=9 timer_us=none");
+    CHECK(state.leads("catalog") == std::uint64_t{3});
+
+    for (const char* key : {"book/10", "lookup/10", "book/2", "search/ds"})
+        read(std::string("cache stored key=") + key);
+    CHECK(read("cache removed key=book/10").is_null());
+    CHECK(read("cache removed key=book/2") == parse(R"({"books": [10]})"));
+    for (std::size_t book = 1; book <= ProcessState::cached_books_max + 1; ++book)
+        read("cache stored key=book/" + std::to_string(book));
+    CHECK(state.parts().at("cache").at("books").as_array().size() == ProcessState::cached_books_max);
+    CHECK(read("cache emptied key=all") == parse(R"({"books": []})"));
+
+    state.end();
+    CHECK_FALSE(state.leads("catalog"));
+    CHECK(state.parts().at("catalog").at("last") == 9);
 }
 
 TEST_CASE("a timeline forgets the oldest moments and answers in parts") {

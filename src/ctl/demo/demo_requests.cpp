@@ -1,0 +1,74 @@
+#include "ctl/demo/demo_requests.hpp"
+
+#include <utility>
+
+#include <bookstore/net/loop.hpp>
+
+#include "ctl/demo/demo_cluster.hpp"
+#include "ctl/shop_api.hpp"
+
+namespace bookstore::ctl::demo {
+namespace {
+
+http::ClientRequest to_http(const SingleRequest& request) {
+    const ItemId book{followed_book};
+    if (request.kind == SingleRequest::Kind::buy) return purchase_request({Line{book}}, request.key);
+    http::ClientRequest message;
+    message.target = "/v1/books/" + decimal(book);
+    if (request.kind == SingleRequest::Kind::stock) {
+        message.verb = http::Verb::patch;
+        message.body = R"({"stock": )" + std::to_string(request.copies) + "}";
+    }
+    return message;
+}
+
+} // namespace
+
+void SingleRequests::send(SingleRequest request) {
+    request.number = latest_.number + 1;
+    if (request.kind == SingleRequest::Kind::buy) {
+        if (request.key.empty()) request.key = "lab-" + std::to_string(request.number);
+        key_ = request.key;
+    }
+    network_.set_trap({});
+    latest_ = std::move(request);
+    const auto task = [this, sent = latest_] { return run(sent); };
+    tasks_.start(task);
+}
+
+bool SingleRequests::is_current(const SingleRequest& request) const {
+    return request.number == latest_.number && customers_.is_open();
+}
+
+boost::asio::awaitable<void> SingleRequests::run(SingleRequest request) {
+    constexpr base::Duration quiet_wait_max = base::seconds(1), attempt_max = base::seconds(5);
+    constexpr base::Duration between_attempts = base::milliseconds(250);
+    base::Scheduler& scheduler = context_.scheduler;
+    const base::TimePoint quiet_by = scheduler.now() + quiet_wait_max;
+    while (customers_.longest_wait() > base::Duration{} && scheduler.now() < quiet_by)
+        co_await net::sleep_until(scheduler, scheduler.now() + base::milliseconds(5));
+    if (!is_current(request)) co_return;
+
+    const bool buys = request.kind == SingleRequest::Kind::buy;
+    if (buys) customers_.count_purchase(request.key);
+    network_.set_trap(request.trap);
+    latest_.began = scheduler.now();
+    int status = 0;
+    while (is_current(request)) {
+        http::ClientRequest message = to_http(request);
+        const auto answer =
+            co_await context_.http.send(request.frontend, std::move(message), scheduler.now() + attempt_max);
+        status = answer ? answer->status : 0;
+        const bool answered = classify(answer, Repeat::always) == AttemptOutcome::answered;
+        if (answered && buys && answered_.insert(request.key).second)
+            customers_.confirmed(*answer, request.key);
+        if (answered || request.once) break;
+        co_await net::sleep_until(scheduler, scheduler.now() + between_attempts);
+    }
+    if (request.number != latest_.number) co_return;
+    network_.set_trap({});
+    latest_.status = status;
+    latest_.ended = scheduler.now();
+}
+
+} // namespace bookstore::ctl::demo
