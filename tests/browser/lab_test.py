@@ -1,22 +1,33 @@
 """The lab's page: people break a cluster, see what happens, and can look at it again."""
+import json
+import tempfile
 import unittest
+from pathlib import Path
 
 from browser import Browser, require_browser
 from demo_test import Demo
 from packages import axe_script
 from support.shop import wait_until
 
-# Twenty messages back; each time the page says what the message is.
+# Steps back until the page shows a message with this text, and returns the whole text.
 STEP_BACK = """
-const done = arguments[0], shown = [];
+const [wanted, done] = arguments;
+let left = 60;
 const step = () => {
     document.querySelector('.controls .button').click();
     setTimeout(() => {
-        shown.push(document.querySelector('.step').textContent);
-        shown.length < 20 ? step() : done(shown);
-    }, 50);
+        const shown = document.querySelector('.step')?.textContent ?? '';
+        shown.includes(wanted) || --left === 0 ? done(shown) : step();
+    });
 };
 step();
+"""
+# Clicks everywhere between the frontends and the replicas, until a message is there.
+CLICK_ON_A_DOT = """
+const stage = document.querySelector('.stage'), {top, bottom} = stage.getBoundingClientRect();
+const clientX = document.querySelector('.groups').getBoundingClientRect().left - 50;
+for (let clientY = top; clientY < bottom; clientY += 50) stage.dispatchEvent(new PointerEvent('pointerdown', {clientX, clientY}));
+return document.querySelector('.step')?.textContent;
 """
 
 
@@ -25,62 +36,120 @@ class Lab(unittest.TestCase):
     def setUpClass(cls):
         require_browser()
 
-    def test_a_kill_shows_the_failure_and_the_recovery(self):
-        with Demo() as demo, Browser(f'http://{demo.address}', height=720) as browser:
+    def test_kills_show_the_failure_and_the_recovery(self):
+        with Demo(layout='3+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
             browser.open()
             demo.wait_sales()
-            leader = browser.find('.process.leader', 'catalog')
-            name = leader.text.split()[0]
-            leader.click()
+            for part in ('.frontend .cached i', '.replica .log .committed.buy'):      # they come and go faster than find() looks
+                wait_until(lambda: browser.run('return Boolean(document.querySelector(arguments[0]))', part), what=part)
+            first = wait_until(lambda: browser.run('return document.querySelector(".catalog .replica.leader")?.dataset.name'))
+            browser.click('.process', first)
             browser.click('.actions .button', 'Kill')
-            browser.find('.process.dead', name)
-            browser.find('.events .action', f'{name} was killed')
-            browser.find('.process.leader', 'catalog')
+            browser.find('.process.dead', first)
+            browser.find('.events .action', f'{first} was killed')
+            browser.find('.sentence', f'{first} is dead. 2 of 3 are a majority, so the shop sells.')
             browser.find('.events .result', 'customers waited at most')
 
-            browser.click('.process.dead', name)
+            second = demo.leader('catalog')
+            demo.do(f'kill {second}')
+            browser.find('.sentence.bad', 'The catalog has no majority: 1 of 3. Nothing can be sold.')
+            browser.find('.process.candidate .timer')
+            demo.do(f'restart {second}')
             browser.click('.actions .button', 'Restart')
-            browser.find('.process.well', name)
+            browser.find('.events .repair', f'{first} was restarted')
+            browser.find('.sentence.good', 'All is well')
             demo.wait_sales()
-            words = wait_until(lambda: self.accounted_for(browser), what='a moment without a purchase under way')
-            bought, sold, lost = (int(word.replace(',', '')) for word in words)
+            browser.click('header .button', 'Stop the customers')
+            read = 'return [...document.querySelectorAll(".counts dd")].map(part => Number(part.textContent.replace(",", "")))'
+            bought, sold, lost = wait_until(lambda: (counts := browser.run(read))[0] == demo.state()['purchases']['confirmed'] == counts[1] and counts)
             self.assertGreaterEqual(bought, 40)
             self.assertEqual((bought, 0), (sold, lost))
             self.assertEqual([], browser.errors())
             demo.end()
 
-    @staticmethod
-    def accounted_for(browser):
-        """The three numbers, when the page says that they agree; read at once, because they change."""
-        *numbers, words = browser.run('return [...document.querySelectorAll(".counts dd, .counts p")].map(part => part.textContent)')
-        return numbers if words == 'Every purchase is accounted for.' else None
-
-    def test_time_stops_and_goes_back(self):
+    def test_time_stops_and_goes_back_and_a_request_is_followed(self):
         with Demo(layout='1+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
             browser.open()
             demo.wait_sales(5)
+            self.assertRegex(wait_until(lambda: browser.run(CLICK_ON_A_DOT), what='a dot'), r'^\S+ to \S+: \w')
+            stopped = browser.find('.counts').text
+            demo.wait_sales(10)
+            self.assertEqual(stopped, browser.find('.counts').text)
+            browser.click('.controls .button', 'Back to the present')
+            wait_until(lambda: browser.find('.counts').text != stopped, what='the present')
+            self.assertRegex(browser.driver.execute_async_script(STEP_BACK, 'customers to frontend-0: Buy'), r'Buy book \d. The key \w{8} names')
+
+            browser.click('.tabs button', 'Follow')
+            browser.click('.follow .button', 'One purchase')
+            browser.find('.sequence')
+            self.assertEqual(['request', 'invalidation', 'log', 'majority', 'answer'], [phase.text for phase in browser.all('.sequence .begins b')])
+            browser.press('arrow_right')
+            browser.find('.step', 'customers to frontend-0: Buy book 2. The key lab-1 names this purchase')
+            browser.press('arrow_right')
+            browser.find('.step', 'frontend-0 to order-0: Buy book 2.')
+            self.assertEqual([], browser.errors())
+
+    def test_a_refused_vote_has_a_reason(self):
+        """Of five voters, only the tie-breaker and a server that lacks entries remain."""
+        with Demo('--customers=1', layout='4+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
+            browser.open()
+            demo.wait_sales(1)
+            browser.click('.actions .button', 'Split the network')
+            browser.click('.process', 'catalog-0')
+            browser.click('.actions .button', 'Split')
+            browser.find('.replica.split-off', 'catalog-0')
+            demo.wait(lambda p, _: p['frontend-0']['catalog']['commit'] > p['catalog-0']['catalog']['last'] + 2, 'more entries')
+            for number in (1, 2, 3):
+                demo.do(f'kill catalog-{number}')
+            for kind in ('purchases', 'reads', 'invalidations', 'replication'):
+                browser.click('.legend button', kind)
+            browser.click('.actions .button', 'Heal the network')
+            browser.find('.sentence', 'The catalog has no majority: 2 of 5.')
+            refusal = 'frontend-0 to catalog-0: No vote: my log has entries that yours lacks.'
+            wait_until(lambda: self.finds_in_the_past(browser, refusal), what='a refused vote')
+            self.assertEqual([], browser.errors())
+
+    @staticmethod
+    def finds_in_the_past(browser, text):
+        found = browser.driver.execute_async_script(STEP_BACK, text) == text
+        browser.click('.controls .button', 'Back to the present')
+        return found
+
+    def test_a_recording_of_an_earlier_release(self):
+        process = {'running': True, 'paused': False, 'connected': True, 'delay_ms': 0, 'ready': True}
+        lines = [{'shop': '', 'processes': [{'role': role, 'id': 0} for role in ('frontend', 'order', 'catalog')], 'message_kinds': ['purchase']},
+                 {'time_ms': 100, 'processes': [process, {**process, 'leads': {'order': 1}}, {**process, 'leads': {'catalog': 4}}],
+                  'messages': [[0, 3, 0, 0, 0, 0]], 'events': [],
+                  'purchases': {'confirmed': 0, 'waiting_ms': 0, 'checked': {'bought': 0, 'sold': 0, 'lost': 0, 'extra': 0}}}]
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'lesson'
+        file.write_text(''.join(json.dumps(line) + '\n' for line in lines))
+        with Demo(f'--replay={file}', layout='1+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
+            browser.open()
+            browser.find('.sentence', 'catalog-0 leads the catalog')
             browser.click('.controls .button', 'Stop')
-            stopped = browser.find('.controls output').text
-            demo.wait_sales(5)
-            self.assertEqual(stopped, browser.find('.controls output').text)
-            shown = browser.driver.execute_async_script(STEP_BACK)
-            self.assertIn('customers to frontend-0: purchase', shown)
-            self.assertLess(float(browser.find('.controls output').text.split(':')[1]), float(stopped.split(':')[1]) + 0.1)
-            browser.click('.actions .button', 'Back to the present')
-            wait_until(lambda: browser.find('.controls output').text > stopped, what='the present')
+            self.assertEqual('customers to frontend-0: purchase', browser.driver.execute_async_script(STEP_BACK, 'purchase'))
             self.assertEqual([], browser.errors())
 
     def test_accessibility(self):
         axe = axe_script(self)
-        with Demo(layout='3+1+1') as demo:
-            demo.wait_sales(5)
+        with Demo('--customers=1', layout='3+1+1') as demo:
+            demo.wait_sales(1)
             for dark in (False, True):
                 with self.subTest(dark=dark), Browser(f'http://{demo.address}', height=720, dark=dark) as browser:
                     browser.open()
-                    browser.click('.process', 'catalog-1')
                     browser.run(axe)
-                    found = browser.driver.execute_async_script('axe.run().then(arguments[0])')
-                    self.assertEqual([], [(v['id'], [n['html'] for n in v['nodes']]) for v in found['violations']])
+                    browser.click('.process', 'catalog-1')
+                    browser.click('.controls .button', 'Stop')
+                    self.assert_accessible(browser)
+                    browser.click('.tabs button', 'Lessons')
+                    browser.click('.lessons button', 'A write on every replica')
+                    browser.click('.onward .button', 'Buy a copy')
+                    browser.find('.sequence')
+                    self.assert_accessible(browser)
+
+    def assert_accessible(self, browser):
+        found = browser.driver.execute_async_script('axe.run().then(arguments[0])')
+        self.assertEqual([], [(v['id'], [n['html'] for n in v['nodes']]) for v in found['violations']])
 
 
 if __name__ == '__main__':

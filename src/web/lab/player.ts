@@ -1,6 +1,8 @@
 /** Which time the page shows: the present, or an earlier time that moves at some speed or stands still. */
 import {signal} from '../common/signal';
+import type {Flow, Row} from './flow';
 import type {Message, Moment, Recording} from './recording';
+import {isActive} from './situation';
 
 export type Mode = 'live' | 'playing' | 'stopped';
 export const speeds = [1, 0.1, 0.01, 0.001];
@@ -12,8 +14,11 @@ export class Player {
     mode = signal<Mode>('live');
     speed = signal(1);
     moment = signal<Moment | undefined>(undefined); ///< the state of the processes at that time
-    step = signal<Message | undefined>(undefined);  ///< the message that somebody has stepped to
+    step = signal<Message | undefined>(undefined);  ///< the message that somebody has chosen
+    flow = signal<Flow | undefined>(undefined);     ///< shown instead of the cluster
+    row = signal<Row | undefined>(undefined);       ///< the one of `flow` that somebody has chosen
     now_ms = 0;
+    bare = false; ///< the cluster is shown without messages
     private present = 0; ///< performance.now() minus the time of the recording
     private drawn = performance.now();
 
@@ -31,6 +36,7 @@ export class Player {
     advance() {
         const time = performance.now(), passed_ms = time - this.drawn;
         this.drawn = time;
+        if (this.mode.value === 'stopped') return;
         const last = this.recording.last_ms;
         if (this.mode.value === 'live') this.now_ms = Math.max(0, Math.min(time - this.present - delay_ms, last));
         if (this.mode.value === 'playing') {
@@ -40,34 +46,52 @@ export class Player {
                 if (this.speed.value === 1 && !this.replay) this.mode.value = 'live';
             }
         }
-        const moment = this.recording.moment(this.recording.index(this.now_ms));
+        const moment = this.speed.value === 1 ? this.recording.moment(this.recording.index(this.now_ms)) : this.recording.exactly(this.now_ms * 1000);
         if (moment !== this.moment.value) this.moment.value = moment;
     }
 
-    stop() { this.mode.value = 'stopped'; }
+    stop() { this.seek(this.now_ms); }
     play() {
         if (this.replay && this.now_ms >= this.recording.last_ms) this.now_ms = 0;
-        this.step.value = undefined;
+        this.clear();
+        this.drawn = performance.now();
         this.mode.value = 'playing';
     }
     live() {
-        this.step.value = undefined;
+        this.clear();
         this.speed.value = 1;
         this.mode.value = this.replay ? 'playing' : 'live';
     }
     seek(time_ms: number) {
-        this.now_ms = Math.max(0, Math.min(time_ms, this.recording.last_ms));
-        this.step.value = undefined;
-        if (this.mode.value === 'live') this.mode.value = 'stopped';
+        this.clear();
+        this.stopAt(Math.max(0, Math.min(time_ms, this.recording.last_ms)) * 1000);
     }
     setSpeed(speed: number) {
         this.speed.value = speed;
         if (speed !== 1 && this.mode.value === 'live') this.mode.value = 'playing';
     }
 
-    /** To the next message that `shown` accepts, or to the one before. */
+    showCluster(time_us: number) {
+        this.seek(time_us / 1000);
+        this.bare = true;
+    }
+    showMessage(message: Message) {
+        this.clear();
+        this.step.value = message;
+        this.stopAt(message[0]);
+    }
+    /** The whole flow, or up to one of its rows. */
+    showFlow(flow: Flow, row?: Row) {
+        this.clear();
+        this.flow.value = flow;
+        this.row.value = row;
+        this.stopAt(row?.at_us ?? flow.at_us ?? flow.rows.at(-1)?.at_us ?? this.now_ms * 1000);
+    }
+
+    /** To the next row of the flow, or else the next message that `shown` accepts; or to the one before. */
     stepTo(direction: 1 | -1, shown: (message: Message) => boolean) {
-        this.stop();
+        const flow = this.flow.value, row = this.row.value;
+        if (flow) return this.showFlow(flow, row ? flow.rows[flow.rows.indexOf(row) + direction] : flow.rows.at(direction > 0 ? 0 : -1));
         const from_us = this.step.value?.[0] ?? this.now_ms * 1000;
         const searched_max = 600; // moments: a minute
         // The messages of a moment happened before it: those around `from_us` may be in the next one.
@@ -75,11 +99,25 @@ export class Player {
         for (let searched = 0; searched < searched_max; ++searched) {
             const messages = this.recording.moment(first + searched * direction)?.messages ?? [];
             const found = messages.filter(message => shown(message) && (message[0] - from_us) * direction > 0);
-            const next = found.at(direction < 0 ? -1 : 0);
-            if (!next) continue;
-            this.step.value = next;
-            this.now_ms = next[0] / 1000;
-            return;
+            const next = (direction < 0 ? found.reverse() : found).find(message => hasSender(this.recording.exactly(message[0]), message));
+            if (next) return this.showMessage(next);
         }
+        this.stopAt(from_us);
     }
+
+    private clear() {
+        this.step.value = this.flow.value = this.row.value = undefined;
+        this.bare = false;
+    }
+    private stopAt(time_us: number) {
+        this.now_ms = time_us / 1000;
+        this.mode.value = 'stopped';
+        this.moment.value = this.recording.exactly(time_us);
+    }
+}
+
+/** A message needs longer on the screen than in the network. It is not shown once its sender is dead or paused. */
+export function hasSender(moment: Moment | undefined, [, from]: Message): boolean {
+    const sender = moment?.processes[from];
+    return !sender || isActive(sender);
 }

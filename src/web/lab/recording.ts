@@ -2,24 +2,51 @@
 import {pause, request} from '../common/request';
 import {signal} from '../common/signal';
 
-export type Role = 'catalog' | 'order' | 'frontend';
+export type Group = 'catalog' | 'order';
+export const groups: Group[] = ['order', 'catalog'];
 
 export interface Cluster {
-    processes: {role: Role; id: number}[];
+    processes: {role: string; id: number}[]; ///< at the start
+    customers?: number; ///< their number in messages; without it, the one after the last process
+    book?: number;      ///< of single requests
     message_kinds: string[];
     shop: string; ///< address of a frontend
     replay: boolean;
 }
 
+/** A member of a Raft group, as it sees itself. Members name each other by their slots. */
+export interface Replica {
+    slot: number;
+    role: 'follower' | 'pre-candidate' | 'candidate' | 'leader';
+    term: number;
+    leader: number | null;
+    voter: boolean;
+    voters: number;
+    last: number; ///< index of the log's last entry
+    durable: number;
+    commit: number;
+    terms: number[]; ///< of the last entries
+    timer: [set_us: number, ends_us: number] | null; ///< for the next election
+}
+
 export interface Process {
+    name: string;
     running: boolean;
     paused: boolean;
     connected: boolean;
+    split_off?: boolean;
     delay_ms: number;
+    wiped?: boolean;
     ready: boolean;
     leads?: Record<string, number>; ///< groups, and the terms
+    catalog?: Replica;
+    order?: Replica;
     version?: number;
+    stock?: number; ///< of the book of single requests, while the customers rest
     lease_ms?: number;
+    hits?: number;
+    misses?: number;
+    cache?: {books: number[]};
 }
 
 export interface Purchases {
@@ -31,31 +58,90 @@ export interface Purchases {
 export interface Happening {
     at_us: number;
     process?: number; ///< none: it is about the customers
-    level: string;
+    level: string;    ///< of a log, or: action (a fault), repair, note, result
     text: string;
 }
 
+/** src/ctl/demo/demo_contents.cpp says which message has which members. */
+export interface Contents {
+    is: string;
+    group?: Group;
+    term?: number;
+    key?: string;
+    book?: number;
+    more?: number; ///< further purchases in the message
+    order?: number;
+    before?: boolean; ///< the key was used before
+    stock?: number;
+    cached?: boolean;
+    reason?: string;
+    index?: number;
+    tags?: string[];
+    first?: number;
+    last?: number;
+    last_term?: number;
+    commit?: number;
+    entries?: [term: number, word: string][]; ///< the last ones
+    count?: number;
+    pre?: boolean;
+    candidate?: number;
+    lease_ms?: number;
+}
+
 /** Time in microseconds, sender, receiver, kind, part (request, answer, refusal), delay in ms; -1: lost. */
-export type Message = [at_us: number, from: number, to: number, kind: number, part: number, delay_ms: number];
+export type Message = [at_us: number, from: number, to: number, kind: number, part: number, delay_ms: number, contents?: Contents];
+
+export interface VoteRefusal {group: Group; candidate: number; reason: 'term' | 'log' | 'leader' | 'voted'}
+
+/** The members that have changed in a part of a process. */
+export type Change = [at_us: number, process: number, part: Group, members: Partial<Replica>]
+    | [at_us: number, process: number, part: 'cache', members: {books: number[]}]
+    | [at_us: number, process: number, part: 'refusal', members: VoteRefusal];
+
+export interface SingleRequest {
+    number: number;
+    kind: 'lookup' | 'buy' | 'stock';
+    began_us?: number;
+    ended_us?: number;
+    status?: number; ///< 0: no answer
+}
 
 export interface Moment {
     time_ms: number;
     processes: Process[];
     messages: Message[]; ///< since the moment before
+    changes: Change[];   ///< the same
     events: Happening[];
     purchases: Purchases;
+    resting?: boolean;       ///< the customers
+    request?: SingleRequest; ///< the latest
 }
+
+export const roleOf = (process: Process) => process.name.split('-')[0]!;
 
 export class Recording {
     times_ms: number[] = [];
     confirmed: number[] = [];
     events: Happening[] = [];
+    latest = signal<Moment | undefined>(undefined);
     reachable = signal(true); ///< the demo program answers
+    readonly customers: number;
     private lines: string[] = [];
     private parsed = new Map<number, Moment>(); ///< a few: all of them would take a lot of memory
+    private words = new Map<string, string>();  ///< of log entries
+
+    constructor(readonly cluster: Cluster) {
+        this.customers = cluster.customers ?? cluster.processes.length;
+    }
 
     get last_ms() { return this.times_ms.at(-1) ?? 0; }
-    get size() { return this.lines.length; }
+
+    name(process: number | undefined): string {
+        return this.latest.value?.processes[process ?? this.customers]?.name ?? 'customers';
+    }
+    kind(message: Message): string { return this.cluster.message_kinds[message[3]]!; }
+    /** What an entry of a log is about, if a message has carried it. */
+    word(group: Group, index: number, term: number) { return this.words.get(`${group} ${index} ${term}`); }
 
     /** Index of the last moment at or before the time; 0 if there is none. */
     index(time_ms: number): number {
@@ -70,14 +156,31 @@ export class Recording {
 
     moment(index: number): Moment | undefined {
         const line = this.lines[index];
-        if (line === undefined) return undefined;
-        let moment = this.parsed.get(index);
-        if (!moment) {
-            moment = JSON.parse(line) as Moment;
-            if (this.parsed.size > 100) this.parsed.clear();
-            this.parsed.set(index, moment);
+        return line === undefined ? undefined : this.parsed.get(index) ?? this.parse(index, line);
+    }
+
+    /** The last moment before the time, with the faults, repairs and changes since. */
+    exactly(time_us: number): Moment | undefined {
+        const index = this.index(time_us / 1000), before = this.moment(index), next = this.moment(index + 1);
+        if (!before || !next) return before;
+        const commanded = next.events.some(({at_us, level}) => at_us <= time_us && ['action', 'repair'].includes(level));
+        const processes = before.processes.map((process, number) => {
+            const {running, paused, connected, split_off, delay_ms} = commanded ? next.processes[number]! : process;
+            return {...process, running, paused, connected, split_off, delay_ms};
+        });
+        for (const [at_us, number, part, members] of [...next.changes, ...this.moment(index + 2)?.changes ?? []]) {
+            const process = processes[number];
+            if (process && at_us <= time_us && part !== 'refusal') Object.assign(process, {[part]: {...process[part], ...members}});
         }
-        return moment;
+        return {...before, time_ms: time_us / 1000, processes};
+    }
+
+    /** The messages or changes from one time to another. */
+    between<Part extends 'messages' | 'changes'>(part: Part, from_us: number, to_us: number): Moment[Part] {
+        const found: (Message | Change)[] = [];
+        for (let index = this.index(from_us / 1000); index <= this.index(to_us / 1000) + 2; ++index)
+            for (const one of this.moment(index)?.[part] ?? []) if (one[0] >= from_us && one[0] <= to_us) found.push(one);
+        return found.sort((one, other) => one[0] - other[0]) as Moment[Part];
     }
 
     /** Reads new moments for ever. */
@@ -88,7 +191,7 @@ export class Recording {
                 const response = await fetch(`timeline?after=${this.times_ms.at(-1) ?? -1}`, {signal: AbortSignal.timeout(5000)});
                 const text = await response.text();
                 size = text.length;
-                this.reachable.value = response.ok;
+                if (this.reachable.value !== response.ok) this.reachable.value = response.ok;
                 if (response.ok) this.add(text.split('\n').filter(Boolean));
             } catch {
                 this.reachable.value = false;
@@ -98,15 +201,27 @@ export class Recording {
         }
     }
 
+    /** Recordings of earlier releases have no names and changes in their moments. */
+    private parse(index: number, line: string): Moment {
+        const moment = JSON.parse(line) as Moment;
+        moment.changes ??= [];
+        this.cluster.processes.forEach(({role, id}, number) => { moment.processes[number]!.name ??= `${role}-${id}`; });
+        if (this.parsed.size > 100) this.parsed.clear();
+        this.parsed.set(index, moment);
+        return moment;
+    }
+
     private add(lines: string[]) {
         for (const line of lines) {
-            const moment = JSON.parse(line) as Moment;
-            this.parsed.set(this.lines.length, moment);
+            const moment = this.parse(this.lines.length, line);
             this.lines.push(line);
             this.times_ms.push(moment.time_ms);
             this.confirmed.push(moment.purchases.confirmed);
             this.events.push(...moment.events);
+            for (const {group, last, entries} of moment.messages.flatMap(message => message[6] ?? []))
+                entries?.forEach(([term, word], place) => this.words.set(`${group} ${last! - entries.length + 1 + place} ${term}`, word));
         }
+        if (lines.length > 0) this.latest.value = this.moment(this.lines.length - 1);
     }
 }
 

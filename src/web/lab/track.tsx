@@ -2,11 +2,7 @@
 import {useEffect, useRef} from 'preact/hooks';
 import {speeds, type Player} from './player';
 import type {Message} from './recording';
-
-function clock(ms: number): string {
-    const seconds = ms / 1000;
-    return `${Math.floor(seconds / 60)}:${(seconds % 60).toFixed(1).padStart(4, '0')}`;
-}
+import {milliseconds} from './situation';
 
 const shortest_ms = 60_000;
 
@@ -22,7 +18,7 @@ function drawChart(canvas: HTMLCanvasElement, player: Player) {
     const confirmed = (time_ms: number) => recording.confirmed[recording.index(time_ms)] ?? 0;
     const counts: number[] = [];
     for (let time = 0; time + step_ms <= recording.last_ms; time += step_ms) counts.push(confirmed(time + step_ms) - confirmed(time));
-    const highest = Math.max(...counts, 1), base = height - 0.2 * rem, room = height - 1.5 * rem;
+    const highest = Math.max(...counts, 1), base = height - 0.2 * rem, room = height - 1.1 * rem;
     pen.fillStyle = style.getPropertyValue('--purchase');
     pen.globalAlpha = 0.75;
     counts.forEach((count, index) => {
@@ -36,15 +32,14 @@ function drawChart(canvas: HTMLCanvasElement, player: Player) {
     if (recording.last_ms < 0.8 * length_ms) pen.fillText('purchases over time', width, base - 0.5 * rem);
     pen.fillStyle = style.getPropertyValue('--line');
     pen.fillRect(0, base, width, 1);
-    pen.fillStyle = style.getPropertyValue('--bad');
     for (const {at_us, level} of recording.events) {
-        if (level !== 'action') continue;
+        if (level !== 'action' && level !== 'repair') continue;
+        pen.fillStyle = style.getPropertyValue(level === 'action' ? '--bad' : '--good');
         const x = ((at_us / 1000) * width) / length_ms;
         pen.fillRect(x, 0, 0.12 * rem, base);
         pen.beginPath();
-        pen.moveTo(x, 0);
-        pen.lineTo(x + 0.7 * rem, 0.35 * rem);
-        pen.lineTo(x, 0.7 * rem);
+        if (level === 'action') for (const [right, down] of [[0, 0], [0.7, 0.35], [0, 0.7]] as const) pen.lineTo(x + right * rem, down * rem);
+        else pen.arc(x + 0.06 * rem, 0.35 * rem, 0.35 * rem, 0, 2 * Math.PI);
         pen.fill();
     }
     const now = Math.min((player.now_ms * width) / length_ms, width - 0.1 * rem);
@@ -72,13 +67,15 @@ export function Track({player, shown}: {player: Player; shown: (message: Message
     return <footer class="track">
         <div class="controls">
             <button type="button" class="button" title="Previous message (left arrow)" onClick={() => player.stepTo(-1, shown)}>‹ Step</button>
-            <button type="button" class="button main" title="Space" onClick={() => moves ? player.stop() : player.play()}>{moves ? 'Stop' : 'Play'}</button>
+            <button type="button" class="button" title="Space" onClick={() => moves ? player.stop() : player.play()}>{moves ? 'Stop' : 'Play'}</button>
             <button type="button" class="button" title="Next message (right arrow)" onClick={() => player.stepTo(1, shown)}>Step ›</button>
             <label>Speed <select class="field" value={speed} onChange={event => player.setSpeed(Number(event.currentTarget.value))}>
                 {speeds.map(one => <option value={one} key={one}>{one === 1 ? 'real' : `1/${1 / one}`}</option>)}
             </select></label>
-            <output class="number">{clock(player.now_ms)}</output>
+            {player.replay ? <output class="number">{milliseconds(player.now_ms)}</output>
+                : mode === 'live' ? <output>live</output>
+                : <button type="button" class="button past" onClick={() => player.live()}>Back to the present</button>}
         </div>
-        <canvas ref={canvas} role="img" aria-label="Purchases over time, with the faults" onPointerDown={seek} onPointerMove={seek} />
+        <canvas ref={canvas} role="img" aria-label="Purchases over time, with faults and repairs" onPointerDown={seek} onPointerMove={seek} />
     </footer>;
 }

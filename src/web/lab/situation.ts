@@ -1,0 +1,105 @@
+/** What a moment means: who leads, who has a majority, and one sentence about all of it. */
+import {roleOf, type Group, type Moment, type Process} from './recording';
+
+const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
+const tenths = new Intl.NumberFormat('en', {minimumFractionDigits: 1, maximumFractionDigits: 1});
+export const count = (number: number) => whole.format(number);
+/** All times on the page are milliseconds. */
+export const milliseconds = (ms: number) => `${whole.format(ms)}\u00a0ms`;
+export const preciseMilliseconds = (ms: number) => `${tenths.format(ms)}\u00a0ms`;
+export const listed = (names: string[]) => new Intl.ListFormat('en-GB').format(names);
+
+export const isActive = (process: Process) => process.running && !process.paused;
+export const isDisturbed = (process: Process) => process.paused || !process.connected || process.delay_ms > 0;
+
+/** The servers of a group, and the frontend that is its tie-breaker. */
+export const membersOf = (processes: Process[], group: Group) => [
+    ...processes.filter(process => roleOf(process) === group),
+    ...processes.filter(process => roleOf(process) !== group && process[group]),
+];
+
+/** The term in which the process believes that it leads. */
+export function ledTerm(process: Process, group: Group): number | undefined {
+    const replica = process[group];
+    if (!process.running) return undefined;
+    return replica ? replica.role === 'leader' ? replica.term : undefined : process.leads?.[group];
+}
+
+export interface Standing {
+    voters: number;
+    together: Process[]; ///< the largest set of voters that work and reach each other
+    majority: boolean;
+    leader?: Process;    ///< one of them, with their highest term
+    believer?: Process;  ///< believes that it leads, but cannot
+}
+
+export function standingOf(processes: Process[], group: Group): Standing {
+    const members = membersOf(processes, group);
+    const best = members.flatMap(process => process[group] ?? []).sort((one, other) => other.commit - one.commit)[0];
+    const voters = best?.voters || members.length;
+    const working = members.filter(process => isActive(process) && (process[group]?.voter ?? !best));
+    const sides = [false, true].map(side => working.filter(process => process.connected && Boolean(process.split_off) === side));
+    const together = [...sides, working.slice(0, 1)].sort((one, other) => other.length - one.length)[0]!;
+    const majority = together.length > voters / 2;
+    const term = Math.max(...together.map(process => process[group]?.term ?? ledTerm(process, group) ?? 0));
+    const leader = majority ? together.find(process => ledTerm(process, group) === term) : undefined;
+    return {voters, together, majority, leader, believer: members.find(process => process !== leader && ledTerm(process, group) !== undefined)};
+}
+
+/** In one or two words; nothing for a process without a fault. */
+export function faultOf(process: Process): string | undefined {
+    if (!process.running) return 'dead';
+    if (process.paused) return 'paused';
+    if (!process.connected) return 'disconnected';
+    if (process.split_off) return 'split off';
+    return process.delay_ms > 0 ? 'slow' : undefined;
+}
+
+/** "catalog-1 is dead", "catalog-1 and order-0 are paused" */
+function faults(processes: Process[]): string {
+    const broken = processes.filter(faultOf), kinds = new Set(broken.map(faultOf));
+    if (broken.length === 0) return '';
+    if (broken.length > 3 || kinds.size > 1) return `${broken.length} processes ${kinds.size > 1 ? 'have faults' : `are ${faultOf(broken[0]!)}`}`;
+    return `${listed(broken.map(process => process.name))} ${broken.length > 1 ? 'are' : 'is'} ${faultOf(broken[0]!)}`;
+}
+
+export interface Sentence {tone: 'good' | 'warn' | 'bad'; text: string}
+
+/** Why nothing can be sold. */
+function obstacle(processes: Process[], catalog: Standing, orders: Standing): Sentence | undefined {
+    const stop = (why: string): Sentence => ({tone: 'bad', text: `${why} Nothing can be sold.`});
+    if (!catalog.majority) return stop(`The catalog has no majority: ${catalog.together.length} of ${catalog.voters}.`);
+    if (!orders.majority) return stop(`The order servers have no majority: ${orders.together.length} of ${orders.voters}.`);
+    const near = (process: Process) => process.connected && process.split_off === catalog.together[0]!.split_off;
+    if (!near(catalog.together[0]!) || !orders.together.some(near)) return stop('The order servers cannot reach the catalog.');
+    if (!processes.some(process => roleOf(process) === 'frontend' && isActive(process) && near(process)))
+        return stop('No frontend reaches the catalog.');
+    if (!catalog.leader && catalog.believer)
+        return {tone: 'warn', text: `${catalog.believer.name} believes that it leads, but no majority hears it. Purchases wait.`};
+    if (!catalog.leader) return {tone: 'warn', text: 'The catalog has no leader and elects one. Purchases wait.'};
+    return orders.leader ? undefined : {tone: 'warn', text: 'The order servers have no leader and elect one.'};
+}
+
+export function sentenceOf({processes, purchases: {checked, waiting_ms}, resting, request}: Moment): Sentence {
+    if (!checked) return {tone: 'warn', text: 'The shop opens.'};
+    if (checked.lost > 0) return {tone: 'bad', text: `The shop has lost ${count(checked.lost)} confirmed purchases.`};
+    if (checked.extra > 0) return {tone: 'bad', text: `${count(checked.extra)} copies were sold twice.`};
+    const catalog = standingOf(processes, 'catalog'), orders = standingOf(processes, 'order');
+    const stopped = obstacle(processes, catalog, orders);
+    if (stopped) return stopped;
+    const broken = faults(processes), leader = catalog.leader!.name, noticeable_ms = 500;
+    const waits = waiting_ms > noticeable_ms ? `A customer has waited for ${milliseconds(waiting_ms)}.` : '';
+    if (catalog.believer)
+        return {tone: 'warn', text: `${leader} leads a majority. ${catalog.believer.name} still believes that it leads, but can sell nothing.`};
+    if (broken) {
+        const least = [catalog, orders].find(({together, voters}) => together.length < voters);
+        const sells = least ? `${least.together.length} of ${least.voters} are a majority, so the shop sells.` : 'The shop sells.';
+        return {tone: 'warn', text: `${broken}. ${waits || sells}`};
+    }
+    const behind = processes.filter(process => !process.ready).map(process => process.name);
+    if (behind.length > 0) return {tone: 'warn', text: `${listed(behind.slice(0, 3))} ${behind.length > 1 ? 'catch' : 'catches'} up. ${waits || 'The shop sells.'}`};
+    if (waits) return {tone: 'warn', text: waits};
+    if (resting && request?.kind === 'buy' && request.status === 0)
+        return {tone: 'warn', text: 'A customer has no answer, and does not know whether the book is bought.'};
+    return {tone: 'good', text: `All is well: ${leader} leads the catalog, and ${resting ? 'the customers are stopped' : 'the shop sells'}.`};
+}
