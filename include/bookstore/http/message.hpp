@@ -33,8 +33,9 @@ struct Request {
     std::string body;
     base::TimePoint deadline; ///< for the response
     bool is_public = false;   ///< came through a listener for the public
-    std::string client =
-        {}; ///< the IP address of the connection; only set with Authorization, and for checkouts
+    /// The client's IP address: that of the connection, or the one that a trusted proxy names.
+    /// Only set with Authorization, and for checkouts.
+    std::string client = {};
 
     /// The first header of that name (case-insensitive), or nothing.
     std::optional<std::string_view> header(std::string_view name) const;
