@@ -79,12 +79,14 @@ std::optional<Change> cancel(const ReplicaOptions& options, const std::vector<Pe
 } // namespace
 
 std::optional<Change> next_replacement(const consensus::Raft& raft, base::Duration timeout,
-                                       const ReplicaOptions& options) {
+                                       const ReplicaOptions& options, bool holds_tie_breakers) {
     const auto peers = raft.peers();
     for (const auto& peer : peers) {
         auto change = advance(options, peers, peer, timeout);
         if (!change) change = cancel(options, peers, peer, timeout);
-        if (change && !raft.check_change(*change)) return change;
+        if (!change || raft.check_change(*change)) continue;
+        const bool is_tie_breaker = slot_in(options, peer.node) >= first_frontend_slot;
+        if (!holds_tie_breakers || !is_tie_breaker || change->kind != Change::Kind::promote) return change;
     }
     return std::nullopt;
 }
@@ -134,7 +136,17 @@ std::optional<Change> Membership::next_change() {
     const Change raise{Change::Kind::raise_level};
     if (!raft.check_change(raise)) return raise;
     if (auto retirement = next_retirement()) return retirement;
-    return next_replacement(raft, node_.options.election_timeout * lost_after_timeouts, node_.options);
+    return next_replacement(raft, node_.options.election_timeout * lost_after_timeouts, node_.options,
+                            awaits_new_replica());
+}
+
+/// A tie-breaker must not vote before the replica that makes the number even. Three replicas and a
+/// tie-breaker need three votes, so they would stop with the host that has two of them.
+bool Membership::awaits_new_replica() const {
+    const auto& seats = node_.roster.replicas;
+    return std::ranges::any_of(slots_without_voter(), [&](unsigned slot) {
+        return slot < seats.size() && seats[slot].standing == Seat::Standing::joining;
+    });
 }
 
 /// Removes a member that the roster does not want. A voter goes only when all wanted slots have theirs, so

@@ -40,9 +40,10 @@ base::result<std::vector<MemberStatus>> decode_members(std::string_view bytes);
 /// because a removed member counts as joining, too, until it learns of its removal.
 ///
 /// No member is removed that answered within `timeout`, and no change is returned that the core would refuse.
-/// Only the slots that `options` wants get a member.
+/// Only the slots that `options` wants get a member. With `holds_tie_breakers`, none of them is promoted.
 std::optional<consensus::Change> next_replacement(const consensus::Raft& raft, base::Duration timeout,
-                                                  const ReplicaOptions& options = {});
+                                                  const ReplicaOptions& options = {},
+                                                  bool holds_tie_breakers = false);
 
 /// Loop thread only; the node outlives its coroutines.
 class Membership {
@@ -86,6 +87,7 @@ private:
     void leave_group();
     std::optional<consensus::Change> next_change();
     std::optional<consensus::Change> next_retirement() const;
+    bool awaits_new_replica() const;
     boost::asio::awaitable<base::result<ChangeOutcome>> change_here(consensus::Change change,
                                                                     base::TimePoint deadline);
     boost::asio::awaitable<base::result<std::string>> serve_members(std::string request,

@@ -152,7 +152,7 @@ void RaftDriver::receive(const std::string& bytes) {
     auto& message = incoming->message;
     if (!node_.peers.slot_of(message.from)) return;
     if (incoming->generation != node_.identity.generation)
-        return node_.bootstrap.other_generation(slot_in(message.from), incoming->generation);
+        return node_.bootstrap.other_generation(slot_in(node_.options, message.from), incoming->generation);
     // A leader without disk space, or about to stop, would only transfer leadership again.
     if (std::holds_alternative<consensus::TimeoutNow>(message.body) && !node_.health.willing_to_lead())
         return;

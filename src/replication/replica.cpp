@@ -176,7 +176,9 @@ void RaftNode::update_layout() {
 void RaftNode::discard() {
     INVARIANT(node_->ended());
     node_->driver.discard();
-    node_->machine.clear();
+    // The worker destroys the contents, which takes seconds for a large catalogue.
+    const auto former = std::make_shared<std::shared_ptr<void>>(node_->machine.clear());
+    node_->env.snapshot_worker.submit([former] { former->reset(); }, {});
 }
 
 std::uint64_t RaftNode::term() const {

@@ -1,7 +1,6 @@
 #include <bookstore/roles/directory.hpp>
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include <bookstore/base/bytes.hpp>
@@ -33,6 +32,19 @@ std::vector<Seat> seats_of_lines(const std::vector<net::Endpoint>& lines) {
     for (const net::Endpoint& line : lines)
         seats.push_back({line, cluster::is_retired(line) ? Seat::Standing::retired : Seat::Standing::member});
     return seats;
+}
+
+/// Seats are only appended, and their standings only advance.
+bool is_earlier(const std::vector<Seat>& seats, const std::vector<Seat>& others) {
+    return std::ranges::lexicographical_compare(seats, others, {}, &Seat::standing, &Seat::standing);
+}
+
+/// A connection that breaks may still deliver an announcement after the next one has brought a later one.
+bool is_outdated(const Announcement& announcement, const Announcement& last) {
+    const auto leader = [](const Announcement& a) { return std::pair(a.generation, a.term); };
+    if (leader(announcement) != leader(last)) return leader(announcement) < leader(last);
+    return is_earlier(announcement.roster.replicas, last.roster.replicas) ||
+           is_earlier(announcement.roster.frontends, last.roster.frontends);
 }
 
 } // namespace
@@ -118,9 +130,7 @@ void Directory::reload(const cluster::Replicas& file) {
 
 void Directory::learn(Announcement announcement, base::TimePoint now) {
     const Announcement* last = current(announcement.group, now);
-    if (last != nullptr &&
-        std::tie(announcement.generation, announcement.term) < std::tie(last->generation, last->term))
-        return;
+    if (last != nullptr && is_outdated(announcement, *last)) return;
     Known& group = groups_.at(role_index(announcement.group));
     const bool changed = !group.announced || group.announced->roster != announcement.roster ||
                          group.announced->leader_slot != announcement.leader_slot;

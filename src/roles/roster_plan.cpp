@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -33,6 +35,8 @@ public:
             if (member.standing != MemberStatus::Standing::joining) member_slots_.insert(member.slot);
             if (member.standing == MemberStatus::Standing::voter) voter_slots_.insert(member.slot);
         }
+        std::ranges::copy_if(member_slots_, std::back_inserter(deciding_slots_),
+                             [this](unsigned slot) { return decides(slot); });
     }
 
     RosterPlan plan() const {
@@ -75,23 +79,26 @@ private:
         return id < seats.size() ? seats[id].address.host : "";
     }
 
-    /// A tie-breaker on the host of a replica reads the same file, and one file must not decide.
-    bool has_own_file(unsigned slot) const {
-        return slot < first_frontend_slot ||
-               std::ranges::none_of(
-                   voter_slots_,
-                   [&](unsigned other) {
-                       return other < first_frontend_slot && host_of(other) == host_of(slot);
-                   });
+    /// Whether the file of a member counts. A replica that has lost its disk keeps its say while it is a
+    /// learner. A tie-breaker on the host of a replica has none, because it reads the same file.
+    bool decides(unsigned slot) const {
+        if (slot < first_frontend_slot)
+            return voter_slots_.contains(slot) || (slot < roster_.replicas.size() &&
+                                                   roster_.replicas[slot].standing == Seat::Standing::member);
+        return voter_slots_.contains(slot) && std::ranges::none_of(member_slots_, [&](unsigned other) {
+                   return other < first_frontend_slot && host_of(other) == host_of(slot);
+               });
+    }
+    const Roster* file_of(unsigned slot) const {
+        const auto file = facts_.files.find(process_in(slot));
+        return file == facts_.files.end() ? nullptr : &file->second;
     }
 
-    /// The files of a majority of the voters that have the same lines, or none.
+    /// The files of a majority of the deciding members that have the same lines, or none.
     std::vector<const Roster*> agreeing_files() const {
         std::vector<const Roster*> files;
-        for (const unsigned slot : voter_slots_)
-            if (const auto file = facts_.files.find(process_in(slot));
-                file != facts_.files.end() && has_own_file(slot))
-                files.push_back(&file->second);
+        for (const unsigned slot : deciding_slots_)
+            if (const Roster* file = file_of(slot)) files.push_back(file);
         for (const Roster* file : files) {
             auto same = files;
             std::erase_if(same, [&](const Roster* other) { return !has_same_lines(*file, *other); });
@@ -99,10 +106,18 @@ private:
         }
         return {};
     }
-    bool is_majority(std::size_t files) const {
-        const auto all =
-            std::ranges::count_if(voter_slots_, [&](unsigned slot) { return has_own_file(slot); });
-        return 2 * files > static_cast<std::size_t>(all);
+    bool is_majority(std::size_t files) const { return 2 * files > deciding_slots_.size(); }
+
+    /// Several replicas on one host may be a majority, but they read one file.
+    std::optional<std::string> only_host_that_asks_for(const Roster& next) const {
+        std::set<std::string> all, asking;
+        for (const unsigned slot : deciding_slots_) {
+            all.insert(host_of(slot));
+            if (const Roster* file = file_of(slot); file != nullptr && has_same_lines(*file, next))
+                asking.insert(host_of(slot));
+        }
+        if (all.size() > 1 && asking.size() == 1) return *asking.begin();
+        return std::nullopt;
     }
 
     std::string why_not_a_successor(const Roster& lines) const {
@@ -154,6 +169,14 @@ private:
             return retires(slot < first_frontend_slot ? &Roster::replicas : &Roster::frontends,
                            slot % first_frontend_slot);
         };
+        const auto retires_any = [&](SeatList list) {
+            return std::ranges::any_of(std::views::iota(std::size_t{0}, (next.*list).size()),
+                                       [&](std::size_t id) { return retires(list, id); });
+        };
+        if (const auto host = only_host_that_asks_for(next);
+            host && std::ranges::any_of(seat_lists, retires_any))
+            return "only the file on " + *host +
+                   " retires a process; reload another host with the same lines";
         std::vector<std::string> silent;
         const auto slots = next.voter_slots();
         for (const unsigned slot : slots)
@@ -161,13 +184,9 @@ private:
         if (2 * silent.size() >= slots.size() && std::ranges::any_of(voter_slots_, retires_voter))
             return "the voters that would remain have no majority: no answer from " +
                    boost::join(silent, ", ");
-        bool retires_frontend = false, frontend_answers = false;
-        for (std::size_t id = 0; id < next.frontends.size(); ++id) {
-            retires_frontend = retires_frontend || retires(&Roster::frontends, id);
-            if (next.frontends[id].stays() && facts_.files.contains(name(&Roster::frontends, id)))
-                frontend_answers = true;
-        }
-        return retires_frontend && !frontend_answers ? "none of the frontends that would remain answers" : "";
+        for (std::size_t id = 0; id < next.frontends.size(); ++id)
+            if (next.frontends[id].stays() && facts_.files.contains(name(&Roster::frontends, id))) return {};
+        return retires_any(&Roster::frontends) ? "none of the frontends that would remain answers" : "";
     }
 
     bool has_unfinished_seats() const {
@@ -207,6 +226,7 @@ private:
     const RosterFacts& facts_;
     const Roster& roster_;
     std::set<unsigned> voter_slots_, member_slots_; ///< members are voters and learners
+    std::vector<unsigned> deciding_slots_;
 };
 
 } // namespace

@@ -115,11 +115,13 @@ private:
             base::log::info("starting a tie-breaker", {{"group", group_}});
             try {
                 start_node();
+                start_pause_ = tie_breaker_retry_pause;
             } catch (const std::exception& problem) {
                 base::log::error("cannot start the tie-breaker; will try again",
                                  {{"group", group_}, {"reason", problem.what()}});
-                if (running_ == nullptr) return check_after(tie_breaker_retry_pause);
-                return discard_node(tie_breaker_retry_pause);
+                // Each attempt leaves an object behind, so the pause grows.
+                const base::Duration pause = std::exchange(start_pause_, 2 * start_pause_);
+                return running_ == nullptr ? check_after(pause) : discard_node(pause);
             }
         }
         check_after(tie_breaker_check_interval);
@@ -147,6 +149,7 @@ private:
     /// Former ones stay, without their data: their tasks may still refer to them.
     std::vector<std::unique_ptr<GroupNode>> nodes_;
     GroupNode* running_ = nullptr;
+    base::Duration start_pause_ = tie_breaker_retry_pause; ///< after the next start that fails
     bool stopped_ = false;
     std::unique_ptr<base::Timer> timer_;
 };

@@ -136,6 +136,17 @@ std::pair<std::string_view, std::string_view> without_numbers(std::string_view f
             fingerprint.substr(std::min(fingerprint.find(unsafe_begin), fingerprint.size()))};
 }
 
+/// For a replica of a group without a roster. Only addresses may differ.
+void require_same_lines(const cluster::Replicas& file, const cluster::Replicas& at_start) {
+    const auto are_same = [](const auto& lines, const auto& others) {
+        return std::ranges::equal(lines, others, {}, cluster::is_retired, cluster::is_retired);
+    };
+    if (!std::ranges::equal(file, at_start, are_same))
+        throw cluster::ConfigError("replica lines are added or retired, but this replica's group has not "
+                                   "reached feature level 9, or has not formed. Keep the former lines until "
+                                   "all processes are upgraded and ready");
+}
+
 http::Response answer_ready(const roles::Readiness& readiness) {
     if (!readiness.ready) return http::problem(503, readiness.reason, "not-ready").with("Retry-After", "1");
     return http::text_response("ready: " + readiness.reason + "\n");
@@ -392,6 +403,7 @@ std::string Process::reload() {
     try {
         cluster::Config config = reread_(config_);
         require_credentials_for(sockets_, config);
+        if (directory_->needs_equal_files()) require_same_lines(config.replicas, directory_->first_file());
         Certificates certificates = certificates_.successor(config, scheduler_->wall_now());
         apply(std::move(config), std::move(certificates));
         log_warnings();

@@ -1,5 +1,6 @@
 """A shop grows and shrinks while it sells: replica lines are appended or retired, and the processes reload."""
 import os
+import re
 import shutil
 import unittest
 from pathlib import Path
@@ -73,12 +74,12 @@ class Operator:
             return [member['name'] for member in group.get('members', ())] == expected and not group['change']
         wait_until(lambda: all(map(is_done, GROUPS)), what=f'the members {self.lines}')
 
-    def voters(self, name):
+    def voters(self, name, standing='voter'):
         """slot -> node"""
         def listed():
             answer = self.shop.of(name)[-1].get('/v1/members')
             return answer.status == 200 and answer.json()['members']
-        return {m['slot']: m['node'] for m in wait_until(listed) if m['standing'] == 'voter'}
+        return {m['slot']: m['node'] for m in wait_until(listed) if m['standing'] == standing}
 
     def ctl(self, command):
         return bookstorectl(f'--config={self.shop.config}', command).stdout
@@ -137,6 +138,21 @@ class UnderLoad(unittest.TestCase):
             check([2], frontends=(2, 2))
             operator.remove(retired)
         check_promises(self, shop, recorders, history, audited_orders(shop), shop.folder)
+
+
+class TieBreaker(unittest.TestCase):
+    def test_it_votes_only_after_the_replica_that_makes_the_number_even(self):
+        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, settings=UNHURRIED))
+        shop.start()
+        operator = Operator(shop)
+        operator.wait_until_done()
+        fourth, = operator.append(['catalog'])
+        operator.reload()
+        wait_until(lambda: 128 in operator.voters('catalog', 'learner'), what='the tie-breaker as a learner')
+        fourth.start()
+        operator.wait_until_done()
+        leaders = ''.join(process.log.read_text() for process in shop.of('catalog'))
+        self.assertEqual(['3', '128'], re.findall(r'promotes a learner.* replica=(\d+)', leaders))
 
 
 class Refusals(unittest.TestCase):
@@ -221,7 +237,11 @@ class Upgraded(unittest.TestCase):
             shop.restart(process.role, process.id)
             shop.bought((1, 1))
         *upgraded, last = shop.processes.values()
-        for process in upgraded:
+        upgrade(upgraded[0])
+        shop.config.write_text(operator.text(catalog=[*operator.lines['catalog'], '127.0.0.1:1']))
+        self.assertIn('has not reached feature level 9', reload(upgraded[0]))
+        shop.config.write_text(operator.text())
+        for process in upgraded[1:]:
             upgrade(process)
         wait_until(lambda: operator.voters('catalog').get(128) == tie_breaker, what='the slot of the tie-breaker')
 

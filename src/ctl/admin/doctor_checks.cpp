@@ -224,7 +224,8 @@ void check_configuration(const Facts& facts, Check& check) {
         for_each(process, "bookstored_config_info", [&](const Sample& sample) {
             const std::string key = label(sample, "key"), value = label(sample, "value");
             // On one host, as in the lab, each process may reach the others through relays of its own.
-            const bool is_local = key.ends_with(".replica") && value.find("127.0.") != std::string::npos;
+            const bool is_local =
+                key.ends_with(".replica") && (" " + value).find(" 127.") != std::string::npos;
             if (label(sample, "source") == "file" && !is_local) values[key][process.name] = value;
             if (key.starts_with("unsafe.") && !value.empty())
                 check.findings.push_back({Severity::error, place_of(process), "has an unsafe setting: " + key,

@@ -93,6 +93,23 @@ TEST_CASE("a tie-breaker that shares a host with a replica has no file of its ow
     CHECK(plan_roster(facts_with(pair, file, {0})).next == roster_from("ml", "m"));
 }
 
+TEST_CASE("one file decides nothing while the other host's replica is a learner", "[roles][roster]") {
+    const Roster pair = roster_from("mm", "m");
+    RosterFacts facts = facts_with(pair, roster_from("m-", "m"), {0});
+    facts.members[1].standing = MemberStatus::Standing::learner;
+    CHECK(plan_roster(facts).next == pair);
+
+    facts.roster = roster_from("mj", "m"); // an addition may be cancelled
+    CHECK(plan_roster(facts).next == roster_from("ml", "m"));
+}
+
+TEST_CASE("the replicas of one host retire nobody, although they are a majority", "[roles][roster]") {
+    Roster three = roster_from("mmm", "m"), file = roster_from("mm-", "m");
+    three.replicas[1].address.host = file.replicas[1].address.host = "host-0";
+    CHECK_THAT(refusal_of(facts_with(three, file, {0, 1})), Catch::StartsWith("only the file on host-0"));
+    CHECK(refusal_of(facts_with(three, file, {0, 1, 2})) == "none");
+}
+
 TEST_CASE("an address changes when a majority has the same new one", "[roles][roster]") {
     const Roster three = roster_from("mmm", "m");
     Roster moved = three;
@@ -174,6 +191,9 @@ TEST_CASE("a process exists until the roster retires it, whatever the own file s
     directory.learn({.term = 3, .roster = roster_from("-mm", "m")}, now);
     CHECK(directory.of(Role::catalog) == catalogs("-mm"));
     CHECK(directory.address(Role::catalog, 0) == catalogs("m").front());
+
+    directory.learn({.term = 3, .roster = roster_from("emm", "m")}, now);
+    CHECK(directory.of(Role::catalog) == catalogs("-mm"));
 
     const Announcement earlier{.term = 2, .roster = roster_from("mm", "m")};
     directory.learn(earlier, now + Directory::announcement_lifetime / 2);
