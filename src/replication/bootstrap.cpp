@@ -441,9 +441,9 @@ bool Bootstrap::is_plausible(const PeerInfo& info, std::optional<unsigned> expec
         options.has_roster || info.member_count == 0 || info.member_count == options.members.size();
     if (info.group != options.group || !same_count || !node_.peers.slot_of(info.node) ||
         slot == options.slot || slot_in(info.node) != info.slot || expected_slot.value_or(slot) != slot) {
+        const std::string count = info.member_count == 0 ? "" : " of " + std::to_string(info.member_count);
         warn(expected_slot.value_or(options.slot), "a peer claims to be replica " +
-                                                       std::to_string(info.slot) + " of " +
-                                                       std::to_string(info.member_count) + " in group " +
+                                                       std::to_string(info.slot) + count + " in group " +
                                                        info.group + ": compare the configuration files");
         return false;
     }

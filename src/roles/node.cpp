@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/net/loop.hpp>
 #include <bookstore/replication/replica.hpp>
 
 #include "roles/catalog/catalog_loader.hpp"
@@ -41,6 +42,25 @@ std::filesystem::path erased_folder(const std::filesystem::path& directory, cons
     return directory / (group + ".erased");
 }
 
+/// A group refuses changes until its leader has heard of the other group's roster. Each leader may be retired
+/// in the other's file, so a frontend passes the announcements on.
+void pass_on_to_other_leader(const NodeContext& context, Role from, std::string request) {
+    const Role group = from == Role::catalog ? Role::order : Role::catalog;
+    const auto now = context.scheduler.now();
+    const Announcement* other = context.directory->current(group, now);
+    if (context.config.role != Role::frontend || other == nullptr ||
+        other->change.state != ChangeStatus::State::refused ||
+        other->leader_slot >= replication::first_frontend_slot)
+        return;
+    net::Endpoint leader = context.directory->address_of_slot(group, other->leader_slot);
+    if (cluster::is_retired(leader)) return;
+    auto task = [&transport = context.transport, leader = std::move(leader), request = std::move(request),
+                 deadline = now + base::seconds(1)]() -> boost::asio::awaitable<void> {
+        co_await transport.call(leader, announcement_method, request, deadline);
+    };
+    net::spawn(context.executor, "announcement", std::move(task));
+}
+
 /// Below the level of rosters, a process answers like the releases that do not know the method.
 void answer_announcements(const NodeContext& context) {
     if (supported_feature_level(context.config) < replication::roster_level) return;
@@ -50,6 +70,7 @@ void answer_announcements(const NodeContext& context) {
         if (!announcement) co_return announcement.error();
         const FileReport report{context.config.name(),
                                 lines_for(context.directory->file(), announcement->group)};
+        pass_on_to_other_leader(context, announcement->group, std::move(request));
         context.directory->learn(std::move(*announcement), context.scheduler.now());
         co_return encode(report);
     };

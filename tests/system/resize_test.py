@@ -77,7 +77,7 @@ class Operator:
     def voters(self, name, standing='voter'):
         """slot -> node"""
         def listed():
-            answer = self.shop.of(name)[-1].get('/v1/members')
+            answer = [p for p in self.shop.of(name) if p.running()][-1].get('/v1/members')
             return answer.status == 200 and answer.json()['members']
         return {m['slot']: m['node'] for m in wait_until(listed) if m['standing'] == standing}
 

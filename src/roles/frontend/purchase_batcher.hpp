@@ -3,6 +3,7 @@
 /// Sends purchases to the order replicas in batches: a call for a whole batch costs the tiers below about as
 /// much as a call for ten purchases.
 #include <cstddef>
+#include <deque>
 #include <list>
 #include <memory>
 #include <optional>
@@ -72,8 +73,8 @@ private:
     base::Duration stall_time() const;
 
     NodeContext context_;
-    std::vector<std::vector<BatchEntry>> waiting_; ///< by replica
-    std::list<Batch> in_flight_;                   ///< in the order in which they were sent
+    std::deque<std::vector<BatchEntry>> waiting_; ///< by replica; may grow during send_batches()
+    std::list<Batch> in_flight_;                  ///< in the order in which they were sent
     unsigned last_replica_ = 0;
     base::Duration last_took_{};
     bool sending_soon_ = false;

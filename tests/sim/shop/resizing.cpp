@@ -73,8 +73,7 @@ void Simulation::edit_files() {
     std::string lines;
     for (const auto& role : files_[edits_])
         for (const net::Endpoint& line : role)
-            lines += cluster::is_retired(line) ? " retired"
-                                               : " " + line.host + "-" + std::to_string(line.port - 1);
+            lines += cluster::is_retired(line) ? " retired" : " " + line.host;
     trace("edit the file:" + lines);
     for (const auto& host : hosts_) {
         if (!has_line(files_[edits_], host->config()) || one_in(12)) continue; // some hosts are forgotten

@@ -53,7 +53,7 @@ struct Stats {
 };
 
 inline net::Endpoint address_of(cluster::Role role, std::size_t id) {
-    return {std::string(cluster::to_string(role)), static_cast<std::uint16_t>(id + 1)};
+    return {roles::process_name(role, id), 1};
 }
 
 class Simulation {
