@@ -1,4 +1,4 @@
-"""The lab's five lessons, one after the other in one lab. LAB_PICTURES=FOLDER keeps a picture of each step."""
+"""The lab's five lessons and a change of members, in one lab. LAB_PICTURES=FOLDER keeps a picture of each step."""
 import os
 import re
 import unittest
@@ -17,6 +17,12 @@ return Object.fromEntries([...document.querySelectorAll('.group.catalog .replica
     log: [...row.querySelectorAll('.log li')].map(entry => `${entry.classList[0]} ${entry.textContent}`),
 }]));
 """
+# Clicks on a time in the chart, which spans at least a minute.
+SEEK = """
+const [time_ms, last_ms] = arguments, chart = document.querySelector('.track canvas');
+const {left, width} = chart.getBoundingClientRect();
+chart.dispatchEvent(new PointerEvent('pointerdown', {clientX: left + width * time_ms / Math.max(last_ms, 60000)}));
+"""
 PANEL = 'return document.querySelector(".lesson[aria-busy=false]")?.textContent ?? ""'
 
 
@@ -24,7 +30,7 @@ class Lessons(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         require_browser()
-        cls.demo = cls.enterClassContext(Demo('--customers=1', env=STEADY))
+        cls.demo = cls.enterClassContext(Demo('--customers=1', spare_ports=1, env=STEADY))
         cls.browser = cls.enterClassContext(Browser(f'http://{cls.demo.address}', height=720))
 
     def begin(self, title, guess):
@@ -99,7 +105,7 @@ class Lessons(unittest.TestCase):
         self.begin('A write on every replica', 'Two')
         self.step('Buy a copy')
         self.assertEqual(2, len({row.split(':')[0] for row in self.rows() if ': store entr' in row}))
-        way = [self.places(row)[0] for row in ('appends entry', ': stored', '2 of 3 have it', 'to customers: sold')]
+        way = [self.places(row)[0] for row in ('appends entry', ': stored', 'committed: 2 of 3', 'to customers: sold')]
         self.assertEqual(sorted(way), way)
         self.step('Pause a follower')
         self.assertEqual([8, 8, 9], sorted(replica['stock'] for replica in self.replicas().values()))
@@ -151,6 +157,45 @@ class Lessons(unittest.TestCase):
         self.step('Buy with a new key')
         self.assertEqual(f'frontend-1 to customers: sold: #{order + 1}', self.rows()[-1])
         self.end(8)
+
+    def look_back(self, condition):
+        """Shows the middle of the time in which condition(state of each process by name) held."""
+        moments = list(self.demo.all_moments())
+        times = [moment['time_ms'] for moment in moments if condition({p['name']: p for p in moment['processes']})]
+        self.browser.run(SEEK, times[len(times) // 2], moments[-1]['time_ms'])
+
+    def test_6_a_replica_is_added_and_the_leader_retires(self):
+        browser, self.steps = self.browser, 0
+        browser.open()
+        self.demo.wait_rosters()
+        browser.click('.tabs button', 'Members')
+        browser.click('.roster .catalog .button', 'Add a replica')
+        browser.find('.events', 'catalog-3 is a member now')
+        browser.find('.roster .catalog', 'a majority is 3 of 5. frontend-0 has a vote')
+        self.assertEqual('tie-breaker', self.replicas()['frontend-0']['words'])
+        self.keep_picture()
+        self.look_back(lambda p: 'catalog' in p.get('catalog-3', {}) and not p['catalog-3']['catalog']['voter'])
+        browser.find('.sentence', 'catalog-3 is new: it copies the log, and has no vote yet. A majority is 2 of 3.')
+        browser.find('.roster .change', 'waits for catalog-3 and the tie-breaker on frontend-0 to join')
+        self.assertEqual('learner; no vote', self.replicas()['catalog-3']['words'])
+        self.steps += 1
+        self.keep_picture()
+
+        leader = self.demo.leader('catalog')
+        browser.click('.process', leader)
+        browser.click('.roster .button', f'Retire {leader}')
+        browser.find('.events', f'{leader} has left its group')
+        browser.find('.sentence.good', 'All is well')
+        self.assertEqual({*CATALOGS, 'catalog-3'} - {leader}, set(self.replicas()))
+        self.look_back(lambda p: p[leader].get('standing') == 'leaving' and not p[leader]['catalog']['voter'])
+        browser.find('.sentence', f'{leader} has retired, and votes no more. A majority is 2 of 3.')
+        self.steps += 1
+        self.keep_picture()
+
+        browser.click('.tabs button', 'Lessons')
+        browser.click('.lessons button', 'A write on every replica')
+        self.assertNotIn('Choose the lesson again', browser.find('.lesson[aria-busy=false]').text)
+        self.assertEqual([], browser.errors())
 
 
 if __name__ == '__main__':

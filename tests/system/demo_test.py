@@ -3,6 +3,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -27,8 +28,8 @@ def consecutive_ports(count):
 class Demo:
     """A demo that runs until the block is left."""
 
-    def __init__(self, *options, layout='3+3+2', stdout=subprocess.PIPE, env=None):
-        self.port = consecutive_ports(1 + sum(map(int, layout.split('+'))))
+    def __init__(self, *options, layout='3+3+2', spare_ports=0, stdout=subprocess.PIPE, env=None):
+        self.port = consecutive_ports(1 + spare_ports + sum(map(int, layout.split('+'))))
         self.address = f'127.0.0.1:{self.port}'
         if not any(option.startswith('--customers') for option in options):
             options += ('--customers=8',)
@@ -56,6 +57,12 @@ class Demo:
     def moments(self, after=-1):
         return [json.loads(line) for line in http.request(self.address, 'GET', f'/timeline?after={after}').text.splitlines()]
 
+    def all_moments(self):
+        after = -1
+        while new := self.moments(after):
+            yield from new
+            after = new[-1]['time_ms']
+
     def state(self):
         """The latest moment."""
         while new := self.moments(self.last['time_ms'] if self.last else -1):
@@ -66,7 +73,7 @@ class Demo:
         """Until condition(state of each process by name, purchases)."""
         def holds():
             state = self.state()
-            return state and condition(dict(zip(self.names, state['processes'])), state['purchases'])
+            return state and condition({p['name']: p for p in state['processes']}, state['purchases'])
         return wait_until(holds, what=what)
 
     def leader(self, group):
@@ -79,6 +86,10 @@ class Demo:
         """Until the customers have bought so much more."""
         before = self.state()['purchases']['confirmed'] if self.state() else 0
         self.wait(lambda _, purchases: purchases['confirmed'] >= before + more, f'{more} more purchases')
+
+    def wait_rosters(self):
+        """Until both groups can change their members, and none does."""
+        self.wait(lambda *_: self.last['member_changes'] == {'catalog': None, 'order': None}, 'two rosters')
 
     def type(self, command):
         self.process.stdin.write(command + '\n')
@@ -152,7 +163,7 @@ class DemoTest(unittest.TestCase):
                     self.assertEqual(f'{target} was resumed', demo.do('resume catalog-leader'))
                     self.assertIn('is not paused, disconnected or slow', demo.refusal(f'resume {target}'))
                     demo.wait(lambda processes, _: not shows(processes[target]) and processes[target]['ready'], f'the end of {word}')
-            lost = [m for moment in demo.moments() for m in moment['messages'] if m[5] == -1]
+            lost = [m for moment in demo.all_moments() for m in moment['messages'] if m[5] == -1]
             self.assertTrue(lost, 'the disconnected process was sent nothing')
             demo.end()
 
@@ -164,7 +175,7 @@ class DemoTest(unittest.TestCase):
             demo.wait(lambda p, _: p['frontend-1']['lease_ms'] == 0 and p['catalog-0']['catalog']['role'] == 'pre-candidate', 'a side without a leader')
             demo.wait_sales()
             demo.do('heal')
-            crossing = [m for moment in demo.moments() if moment['processes'][1].get('split_off') for m in moment['messages'] if m[5] == -1]
+            crossing = [m for moment in demo.all_moments() if moment['processes'][1].get('split_off') for m in moment['messages'] if m[5] == -1]
             self.assertEqual({True}, {(m[1] in (1, 3)) != (m[2] in (1, 3)) for m in crossing})      # frontend-1 and catalog-0
 
             demo.wait(lambda processes, _: all(p['ready'] for p in processes.values()), 'the end of the split')
@@ -178,6 +189,42 @@ class DemoTest(unittest.TestCase):
             demo.wait(lambda p, _: (replica := p['catalog-1'].get('catalog')) and replica['voter'] and replica['commit'] > before, 'a new voter')
             demo.wait_sales(5)
             demo.end()
+
+    def test_replicas_are_added_and_retired(self):
+        def voters(processes):
+            return sorted(name for name, p in processes.items() if p['running'] and p.get('catalog', {}).get('voter'))
+
+        with Demo('--customers=3', layout='1+1+1', spare_ports=2) as demo:
+            demo.wait_rosters()
+            self.assertIn('the last replica of its group', demo.refusal('retire catalog-0'))
+            with socket.create_server(('127.0.0.1', demo.port + 4)):
+                self.assertIn(str(demo.port + 4), demo.refusal('add catalog'))
+            self.assertEqual('catalog-1 was added', demo.do('add catalog'))
+            demo.wait(lambda p, _: voters(p) == ['catalog-0', 'catalog-1', 'frontend-0'] and 'standing' not in p['catalog-1'], 'two and a tie-breaker')
+
+            self.assertEqual('catalog-0 was told to retire', demo.do('retire catalog-0'))
+            demo.wait(lambda p, _: not p['catalog-0']['running'] and 'catalog' not in p['frontend-0'], 'a group of one')
+            self.assertEqual(['catalog-1'], voters({p['name']: p for p in demo.last['processes']}))
+            to_the_leaving = {m[1] for moment in demo.all_moments() for m in moment['messages'] if m[2] == 2 and m[6:] and 'entries' in m[6]}
+            self.assertEqual({3}, to_the_leaving)    # the new leader still uses its own relay
+            self.assertIn("'catalog-0' is no process", demo.refusal('restart catalog-0'))
+            demo.wait_sales(3)
+            printed = demo.end()
+        self.assertIn('\ncatalog-0 has left its group for good\n', printed)
+        self.assertNotRegex(printed, r'\w=')     # no error in a log
+
+    def test_the_limits_of_replicas(self):
+        with Demo('--customers=1', layout='1+1+1', spare_ports=18) as demo:
+            demo.wait_rosters()
+            demo.do('pause catalog-0')      # the limits count lines, so nobody needs to join
+            for number in range(1, 19):
+                self.assertEqual(f'catalog-{number} was added', demo.do('add catalog'))
+                demo.do(f'kill catalog-{number}')
+                if number == 6:
+                    self.assertIn('at most 7 replicas', demo.refusal('add catalog'))
+                if number >= 6:
+                    demo.do(f'retire catalog-{number}')
+            self.assertIn('at most 21 processes', demo.refusal('add order'))
 
     def pay_for_a_book(self, shop):
         wait_until(lambda: http.request(shop, 'PATCH', '/v1/books/1', {'stock': 1000}).status == 200)
@@ -231,7 +278,8 @@ class DemoTest(unittest.TestCase):
                                 (['kill', 'catalog-7'], 'allowed are frontend-0, order-0, catalog-0'), (['heal'], 'is not split'),
                                 (['split', *demo.names], 'no process is left'), (['buy', 'order-0'], 'only frontends'),
                                 (['buy', 'frontend-0', 'twice'], 'lose-answer or split-leader'), (['stock', 'many'], 'the number of copies'),
-                                (['repeat', 'frontend-0'], 'no purchase to repeat'), (['start', 'customers'], 'are not stopped')):
+                                (['repeat', 'frontend-0'], 'no purchase to repeat'), (['start', 'customers'], 'are not stopped'),
+                                (['add', 'frontend'], 'add catalog or add order'), (['retire', 'frontend-0'], 'keeps its frontends')):
                 refused = command(demo.port, *words)
                 self.assertEqual(1, refused.returncode)
                 self.assertIn(text, refused.stderr)

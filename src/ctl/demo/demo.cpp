@@ -310,6 +310,7 @@ private:
                                 {"changes", std::exchange(changes_, {})},
                                 {"events", std::exchange(events_, {})},
                                 {"purchases", describe_purchases()}};
+            moment["member_changes"] = cluster_.member_changes();
             if (customers_.resting()) moment["resting"] = true;
             if (requests_.latest().number != 0) moment["request"] = describe_request();
             timeline_.add(moment);
@@ -325,6 +326,9 @@ private:
                          {"connected", network.connected(process)},
                          {"delay_ms", whole_ms(network.delay(process))},
                          {"ready", view.ready}};
+        constexpr std::array<std::string_view, 4> standings{"joining", "member", "leaving", "retired"};
+        if (view.standing != ProcessView::Standing::member)
+            out["standing"] = standings.at(static_cast<std::size_t>(view.standing));
         if (network.is_split_off(process)) out["split_off"] = true;
         if (view.wiped) out["wiped"] = true;
         if (view.role == cluster::Role::frontend) {
@@ -376,7 +380,12 @@ private:
     json::object execute(const std::vector<std::string>& words) {
         constexpr base::Duration observed = base::seconds(4);
         if (stopped_) throw UsageError("the demo is ending");
-        const std::string done = commands_.execute(words);
+        std::string done;
+        try {
+            done = commands_.execute(words);
+        } catch (const std::runtime_error& e) { // also a port that is in use, or a full disk
+            throw UsageError(e.what());
+        }
         customers_.take_slowest();
         report_at_ = context_.scheduler.now() + observed;
         return {{"done", done}, {"at_us", time_us()}};
@@ -528,6 +537,8 @@ const Command demo_command{
         "  wipe NAME         kills it and empties its disk\n"
         "  split NAME...     separates these processes from all others\n"
         "  heal              ends the split\n"
+        "  add GROUP         starts a new replica of catalog or order, up to 7\n"
+        "  retire NAME       takes a replica out of its group for good\n"
         "NAME is a process, e.g. catalog-1, or the leader of a group: catalog-leader, order-leader.\n"
         "After a fault, restart and resume with such a name mean the former leader.\n"
         "\nSingle requests are about book 2, and stop the customers:\n"

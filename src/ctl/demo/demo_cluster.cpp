@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <sstream>
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -158,7 +159,8 @@ Cluster::Cluster(Context& context, asio::io_context& loop, Layout layout, DemoCa
     if (::mkdtemp(folder.data()) == nullptr)
         throw std::system_error(errno, std::system_category(), "cannot create " + folder);
     folder_ = folder;
-    write_files(catalog);
+    write_books(catalog);
+    if (stripe_) checkout_ = checkout_sections();
 }
 
 Cluster::~Cluster() {
@@ -168,7 +170,7 @@ Cluster::~Cluster() {
     std::filesystem::remove_all(folder_, ignored);
 }
 
-void Cluster::write_files(DemoCatalog catalog) {
+void Cluster::write_books(DemoCatalog catalog) const {
     std::ofstream books(folder_ / "books");
     if (catalog == DemoCatalog::classics) {
         books << classics_csv;
@@ -178,17 +180,10 @@ void Cluster::write_files(DemoCatalog catalog) {
             books << boost::json::serialize(new_book_json(book)) << "\n";
         }
     }
-    std::ofstream config(config_file());
-    for (std::size_t process = 0; process < views_.size(); ++process) {
-        if (views_[process].id == 0) config << "[" << to_string(views_[process].role) << "]\n";
-        config << "replica = " << net::to_string(address(process)) << "\n";
-    }
-    if (stripe_) write_checkout(config);
-    if (!config.flush() || !books.flush())
-        throw CommandFailed("cannot write to " + folder_.string() + ": is the disk full?");
+    if (!books.flush()) throw CommandFailed("cannot write to " + folder_.string() + ": is the disk full?");
 }
 
-void Cluster::write_checkout(std::ostream& config) const {
+std::string Cluster::checkout_sections() const {
     const auto secret_file = [this](const char* name, const std::string& secret) {
         using std::filesystem::perms;
         std::ofstream(folder_ / name) << secret << "\n";
@@ -196,6 +191,7 @@ void Cluster::write_checkout(std::ostream& config) const {
         return (folder_ / name).string();
     };
     const outside::StripeStandIn::Options& stand_in = stripe_->options();
+    std::ostringstream config;
     config << "[checkout]\n"
               "payment = later, stripe\n"
               "delivery = pickup 0\n"
@@ -210,15 +206,24 @@ void Cluster::write_checkout(std::ostream& config) const {
            << "api-url = " << stand_in.url << "\n"
            << "secret-key-file = " << secret_file("stripe-key", stand_in.secret_key) << "\n"
            << "webhook-secret-file = " << secret_file("stripe-webhook", stand_in.webhook_secret) << "\n";
+    return config.str();
 }
 
 void Cluster::start(TaskGroup& tasks) {
+    tasks_ = &tasks;
     if (stripe_) stripe_->start(tasks);
-    for (std::size_t process = 0; process < views_.size(); ++process) {
-        start(process);
-        const auto task = [this, process] { return watch(process); };
-        tasks.start(task);
-    }
+    for (std::size_t process = 0; process < views_.size(); ++process)
+        start_and_watch(process);
+}
+
+void Cluster::start_and_watch(std::size_t process) {
+    const auto task = [this, process] { return watch(process); };
+    tasks_->start(task);
+    start(process);
+}
+
+void Cluster::signal(std::size_t process, int number) const {
+    if (children_[process]) children_[process]->signal(number);
 }
 
 void Cluster::start(std::size_t process) {
@@ -226,15 +231,13 @@ void Cluster::start(std::size_t process) {
     const std::string name = view.name();
     std::vector<std::string> command{program_,
                                      "--instance=" + name,
-                                     "--config=" + config_file().string(),
+                                     "--config=" + write_config(process).string(),
                                      "--data-dir=" + (folder_ / name).string(),
                                      "--catalog-file=" + (folder_ / "books").string(),
                                      "--log-level=trace"};
     if (std::exchange(view.wiped, false)) command.emplace_back("--first-start=0");
-    // Each process reaches the others through relays of its own. Options may differ, unlike the file.
-    for (std::size_t other = 0; other < views_.size(); ++other)
-        command.push_back("--" + std::string(to_string(views_[other].role)) +
-                          ".replica=" + net::to_string(network_.address(process, other)));
+    // Without a line it would take the address in the roster, which is that of a relay.
+    if (!view.has_line()) command.push_back("--listen=" + net::to_string(address(process)));
     children_[process] = std::make_shared<Child>(command);
     view.running = true;
     const auto task = [this, process, child = children_[process]] {
@@ -255,8 +258,18 @@ void Cluster::on_line(std::size_t process, const std::string& line) {
         return;
     }
     if (log.level == "debug") return;
-    if (log.text.starts_with("listening")) network_.open(process);
-    if (!stopping_) watchers_.on_event(process, log.level, with_names(std::string(log.text)));
+    ProcessView& view = views_[process];
+    view.state.follow_tie_breaker(log);
+    if (log.text.starts_with("listening")) {
+        network_.open(process);
+        view.listens = true;
+        if (std::exchange(view.needs_reload, false)) reload(process);
+    }
+    // A new replica has one more line than its peers had at their start, and no roster yet.
+    const bool expected =
+        view.standing != ProcessView::Standing::member && log.text.starts_with("ignoring peer");
+    if (!stopping_)
+        watchers_.on_event(process, expected ? "warning" : log.level, with_names(std::string(log.text)));
 }
 
 /// Replaces the addresses of relays by the names of the processes.
@@ -271,21 +284,21 @@ std::string Cluster::with_names(std::string text) const {
 void Cluster::on_end(std::size_t process, const std::string& how) {
     ProcessView& view = views_[process];
     const bool expected = std::exchange(view.ending, false);
-    view.running = view.paused = view.ready = false;
+    view.running = view.paused = view.ready = view.listens = view.needs_reload = false;
     view.lease_until = {};
     view.state.end();
     children_[process] = nullptr;
     network_.close(process);
-    if (view.wiped) remove_data(process);
+    if (view.wiped || view.is_retired()) remove_data(process);
     if (!expected && !stopping_) watchers_.on_event(process, "error", how);
     if (std::exchange(view.restarts, false) && !stopping_) start(process);
 }
 
 awaitable<void> Cluster::watch(std::size_t process) {
     constexpr base::Duration interval = base::milliseconds(200);
-    while (!stopping_) {
-        if (views_[process].running) co_await read_status(process);
-        const ProcessView& view = views_[process];
+    const ProcessView& view = views_[process];
+    while (!stopping_ && !view.is_retired()) {
+        if (view.running) co_await read_status(process);
         if (watches_stock_ && view.role == Role::catalog && view.running &&
             view.stock_version != view.version)
             co_await read_stock(process);
@@ -316,6 +329,7 @@ awaitable<void> Cluster::read_status(std::size_t process) {
         asked + base::milliseconds(status.at("lease").at("remaining_ms").to_number<std::int64_t>());
     view.cache_hits = status.at("cache").at("hits").to_number<std::uint64_t>();
     view.cache_misses = status.at("cache").at("misses").to_number<std::uint64_t>();
+    if (view.ready) read_members(status);
 }
 
 /// /resync answers from the server's own data, current or not.
@@ -363,7 +377,8 @@ awaitable<void> Cluster::back_up() {
         std::string last_line, end;
     };
     const auto outcome = std::make_shared<Outcome>();
-    const std::vector<std::string> command{"/proc/self/exe", "--config=" + config_file().string(), "backup",
+    const std::vector<std::string> command{"/proc/self/exe",
+                                           "--config=" + write_config(std::nullopt).string(), "backup",
                                            (folder_ / "backup").string()};
     const auto child = std::make_shared<Child>(command);
     const auto task = [this, child, outcome] {
@@ -384,10 +399,9 @@ awaitable<void> Cluster::stop() {
     constexpr base::Duration timeout = base::seconds(15);
     stopping_ = true;
     if (stripe_) stripe_->stop();
-    for (const auto& child : children_) {
-        if (!child) continue;
-        child->signal(SIGTERM);
-        child->signal(SIGCONT);
+    for (std::size_t process = 0; process < views_.size(); ++process) {
+        signal(process, SIGTERM);
+        signal(process, SIGCONT);
     }
     const base::TimePoint end = context_.scheduler.now() + timeout;
     while (std::ranges::any_of(views_, &ProcessView::running)) {
@@ -411,19 +425,19 @@ std::vector<net::Endpoint> Cluster::frontends(bool direct) const {
 void Cluster::kill(std::size_t process) {
     views_[process].ending = true;
     views_[process].restarts = false;
-    children_[process]->signal(SIGKILL);
+    signal(process, SIGKILL);
 }
 
 void Cluster::restart(std::size_t process) {
     ProcessView& view = views_[process];
     if (!view.running) return start(process);
-    if (!view.ending) children_[process]->signal(SIGTERM);
+    if (!view.ending) signal(process, SIGTERM);
     view.ending = view.restarts = true;
     pause(process, false);
 }
 
 void Cluster::pause(std::size_t process, bool paused) {
-    if (children_[process]) children_[process]->signal(paused ? SIGSTOP : SIGCONT);
+    signal(process, paused ? SIGSTOP : SIGCONT);
     views_[process].paused = paused;
 }
 

@@ -2,6 +2,7 @@
 /// \file
 /// The processes of `demo`: a real cluster on this host.
 #include <cstdint>
+#include <deque>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -13,6 +14,7 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/json/object.hpp>
 
 #include <bookstore/cluster/config.hpp>
 
@@ -24,7 +26,7 @@
 namespace bookstore::ctl::demo {
 
 struct Layout {
-    static constexpr unsigned processes_max = 7; ///< of each role
+    static constexpr unsigned processes_max = 7; ///< of each role, without the retired
 
     unsigned catalogs = 3, orders = 3, frontends = 2;
 
@@ -49,14 +51,20 @@ inline constexpr std::uint64_t followed_book = 2;
 
 /// What is known about a process.
 struct ProcessView {
+    /// `joining` and `leaving` begin with the line in the files, and end when the group has made the change.
+    enum class Standing : std::uint8_t { joining, member, leaving, retired };
+
     cluster::Role role = cluster::Role::catalog;
     unsigned id = 0;
+    Standing standing = Standing::member;
     bool running = false;
     bool ending = false;   ///< somebody has asked for its end
     bool restarts = false; ///< starts again as soon as it has ended
     bool wiped = false;    ///< its disk is empty, or will be as soon as it has ended
     bool paused = false;
-    bool ready = false; ///< it says that it can serve
+    bool listens = false;      ///< and handles signals
+    bool needs_reload = false; ///< its file has changed while it started
+    bool ready = false;        ///< it says that it can serve
     ProcessState state{};
     std::uint64_t version = 0;           ///< of a replica's data
     std::optional<std::int64_t> stock{}; ///< of `followed_book` in a catalog server's data; see watch_stock()
@@ -66,6 +74,9 @@ struct ProcessView {
 
     /// It runs, and will continue or start again.
     bool stays() const { return running && (!ending || restarts); }
+    /// The files have its address, and not `retired`.
+    bool has_line() const { return standing <= Standing::member; }
+    bool is_retired() const { return standing == Standing::retired; }
     std::string name() const { return std::string(to_string(role)) + "-" + std::to_string(id); }
 };
 
@@ -86,7 +97,7 @@ public:
             std::uint16_t first_port, Watchers watchers);
     ~Cluster();
 
-    /// Starts every process. `tasks` then watch them until stop().
+    /// Starts every process. `tasks` then watch them until stop(), also those that are added.
     void start(TaskGroup& tasks);
     /// Until a process of each role can serve, or somebody interrupts it. Throws CommandFailed when that
     /// takes too long.
@@ -107,7 +118,17 @@ public:
     /// Whether to ask each catalog server for its stock of `followed_book` after each change.
     void watch_stock(bool watches);
 
-    const std::vector<ProcessView>& processes() const { return views_; }
+    /// Appends a `replica` line to all files, and starts its process. Returns the number of that process,
+    /// which is below Network::customers. Throws std::system_error when its port is in use.
+    std::size_t add(cluster::Role group);
+    /// Changes the line of a replica to `retired` in all files. The process is stopped when its group has let
+    /// it go.
+    void retire(std::size_t process);
+    /// For each group with a roster: the "change" in the latest status of a ready frontend.
+    const boost::json::object& member_changes() const { return member_changes_; }
+
+    /// By number, with the retired.
+    const std::deque<ProcessView>& processes() const { return views_; }
     const Network& network() const { return network_; }
     Network& network() { return network_; }
     /// The frontends, as customers reach them, or past the relays.
@@ -118,9 +139,16 @@ public:
 private:
     class Child;
 
-    void write_files(DemoCatalog catalog);
-    void write_checkout(std::ostream& config) const;
-    std::filesystem::path config_file() const { return folder_ / "bookstored.conf"; }
+    void write_books(DemoCatalog catalog) const;
+    std::string checkout_sections() const;
+    /// The file for the process `reader`, which names its relays; without one, the file for `bookstorectl`.
+    std::filesystem::path write_config(std::optional<std::size_t> reader) const;
+    void reload(std::size_t process);
+    void read_members(const boost::json::value& status);
+    void stop_retired(std::size_t process);
+
+    void signal(std::size_t process, int number) const;
+    void start_and_watch(std::size_t process);
     bool can_sell() const;
     void start(std::size_t process);
     void on_line(std::size_t process, const std::string& line);
@@ -136,9 +164,12 @@ private:
     Watchers watchers_;
     Network network_;
     std::filesystem::path program_, folder_;
-    std::vector<ProcessView> views_;
+    std::deque<ProcessView> views_;                ///< coroutines refer to its elements while it grows
     std::vector<std::shared_ptr<Child>> children_; ///< by process; null: it does not run
     std::unique_ptr<StandInServer> stripe_;        ///< null without a checkout
+    std::string checkout_;                         ///< its sections of the configuration
+    boost::json::object member_changes_;
+    TaskGroup* tasks_ = nullptr; ///< from start() on
     bool watches_stock_ = false;
     bool stopping_ = false;
 };

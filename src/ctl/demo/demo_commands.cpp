@@ -41,6 +41,8 @@ std::span<const Commands::Form> Commands::forms() {
         {"split", 1, Network::customers, "and one side's processes: split catalog-1 order-0",
          &Commands::split},
         {"heal", 0, 0, "alone", &Commands::heal},
+        {"add", 1, 1, "and a group: add catalog, add order", &Commands::add},
+        {"retire", 1, 1, "and a replica: retire catalog-1", &Commands::retire},
         {"stop", 1, 1, "customers", &Commands::stop_customers},
         {"start", 1, 1, "customers", &Commands::start_customers},
         {"lookup", 1, 1, "and a frontend: lookup frontend-0", &Commands::lookup},
@@ -88,6 +90,7 @@ std::size_t Commands::find(const std::string& name) const {
     std::optional<std::size_t> leader;
     std::uint64_t term = 0;
     for (std::size_t process = 0; process < views.size(); ++process) {
+        if (views[process].is_retired()) continue;
         if (views[process].name() == name) return process;
         names += (names.empty() ? "" : ", ") + views[process].name();
         const auto led = views[process].state.leads(group);
@@ -110,8 +113,8 @@ std::size_t Commands::find_running(const std::string& name) const {
 std::size_t Commands::find_broken(const std::string& name,
                                   const std::function<bool(std::size_t)>& needs) const {
     if (const auto hit = hit_.find(name); hit != hit_.end())
-        if (const auto broken = std::ranges::find_if(hit->second, needs); broken != hit->second.end())
-            return *broken;
+        for (const std::size_t process : hit->second)
+            if (!cluster_.processes()[process].is_retired() && needs(process)) return process;
     return find(name);
 }
 
@@ -192,6 +195,7 @@ void Commands::require_spare_disk(std::size_t process) const {
         has_data = true;
         std::size_t voters = 0, others = 0;
         for (std::size_t one = 0; one < views.size(); ++one) {
+            if (views[one].is_retired()) continue;
             voters = std::max(voters, views[one].state.voters(group));
             if (one != process && views[one].state.votes(group) && !views[one].wiped) ++others;
         }
@@ -217,7 +221,8 @@ void Commands::split(Words words) {
     for (const std::string& name : words)
         if (const std::size_t process = find(name); std::ranges::count(side, process) == 0)
             side.push_back(process);
-    if (side.size() == cluster_.processes().size())
+    const auto retired = std::ranges::count_if(cluster_.processes(), &ProcessView::is_retired);
+    if (side.size() + static_cast<std::size_t>(retired) == cluster_.processes().size())
         throw UsageError("no process is left for the other side; name fewer");
     split_off(side);
 }
@@ -238,6 +243,45 @@ void Commands::heal(Words /*words*/) {
         ++first;
     network.split({});
     report(first, "repair", "reaches the other side again");
+}
+
+// Members
+
+void Commands::require_rosters() const {
+    if (cluster_.member_changes().size() < 2) throw UsageError("the groups are still forming; try again");
+}
+
+std::size_t Commands::replicas_of(cluster::Role group) const {
+    const auto belongs = [group](const ProcessView& view) { return view.role == group && view.has_line(); };
+    return static_cast<std::size_t>(std::ranges::count_if(cluster_.processes(), belongs));
+}
+
+void Commands::add(Words words) {
+    if (words[0] != "catalog" && words[0] != "order")
+        throw UsageError("'" + words[0] + "' is no group; allowed is add catalog or add order");
+    const cluster::Role group = words[0] == "catalog" ? cluster::Role::catalog : cluster::Role::order;
+    if (cluster_.processes().size() == Network::customers)
+        throw UsageError("a lab has at most " + std::to_string(Network::customers) +
+                         " processes, the retired included; start a new one");
+    if (replicas_of(group) == Layout::processes_max)
+        throw UsageError("a group of the lab has at most " + std::to_string(Layout::processes_max) +
+                         " replicas; retire one first");
+    require_rosters();
+    report(cluster_.add(group), "members", "was added");
+}
+
+void Commands::retire(Words words) {
+    const std::size_t process = find(words[0]);
+    const ProcessView& view = cluster_.processes()[process];
+    if (view.role == cluster::Role::frontend)
+        throw UsageError("the lab keeps its frontends; name a replica, such as catalog-leader");
+    if (!view.has_line()) throw UsageError(view.name() + " is retiring already");
+    if (replicas_of(view.role) == 1)
+        throw UsageError(view.name() + " is the last replica of its group; add another first: add " +
+                         std::string(to_string(view.role)));
+    require_rosters();
+    cluster_.retire(process);
+    report(process, "members", "was told to retire");
 }
 
 // Customers

@@ -1,6 +1,7 @@
 #pragma once
 /// \file
-/// The commands that people type or click in `demo`: faults, repairs and single requests.
+/// The commands that people type or click in `demo`: faults, repairs, changes of members, and single
+/// requests.
 #include <functional>
 #include <map>
 #include <optional>
@@ -19,7 +20,7 @@ namespace bookstore::ctl::demo {
 class Commands {
 public:
     /// What a command has done: to a process, or else to the customers. The level is "action" for a fault,
-    /// "repair", or "note".
+    /// "repair", "members", or "note".
     using Watcher = std::function<void(std::optional<std::size_t> process, std::string_view level,
                                        std::string_view text)>;
 
@@ -45,6 +46,8 @@ private:
     void wipe(Words words);
     void split(Words words);
     void heal(Words words);
+    void add(Words words);
+    void retire(Words words);
     void stop_customers(Words words);
     void start_customers(Words words);
     void lookup(Words words);
@@ -60,6 +63,8 @@ private:
     net::Endpoint find_frontend(const std::string& name) const;
     bool is_disturbed(std::size_t process) const;
     void require_spare_disk(std::size_t process) const;
+    void require_rosters() const;
+    std::size_t replicas_of(cluster::Role group) const;
     void split_off(const std::vector<std::size_t>& side);
     Network::Trap trap_named(const std::string& name);
     void send(SingleRequest request, const std::string& text);

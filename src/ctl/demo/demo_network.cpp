@@ -52,6 +52,10 @@ struct Network::State : std::enable_shared_from_this<State> {
           first_port(port),
           watcher(std::move(w)) {}
 
+    net::Endpoint address(std::size_t from, std::size_t to) const {
+        const std::string relay = "127.0." + std::to_string(from + 1) + "." + std::to_string(to + 1);
+        return {from == to ? "127.0.0.1" : relay, static_cast<std::uint16_t>(first_port + to)};
+    }
     bool passes(const Stream& stream) const {
         const Process &from = processes[stream.from], &to = processes[stream.to];
         return from.connected && to.connected && (stream.from == customers || from.split_off == to.split_off);
@@ -84,6 +88,7 @@ struct Network::State : std::enable_shared_from_this<State> {
             if (processes[process].split_off) reset(process);
     }
 
+    void open_relay(std::size_t from, std::size_t to);
     static asio::awaitable<void> accept(std::shared_ptr<State> self, std::shared_ptr<tcp::acceptor> relay,
                                         std::size_t from, std::size_t to);
     static asio::awaitable<void> run(std::shared_ptr<State> self, std::shared_ptr<Stream> stream);
@@ -100,6 +105,21 @@ struct Network::State : std::enable_shared_from_this<State> {
     std::unique_ptr<base::Timer> split_timeout;
     std::list<std::weak_ptr<Stream>> streams;
 };
+
+void Network::State::open_relay(std::size_t from, std::size_t to) {
+    const net::Endpoint where = address(from, to);
+    const tcp::endpoint local(asio::ip::make_address(where.host), where.port);
+    auto& relays = processes[to].relays;
+    try {
+        relays.push_back(std::make_shared<tcp::acceptor>(loop, local));
+    } catch (const boost::system::system_error& e) {
+        throw std::system_error(e.code(), "cannot listen on " + net::to_string(where));
+    }
+    const auto task = [self = shared_from_this(), relay = relays.back(), from, to] {
+        return accept(self, relay, from, to);
+    };
+    net::spawn(loop.get_executor(), "relay", task);
+}
 
 asio::awaitable<void> Network::State::accept(std::shared_ptr<State> self,
                                              std::shared_ptr<tcp::acceptor> relay, std::size_t from,
@@ -168,28 +188,21 @@ Network::~Network() {
     state_->split_timeout.reset();
 }
 
+void Network::add() {
+    const std::size_t added = state_->count++;
+    for (std::size_t to = 0; to < added; ++to)
+        if (!state_->processes[to].relays.empty()) state_->open_relay(added, to);
+}
+
 net::Endpoint Network::address(std::size_t from, std::size_t to) const {
-    const std::string host = from == to ? "127.0.0.1" : "127.0." + std::to_string(from + 1) + ".1";
-    return {host, static_cast<std::uint16_t>(state_->first_port + to)};
+    return state_->address(from, to);
 }
 
 void Network::open(std::size_t process) {
-    auto& relays = state_->processes[process].relays;
-    if (!relays.empty()) return;
-    for (std::size_t from = 0; from < state_->processes.size(); ++from) {
-        if (from == process || (from >= state_->count && from != customers)) continue;
-        const net::Endpoint where = address(from, process);
-        const tcp::endpoint local(asio::ip::make_address(where.host), where.port);
-        try {
-            relays.push_back(std::make_shared<tcp::acceptor>(state_->loop, local));
-        } catch (const boost::system::system_error& e) {
-            throw std::system_error(e.code(), "cannot listen on " + net::to_string(where));
-        }
-        const auto task = [state = state_, relay = relays.back(), from, process] {
-            return State::accept(state, relay, from, process);
-        };
-        net::spawn(state_->loop.get_executor(), "relay", task);
-    }
+    if (!state_->processes[process].relays.empty()) return;
+    for (std::size_t from = 0; from < state_->count; ++from)
+        if (from != process) state_->open_relay(from, process);
+    state_->open_relay(customers, process);
 }
 
 void Network::close(std::size_t process) {

@@ -27,8 +27,9 @@ struct SeenMessage {
 /// Loop thread only. Processes have the numbers 0 to count - 1. The customers open connections but accept
 /// none.
 ///
-/// Each process listens on 127.0.0.1. Process N reaches the others on the same ports of 127.0.(N + 1).1,
-/// where the relays listen. So the relays know both ends of each connection, and need no ports of their own.
+/// Each process listens on 127.0.0.1. Process N reaches process M on the same port of 127.0.(N + 1).(M + 1),
+/// where a relay listens. So the relays know both ends of each connection, and need no ports of their own.
+/// The shop sees each process on a host of its own, and therefore counts the file of a tie-breaker, too.
 class Network {
 public:
     using Watcher = std::function<void(const SeenMessage&)>;
@@ -41,6 +42,9 @@ public:
     Network(boost::asio::io_context& loop, base::Scheduler& scheduler, std::size_t count,
             std::uint16_t first_port, Watcher watcher);
     ~Network();
+
+    /// One more process, with the next number, which is below `customers`. Throws std::system_error.
+    void add();
 
     /// Where `from` reaches `to`; for from == to, where it listens.
     net::Endpoint address(std::size_t from, std::size_t to) const;

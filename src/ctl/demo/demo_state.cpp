@@ -55,7 +55,7 @@ std::optional<StateChange> ProcessState::read(const LogLine& line, std::int64_t 
                             {"reason", line.field("reason")}}};
     StateChange change;
     boost::json::object now;
-    if (line.text.starts_with("raft state")) {
+    if (line.text.starts_with("raft state") && !erased_.contains(line.field("group"))) {
         change.at_us = at_us;
         change.part = line.field("group");
         now = replica_in(line, origin_us);
@@ -107,7 +107,15 @@ boost::json::object ProcessState::cache_after(const LogLine& line) {
     return cache;
 }
 
+void ProcessState::follow_tie_breaker(const LogLine& line) {
+    if (line.text.starts_with("starting a tie-breaker")) erased_.erase(std::string(line.field("group")));
+    if (!line.text.starts_with("erasing the tie-breaker")) return;
+    erased_.emplace(line.field("group"));
+    parts_.erase(line.field("group"));
+}
+
 void ProcessState::end() {
+    erased_.clear();
     cached_.clear();
     parts_.erase("cache");
     for (auto& part : parts_) {

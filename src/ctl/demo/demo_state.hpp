@@ -4,6 +4,7 @@
 /// (src/replication/trace.hpp) and the books in its cache. The process writes each change by itself, so the
 /// last state of a paused or dead process is known, too.
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -37,6 +38,8 @@ public:
     /// `line` has the level `trace`. Times count from `origin_us` of the monotonic clock, which the processes
     /// of a host share. Nothing when the line changes nothing.
     std::optional<StateChange> read(const LogLine& line, std::int64_t origin_us);
+    /// `line` has any other level. Forgets a tie-breaker that the frontend erases.
+    void follow_tie_breaker(const LogLine& line);
     /// The process has ended. Its logs stay, as they do on its disk.
     void end();
 
@@ -55,6 +58,7 @@ private:
     const boost::json::value* find(std::string_view part, std::string_view member) const;
 
     boost::json::object parts_;
+    std::set<std::string, std::less<>> erased_; ///< groups; a tie-breaker still writes lines while it stops
     std::set<std::pair<std::uint64_t, std::string>> cached_; ///< answers with one book: the book and the key
 };
 

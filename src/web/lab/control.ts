@@ -7,9 +7,7 @@ export type Ended = Required<SingleRequest>;
 
 export const failureText = (failure: unknown) => failure instanceof Refusal ? failure.message : 'The demo program does not answer.';
 
-export async function command(words: string) {
-    await request('command', {method: 'POST', body: {command: words}});
-}
+export const command = (words: string) => request<{at_us: number}>('command', {method: 'POST', body: {command: words}});
 
 /** All functions throw once `signal` is aborted. */
 export class Control {
@@ -30,7 +28,7 @@ export class Control {
     /** Returns the time of the command, when the page has the moment after it. */
     async command(words: string): Promise<number> {
         this.signal.throwIfAborted();
-        const {at_us} = await request<{at_us: number}>('command', {method: 'POST', body: {command: words}});
+        const {at_us} = await command(words);
         await this.until(moment => moment.time_ms * 1000 > at_us);
         return at_us;
     }

@@ -1,7 +1,7 @@
 /** The way of a single request: the messages and decisions that belong to it, in their order. */
 import {describeMessage} from './messages';
-import {roleOf, type Message, type Recording} from './recording';
-import {count, ledTerm} from './situation';
+import {withRole, type Message, type Recording} from './recording';
+import {count, ledTerm, majorityOf} from './situation';
 
 type Phase = 'request' | 'cache miss' | 'invalidation' | 'log' | 'majority' | 'election' | 'answer';
 
@@ -73,10 +73,10 @@ function decisionRows(recording: Recording, messages: Row[], began_us: number, e
         const at_us = changes.find(([, process, part, members]) => process === leader && part === 'catalog' && (members[member] ?? 0) >= index)?.[0];
         const replica = at_us === undefined ? undefined : recording.exactly(at_us)?.processes[leader]?.catalog;
         if (replica?.role !== 'leader') return [];
-        const majority = `${Math.floor(replica.voters / 2) + 1} of ${replica.voters}`;
+        const majority = `${majorityOf(replica.voters)} of ${replica.voters}`;
         const words = member === 'last'
             ? {phase: 'log', label: `appends entry ${count(index)}`, contents: `The purchase becomes entry ${count(index)} of the leader’s log. It does not count yet.`}
-            : {phase: 'majority', label: `${majority} have it: committed`, contents: `${majority} disks are a majority. Entry ${count(index)} is committed: no later leader can lack it.`};
+            : {phase: 'majority', label: `committed: ${majority} suffice`, contents: `${majority} disks are a majority. Entry ${count(index)} is committed: no later leader can lack it.`};
         return [{at_us: at_us!, from: leader, to: leader, kind: 'replication', times: 1, ...words}];
     }));
 }
@@ -95,7 +95,7 @@ function condensed(rows: Row[]): Row[] {
 export function flowOf(recording: Recording, rows: Row[], stressed?: string[]): Flow {
     const processes = recording.exactly(rows.at(-1)?.at_us ?? 0)?.processes ?? [];
     const involved = new Set(rows.flatMap(({from, to}) => [from, to]));
-    const of = (role: string) => processes.flatMap((process, number) => roleOf(process) === role ? [number] : []);
+    const of = (role: string) => withRole(processes, role).map(process => processes.indexOf(process));
     const catalogs = of('catalog'), shown = catalogs.some(number => involved.has(number)) ? catalogs.filter(number => involved.has(number)) : catalogs;
     const terms = processes.map(process => ledTerm(process, 'catalog') ?? 0), leader = terms.indexOf(Math.max(...terms, 1));
     const lanes = [recording.customers, ...[...of('frontend'), ...of('order')].filter(number => involved.has(number)),

@@ -1,7 +1,7 @@
 /** The guided lessons. Their steps give commands to the real cluster, and their texts report what has happened. */
 import type {Control, Ended} from './control';
 import {flowOf, rowsOf, type Flow, type Row} from './flow';
-import {roleOf, type Message, type Moment} from './recording';
+import {exists, withRole, type Message, type Moment, type Process} from './recording';
 import {count, isActive, isDisturbed, milliseconds, preciseMilliseconds, standingOf} from './situation';
 
 export const glossary = {
@@ -9,7 +9,7 @@ export const glossary = {
     lease: 'the leader’s permission to use the cache for a short time',
     leader: 'the one catalog server that decides; the others follow it',
     log: 'a server’s numbered list of all changes; a “note” is bookkeeping',
-    majority: 'more than half of the servers; there cannot be two at once',
+    majority: 'more than half of the servers, so only one side can have it',
     committed: 'stored by a majority, and therefore final',
     term: 'the number of a leader’s time in office; each election raises it',
     key: 'a name that the customer makes up for one purchase',
@@ -31,7 +31,7 @@ export interface Lesson {
 
 const copies = 10; ///< of the book, when a lesson begins
 
-const named = ({processes}: Moment, role: string) => processes.filter(process => roleOf(process) === role);
+const named = ({processes}: Moment, role: string) => withRole(processes, role);
 const leaderOf = (moment: Moment) => standingOf(moment.processes, 'catalog').leader;
 const rowsIn = (lab: Control, request: Ended) => rowsOf(lab.recording, request.began_us, request.ended_us);
 const took = (rows: Row[], lab: Control) => preciseMilliseconds((answerIn(rows, lab).at_us - rows[0]!.at_us) / 1000);
@@ -54,11 +54,12 @@ export async function prepare(lab: Control) {
     await lab.until(moment => moment.purchases.checked);
     if (!lab.now.resting) await lab.command('stop customers');
     if (lab.now.processes.some(process => process.split_off)) await lab.command('heal');
-    for (const process of lab.now.processes) {
+    for (const process of lab.now.processes.filter(exists)) {
         if (isDisturbed(process)) await lab.command(`resume ${process.name}`);
         if (!process.running) await lab.command(`restart ${process.name}`);
     }
-    await lab.until(moment => moment.processes.every(process => process.ready && (process.catalog?.voter ?? true)) && moment.purchases.waiting_ms === 0);
+    const serves = (process: Process) => process.ready && !process.standing && (process.catalog?.voter ?? true);
+    await lab.until(moment => moment.processes.filter(exists).every(serves) && moment.purchases.waiting_ms === 0);
     await lab.send(`stock ${copies}`);
     await lab.until(moment => leaderOf(moment)?.stock === copies);
     await settled(lab, copies);
@@ -193,6 +194,7 @@ export const lessons: Lesson[] = [
 
 /** What the cluster lacks for a lesson. */
 export function lack({needs = {}}: Lesson, moment: Moment): string | undefined {
-    if (needs.catalog && named(moment, 'catalog').length !== needs.catalog) return `needs ${needs.catalog} catalog servers`;
+    const catalogs = named(moment, 'catalog').filter(process => process.standing !== 'leaving');
+    if (needs.catalog && catalogs.length !== needs.catalog) return `needs ${needs.catalog} catalog servers`;
     return needs.frontend && named(moment, 'frontend').length < needs.frontend ? `needs ${needs.frontend} frontends` : undefined;
 }

@@ -7,9 +7,9 @@ import './lab.css';
 import './stage.css';
 import {Lessons} from './lesson';
 import {describeMessage, looks} from './messages';
-import {Beliefs, Events, Faults, Follow, type Choosing} from './panels';
+import {Beliefs, Events, Faults, Follow, Members, type Choosing} from './panels';
 import {Player} from './player';
-import {Recording, readCluster, type Message, type Moment} from './recording';
+import {Recording, exists, readCluster, type Message, type Moment} from './recording';
 import {Sequence} from './sequence';
 import {count, sentenceOf} from './situation';
 import {Stage} from './stage';
@@ -45,14 +45,14 @@ function Caption({player, hidden, toggle}: {player: Player; hidden: Set<string>;
     </div>;
 }
 
-const tabs = ['Break', 'Follow', 'Lessons'] as const;
+const tabs = ['Break', 'Members', 'Follow', 'Lessons'] as const;
 const nobody: Choosing = {chosen: [], several: false};
 
 function Lab({player}: {player: Player}) {
     const {recording} = player, {cluster} = recording;
     const moment = player.moment.use(), flow = player.flow.use(), reachable = recording.reachable.use(), resting = recording.latest.use()?.resting;
     const [tab, setTab] = useState<typeof tabs[number]>('Break');
-    const [choosing, setChoosing] = useState(nobody);
+    const [clicked, setChoosing] = useState(nobody);
     const [hidden, setHidden] = useState(new Set(['lease', 'heartbeat']));
     // Reads without contents are those of the check behind the counts.
     const shown = useMemo(() => (message: Message) => {
@@ -76,6 +76,7 @@ function Lab({player}: {player: Player}) {
     }, [shown]);
 
     if (!moment) return <p class="opening">{reachable ? 'The cluster starts.' : 'The demo program does not answer.'}</p>;
+    const choosing = {...clicked, chosen: clicked.chosen.filter(number => moment.processes[number] && exists(moment.processes[number]))};
     const toggle = (kind: string) => setHidden(new Set(hidden.has(kind) ? [...hidden].filter(one => one !== kind) : [...hidden, kind]));
     const choose = (process: number) => {
         const {chosen, several} = choosing;
@@ -113,6 +114,7 @@ function Lab({player}: {player: Player}) {
                     {tabs.map(name => <button type="button" key={name} aria-pressed={name === tab} onClick={() => open(name)}>{name}</button>)}
                 </div>
                 {tab === 'Break' && <><Faults player={player} moment={moment} choosing={choosing} setChoosing={setChoosing} /><Events player={player} /></>}
+                {tab === 'Members' && <><Members player={player} moment={moment} chosen={process} /><Events player={player} /></>}
                 {tab === 'Follow' && <Follow player={player} moment={moment} />}
                 {tab === 'Lessons' && <>{beliefs}<Lessons player={player} /></>}
             </>}

@@ -1,11 +1,11 @@
-/** The panels beside the stage: breaking processes, following a request, and what has happened. */
+/** The panels beside the stage: breaking processes, changing members, following a request, and what has happened. */
 import {useEffect, useMemo, useState} from 'preact/hooks';
 import {Control, command, failureText, type Ended} from './control';
 import {flowOf, rowsOf} from './flow';
 import type {Player} from './player';
-import {groups, roleOf, type Happening, type Moment, type Process} from './recording';
-import {count, isDisturbed, listed, membersOf, milliseconds} from './situation';
-import {timerLeft_ms} from './stage';
+import {groups, roleOf, withRole, type Group, type Happening, type Moment, type Process} from './recording';
+import {count, groupNames, isDisturbed, listed, majorityOf, membersOf, milliseconds, standingOf} from './situation';
+import {timerLeft_ms, titles} from './stage';
 
 /** What a process believes, in words. */
 export function Beliefs({moment, process}: {moment: Moment; process: Process}) {
@@ -20,7 +20,7 @@ export function Beliefs({moment, process}: {moment: Moment; process: Process}) {
         if (!replica) continue;
         const leader = membersOf(moment.processes, group).find(member => member[group]?.slot === replica.leader);
         const left_ms = timerLeft_ms(replica, moment.time_ms);
-        if (process.running) lines.push(`Believes that ${replica.role === 'leader' ? 'it' : leader?.name ?? 'nobody'} leads${roleOf(process) === group ? '' : ` the ${group} group`} in term ${replica.term}.`);
+        if (process.running) lines.push(`Believes that ${replica.role === 'leader' ? 'it' : leader?.name ?? 'nobody'} leads${roleOf(process) === group ? '' : ` ${groupNames[group]}`} in term ${replica.term}.`);
         lines.push(`Its log ends at ${count(replica.last)}, committed up to ${count(replica.commit)}.`);
         if (left_ms !== undefined) lines.push(`Election timer: ${milliseconds(left_ms)} left.`);
     }
@@ -80,9 +80,32 @@ export function Faults({player, moment, choosing: {chosen, several}, setChoosing
     </section>;
 }
 
+export function Members({player, moment, chosen}: {player: Player; moment: Moment; chosen?: Process}) {
+    const [refused, send] = useCommand(player);
+    return <section class="roster">
+        {groups.map(group => {
+            const {voters} = standingOf(moment.processes, group), change = moment.member_changes?.[group];
+            const tie_breaker = withRole(moment.processes, 'frontend').find(process => process[group]?.voter);
+            return <div key={group} class={group}>
+                <p>
+                    <strong>{titles[group]}</strong>: a majority is {majorityOf(voters)} of {voters}.
+                    {tie_breaker && ` ${tie_breaker.name} has a vote, too, so that there is no tie.`}
+                </p>
+                {change && <p class="change">{change.state === 'refused' ? 'Put off:' : 'The change'} {change.detail.replace(', the tie-breaker', ' and the tie-breaker')}.</p>}
+                <div class="actions">
+                    <button type="button" class="button" onClick={() => send(`add ${group}`)}>Add a replica</button>
+                    {chosen && roleOf(chosen) === group && chosen.standing !== 'leaving'
+                        && <button type="button" class="button" onClick={() => send(`retire ${chosen.name}`)}>Retire {chosen.name}</button>}
+                </div>
+            </div>;
+        })}
+        {refused ? <p role="alert">{refused}</p> : !chosen && <p class="soft">Choose a replica to retire it.</p>}
+    </section>;
+}
+
 export function Follow({player, moment}: {player: Player; moment: Moment}) {
     const {recording} = player, now = recording.latest.use()!;
-    const frontends = now.processes.filter(process => roleOf(process) === 'frontend').map(process => process.name);
+    const frontends = withRole(now.processes, 'frontend').map(process => process.name);
     const [frontend, setFrontend] = useState(frontends[0]!);
     const [state, setState] = useState({busy: false, refused: ''});
     const ending = useMemo(() => new AbortController(), []);
@@ -118,15 +141,31 @@ export function Follow({player, moment}: {player: Player; moment: Moment}) {
     </section>;
 }
 
-/** What an audience should see, in plain words. The rest of the logs is for those who want to know everything. */
-function plainText({level, text}: Happening): string | undefined {
-    if (['action', 'repair', 'result', 'error'].includes(level)) return text;
-    const elected = /^elected leader group=\w+ term=(\d+)/.exec(text);
-    if (elected) return `was elected leader for term ${elected[1]}`;
-    return text.startsWith('lease lost') ? 'lost its lease' : text.startsWith('installed a snapshot') ? 'got a copy of all data' : undefined;
+const commandLevels = ['action', 'repair', 'members'];
+const first_frontend_slot = 128; ///< that of a tie-breaker on frontend-0
+
+/** A line of a log about the members of a group, in plain words. */
+function memberText(text: string): string | undefined {
+    const [, what, group, slot] = /^([\w -]+?)(?::.*)? group=(catalog|order)(?: replica=(\d+))?/.exec(text) ?? [];
+    const id = Number(slot), name = id < first_frontend_slot ? `${group}-${id}` : `frontend-${id - first_frontend_slot}`;
+    switch (what) {
+    case 'promotes a learner': return `gives ${name} a vote`;
+    case 'removes a member': return `takes ${name} out of ${groupNames[group as Group]}`;
+    case 'starting a tie-breaker': return `starts a tie-breaker for ${groupNames[group as Group]}`;
+    case 'erasing the tie-breaker': return 'erases its tie-breaker';
+    default: return undefined;
+    }
 }
 
-/** Times count from the latest fault or repair before. */
+/** What an audience should see, in plain words. The rest of the logs is for those who want to know everything. */
+function plainText({level, text}: Happening): string | undefined {
+    if (level === 'result' || level === 'error' || commandLevels.includes(level)) return text;
+    const elected = /^elected leader group=\w+ term=(\d+)/.exec(text);
+    if (elected) return `was elected leader for term ${elected[1]}`;
+    return text.startsWith('lease lost') ? 'lost its lease' : text.startsWith('installed a snapshot') ? 'got a copy of all data' : memberText(text);
+}
+
+/** Times count from the latest command before. */
 export function Events({player}: {player: Player}) {
     const [all, setAll] = useState(false);
     const {events} = player.recording, now_us = player.now_ms * 1000, rows_max = 16;
@@ -134,7 +173,7 @@ export function Events({player}: {player: Player}) {
     for (let index = events.length - 1; index >= 0; --index) {
         const event = events[index]!, text = all ? event.text : plainText(event);
         if (event.at_us > now_us) continue;
-        if (['action', 'repair'].includes(event.level)) {
+        if (commandLevels.includes(event.level)) {
             for (const later of past) later.since_us ??= later.event.at_us - event.at_us;
             if (past.length >= rows_max) break;
             past.push({event, text: event.text, since_us: 0});

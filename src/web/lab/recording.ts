@@ -31,6 +31,7 @@ export interface Replica {
 
 export interface Process {
     name: string;
+    standing?: 'joining' | 'leaving' | 'retired'; ///< none: a member
     running: boolean;
     paused: boolean;
     connected: boolean;
@@ -44,8 +45,6 @@ export interface Process {
     version?: number;
     stock?: number; ///< of the book of single requests, while the customers rest
     lease_ms?: number;
-    hits?: number;
-    misses?: number;
     cache?: {books: number[]};
 }
 
@@ -58,7 +57,7 @@ export interface Purchases {
 export interface Happening {
     at_us: number;
     process?: number; ///< none: it is about the customers
-    level: string;    ///< of a log, or: action (a fault), repair, note, result
+    level: string;    ///< of a log, or: action (a fault), repair, members, note, result
     text: string;
 }
 
@@ -113,11 +112,16 @@ export interface Moment {
     changes: Change[];   ///< the same
     events: Happening[];
     purchases: Purchases;
+    member_changes?: Partial<Record<Group, {state: 'in_progress' | 'refused'; detail: string} | null>>; ///< as its leader describes them
     resting?: boolean;       ///< the customers
     request?: SingleRequest; ///< the latest
 }
 
 export const roleOf = (process: Process) => process.name.split('-')[0]!;
+
+/** A retired process keeps its number, but is no part of the cluster. */
+export const exists = (process: Process) => process.standing !== 'retired';
+export const withRole = (processes: Process[], role: string) => processes.filter(process => roleOf(process) === role && exists(process));
 
 export class Recording {
     times_ms: number[] = [];

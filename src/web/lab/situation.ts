@@ -1,5 +1,5 @@
 /** What a moment means: who leads, who has a majority, and one sentence about all of it. */
-import {roleOf, type Group, type Moment, type Process} from './recording';
+import {exists, groups, roleOf, withRole, type Group, type Moment, type Process} from './recording';
 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
 const tenths = new Intl.NumberFormat('en', {minimumFractionDigits: 1, maximumFractionDigits: 1});
@@ -9,13 +9,16 @@ export const milliseconds = (ms: number) => `${whole.format(ms)}\u00a0ms`;
 export const preciseMilliseconds = (ms: number) => `${tenths.format(ms)}\u00a0ms`;
 export const listed = (names: string[]) => new Intl.ListFormat('en-GB').format(names);
 
+export const groupNames: Record<Group, string> = {catalog: 'the catalog', order: 'the order group'};
+export const majorityOf = (voters: number) => Math.floor(voters / 2) + 1;
+
 export const isActive = (process: Process) => process.running && !process.paused;
 export const isDisturbed = (process: Process) => process.paused || !process.connected || process.delay_ms > 0;
 
 /** The servers of a group, and the frontend that is its tie-breaker. */
 export const membersOf = (processes: Process[], group: Group) => [
-    ...processes.filter(process => roleOf(process) === group),
-    ...processes.filter(process => roleOf(process) !== group && process[group]),
+    ...withRole(processes, group),
+    ...withRole(processes, 'frontend').filter(process => process[group]),
 ];
 
 /** The term in which the process believes that it leads. */
@@ -35,12 +38,13 @@ export interface Standing {
 
 export function standingOf(processes: Process[], group: Group): Standing {
     const members = membersOf(processes, group);
-    const best = members.flatMap(process => process[group] ?? []).sort((one, other) => other.commit - one.commit)[0];
+    // The voters are in the log, so the most advanced replica knows them best.
+    const best = members.flatMap(process => process[group] ?? []).sort((one, other) => other.commit - one.commit || other.last - one.last)[0];
     const voters = best?.voters || members.length;
     const working = members.filter(process => isActive(process) && (process[group]?.voter ?? !best));
     const sides = [false, true].map(side => working.filter(process => process.connected && Boolean(process.split_off) === side));
     const together = [...sides, working.slice(0, 1)].sort((one, other) => other.length - one.length)[0]!;
-    const majority = together.length > voters / 2;
+    const majority = together.length >= majorityOf(voters);
     const term = Math.max(...together.map(process => process[group]?.term ?? ledTerm(process, group) ?? 0));
     const leader = majority ? together.find(process => ledTerm(process, group) === term) : undefined;
     return {voters, together, majority, leader, believer: members.find(process => process !== leader && ledTerm(process, group) !== undefined)};
@@ -80,7 +84,20 @@ function obstacle(processes: Process[], catalog: Standing, orders: Standing): Se
     return orders.leader ? undefined : {tone: 'warn', text: 'The order servers have no leader and elect one.'};
 }
 
-export function sentenceOf({processes, purchases: {checked, waiting_ms}, resting, request}: Moment): Sentence {
+/** "catalog-3 joins the catalog, and votes when it has the log. A majority is 2 of 3." */
+function memberChange({processes}: Moment, group: Group): string | undefined {
+    const changing = withRole(processes, group).filter(process => process.standing), {voters} = standingOf(processes, group);
+    const process = changing.find(one => one.standing === 'joining') ?? changing[0];
+    if (!process) return undefined;
+    const votes = process[group]?.voter;
+    const what = process.standing === 'joining'
+        ? votes ? 'has the log, and votes now' : 'is new: it copies the log, and has no vote yet'
+        : votes ? 'retires, and votes until the others can do without it' : 'has retired, and votes no more';
+    return `${process.name} ${what}. A majority is ${majorityOf(voters)} of ${voters}.`;
+}
+
+export function sentenceOf(moment: Moment): Sentence {
+    const {purchases: {checked, waiting_ms}, resting, request} = moment, processes = moment.processes.filter(exists);
     if (!checked) return {tone: 'warn', text: 'The shop opens.'};
     if (checked.lost > 0) return {tone: 'bad', text: `The shop has lost ${count(checked.lost)} confirmed purchases.`};
     if (checked.extra > 0) return {tone: 'bad', text: `${count(checked.extra)} copies were sold twice.`};
@@ -91,11 +108,15 @@ export function sentenceOf({processes, purchases: {checked, waiting_ms}, resting
     const waits = waiting_ms > noticeable_ms ? `A customer has waited for ${milliseconds(waiting_ms)}.` : '';
     if (catalog.believer)
         return {tone: 'warn', text: `${leader} leads a majority. ${catalog.believer.name} still believes that it leads, but can sell nothing.`};
+    const refusing = groups.find(group => moment.member_changes?.[group]?.state === 'refused');
+    if (refusing) return {tone: 'warn', text: `${broken && `${broken}. `}The leader of ${groupNames[refusing]} puts off a change of its members.`};
     if (broken) {
         const least = [catalog, orders].find(({together, voters}) => together.length < voters);
         const sells = least ? `${least.together.length} of ${least.voters} are a majority, so the shop sells.` : 'The shop sells.';
         return {tone: 'warn', text: `${broken}. ${waits || sells}`};
     }
+    const change = memberChange(moment, 'catalog') ?? memberChange(moment, 'order');
+    if (change) return {tone: 'warn', text: change};
     const behind = processes.filter(process => !process.ready).map(process => process.name);
     if (behind.length > 0) return {tone: 'warn', text: `${listed(behind.slice(0, 3))} ${behind.length > 1 ? 'catch' : 'catches'} up. ${waits || 'The shop sells.'}`};
     if (waits) return {tone: 'warn', text: waits};

@@ -13,15 +13,17 @@ function describeReplica(process: Process, group: Group, {leader}: Standing): {s
     const replica = process[group], fault = faultOf(process);
     if (!process.running) return {state: 'dead', words: process.wiped ? 'dead, disk wiped' : 'dead'};
     const believes = ledTerm(process, group) !== undefined, campaigns = replica?.role.endsWith('candidate');
+    const calling = roleOf(process) === group ? 'follower' : 'tie-breaker', leaves = process.standing === 'leaving';
+    const voteless = replica ? !replica.voter : process.standing === 'joining';
     const role = process === leader ? 'leader' : believes ? 'believes it leads' : campaigns ? 'candidate'
-        : replica && !replica.voter ? 'joins; no vote yet' : replica?.leader === null ? 'knows no leader'
-        : process.ready || fault ? 'follower' : 'catches up';
-    const state = process === leader ? 'leader' : fault ? 'faulty' : campaigns ? 'candidate' : role === 'follower' ? 'well' : 'waiting';
-    return {state, words: fault ? `${fault}; ${role}` : role};
+        : voteless ? 'no vote' : replica?.leader === null ? 'knows no leader' : process.ready || fault ? calling : 'catches up';
+    const state = process === leader ? 'leader' : fault ? 'faulty' : campaigns ? 'candidate' : role === calling && !leaves ? 'well' : 'waiting';
+    const cause = fault ?? (leaves ? 'retires' : !voteless ? undefined : calling === 'follower' ? 'learner' : calling);
+    return {state, words: cause ? `${cause}; ${role}` : role};
 }
 
-/** The time until the replica starts an election. The timer of a paused process runs, too: it acts when the process does. */
-export const timerLeft_ms = ({timer}: Replica, time_ms: number) => timer ? Math.max(0, timer[1] / 1000 - time_ms) : undefined;
+/** The time until a voter starts an election. The timer of a paused process runs, too: it acts when the process does. */
+export const timerLeft_ms = ({timer, voter}: Replica, time_ms: number) => timer && voter ? Math.max(0, timer[1] / 1000 - time_ms) : undefined;
 
 const termAt = (replica: Replica | undefined, index: number) => replica?.terms[index - replica.last + replica.terms.length - 1];
 
@@ -47,7 +49,7 @@ interface Choice {
     choose: (process: number) => void;
 }
 
-const titles: Record<Group, string> = {order: 'Orders', catalog: 'Catalog'};
+export const titles: Record<Group, string> = {order: 'Orders', catalog: 'Catalog'};
 
 function Replicas({recording, moment, group, dense, chosen, choose}: Choice & {recording: Recording; moment: Moment; group: Group; dense: boolean}) {
     const members = membersOf(moment.processes, group), standing = standingOf(moment.processes, group);

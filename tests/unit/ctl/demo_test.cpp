@@ -10,6 +10,7 @@
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/consensus/message.hpp>
 #include <bookstore/replication/protocol.hpp>
+#include <bookstore/roles/directory.hpp>
 #include <bookstore/roles/protocol.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
@@ -122,6 +123,9 @@ TEST_CASE("messages are recognised on a stream between processes") {
     seen.reader.read(false,
                      frame(rpc::FrameKind::answer, {}, 6, "", 1) + frame(rpc::FrameKind::answer, {}, 5));
     CHECK(seen.take() == ">lease >purchase <purchase! <lease ");
+    seen.reader.read(true, frame(rpc::FrameKind::call, roles::announcement_method, 7));
+    seen.reader.read(false, frame(rpc::FrameKind::answer, {}, 7));
+    CHECK(seen.take() == ">other <other "); // the page shows none of these
 
     seen.reader.read(true, raft(consensus::VoteRequest{}) + raft(consensus::VoteReply{}) +
                                raft(consensus::AppendRequest{}));
@@ -208,6 +212,19 @@ TEST_CASE("the trace of a process tells what it believes, also after its end") {
     state.end();
     CHECK_FALSE(state.leads("catalog"));
     CHECK(state.parts().at("catalog").at("last") == 9);
+}
+
+TEST_CASE("an erased tie-breaker is forgotten until the frontend starts another") {
+    ProcessState state;
+    const LogLine trace{"trace", "raft state group=order role=follower voter=true leader=0 timer_us=none"};
+    state.read(trace, 0);
+    CHECK(state.votes("order"));
+    state.follow_tie_breaker({"info", "erasing the tie-breaker: the group does not need it group=order"});
+    CHECK_FALSE(state.read(trace, 0));
+    CHECK(state.parts().empty());
+    state.follow_tie_breaker({"info", "starting a tie-breaker group=order"});
+    state.read(trace, 0);
+    CHECK(state.votes("order"));
 }
 
 TEST_CASE("a timeline forgets the oldest moments and answers in parts") {
