@@ -188,9 +188,11 @@ std::vector<const Seat*> Directory::seats(Role role, std::size_t id) const {
 net::Endpoint Directory::find_address(Role role, std::size_t id) const {
     net::Endpoint line = line_or_none(file_[role_index(role)], id);
     const auto found = seats(role, id);
+    // Each host may reach a process its own way, so a line that is retired keeps the address in use.
+    const bool is_retired_here = id < file_[role_index(role)].size() && cluster::is_retired(line);
+    const net::Endpoint own = is_retired_here ? line_or_none(of(role), id) : line;
     for (const Seat* seat : found)
-        if (seat->standing != Seat::Standing::retired)
-            return cluster::is_retired(line) ? seat->address : line;
+        if (seat->standing != Seat::Standing::retired) return cluster::is_retired(own) ? seat->address : own;
     if (!found.empty()) return {};
     // Without a roster, the processes of the start remain, whatever a reload says.
     const bool had_line = !cluster::is_retired(line_or_none(first_file_[role_index(role)], id));

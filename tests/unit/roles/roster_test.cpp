@@ -202,6 +202,15 @@ TEST_CASE("a process exists until the roster retires it, whatever the own file s
     CHECK(directory.of(Role::catalog) == catalogs("mm-"));
 }
 
+TEST_CASE("a leaving replica keeps the address that the own file gave it", "[roles][roster]") {
+    cluster::Replicas file = file_from("mm", "m");
+    file[0][0].host = "proxy";
+    Directory directory(file);
+    directory.reload(file_from("-m", "m"));
+    directory.learn({.term = 2, .roster = roster_from("lm", "m")}, {});
+    CHECK(directory.of(Role::catalog) == file[0]);
+}
+
 TEST_CASE("rosters and their messages keep their bytes", "[roles][roster][pinned]") {
     const Roster roster{{{{}, Seat::Standing::retired}, {{"a", 3'211}, Seat::Standing::joining}},
                         {{{"b", 1}, Seat::Standing::member, NodeId{0x102}}}};
