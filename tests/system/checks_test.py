@@ -1,6 +1,7 @@
 """The checks of .ci/run can fail: each finds a defect in a new file of a small repository, and none in an old one."""
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -92,6 +93,13 @@ class NewCode(unittest.TestCase):
         said = self.check('clang-tidy', status=1)
         for name in bad:
             self.assertRegex(said, rf'{name}:\d+:\d+: error: use nullptr')
+
+    @needs('clang-tidy-19')
+    def test_the_analyzer_checks_each_source_of_a_folder_and_no_test(self):
+        divides = 'int {}() {{\n    int zero = 0;\n    return 1 / zero;\n}}\n'
+        self.write({f'{name}.cpp': divides.format(name[-3:]) for name in ('src/one', 'src/two', 'tests/six')})
+        found = re.findall(r'(\w+)\.cpp:3:\d+: error: Division by zero', self.check('clang-tidy', status=1))
+        self.assertEqual(['one', 'two'], sorted(found))
 
     @needs('flake8')
     def test_flake8_checks_modules_scripts_and_tests(self):
