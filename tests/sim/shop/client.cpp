@@ -323,7 +323,10 @@ std::vector<Client::ShownBook> Client::parse_books(const http::Response& respons
         std::uint64_t& newest = context_.seen.newest[next.read.item];
         newest = std::max(newest, next.version);
         const auto [known, is_new] = context_.seen.versions.try_emplace(next.version, next.read);
-        if (!is_new && (known->second.item != next.read.item || known->second.shown != next.read.shown))
+        // A recovered log may end with a change that was never committed. Later versions are times.
+        const bool may_be_reused = context_.seen.catalog_recovered && next.version < 1'000'000'000;
+        if (!is_new && !may_be_reused &&
+            (known->second.item != next.read.item || known->second.shown != next.read.shown))
             context_.fail("version " + std::to_string(next.version) +
                           " was shown with two different contents");
     }

@@ -64,6 +64,7 @@ std::map<shop::ItemId, std::int64_t> Ledger::Order::left(const OrderState& state
 
 Ledger::Ledger(const Entries& entries) {
     for (const Entry& entry : entries | std::views::values) {
+        if (entry.type == entry_type::shop_restored) restored = number(entry.number);
         if (entry.refund > 0 && entry.refund_id.empty())
             asked_refunds.insert(std::to_string(number(entry.number)));
         if (entry.type == entry_type::reservation_created)

@@ -76,12 +76,18 @@ struct Ledger {
     /// Throws sim::Failure for an entry that the earlier ones do not allow. `entries` outlive the ledger.
     explicit Ledger(const Entries& entries);
 
+    /// Whether a reservation or a checkout is older than the latest shop.restored, and no entry ends it.
+    bool lacks_end(std::uint64_t hold) const {
+        return hold < restored && (!holds.contains(hold) || holds.at(hold).is_open());
+    }
+
     std::map<std::uint64_t, Hold> holds; ///< by id
     std::map<std::uint64_t, Order> orders;
     std::map<std::string, Timeline<Stray>> strays; ///< by payment
     std::map<std::string, std::uint64_t> paid;     ///< the order of a payment
     std::set<std::string> asked_refunds;           ///< the numbers of the entries that ask Stripe for one
     std::map<shop::ItemId, Timeline<Copies>> copies;
+    std::uint64_t restored = 0; ///< the latest shop.restored
 
 private:
     void reserve(const shop::Entry& entry);

@@ -67,6 +67,11 @@ Problem compare_stray(const Session& session, const Ledger& ledger, const Ledger
     return "was left to the staff without need: " + stray.reason;
 }
 
+/// Whether the entry that ended a checkout or a reservation may be in neither group.
+bool may_end_in_gap(std::uint64_t hold, const Ledger& ledger, const Observations& seen) {
+    return seen.may_have_gap() && ledger.lacks_end(hold);
+}
+
 Problem compare_session(const Session& session, const Ledger& ledger, const Observations& seen) {
     std::set<std::string> ours;
     for (const auto& refund : session.refunds) {
@@ -79,6 +84,7 @@ Problem compare_session(const Session& session, const Ledger& ledger, const Obse
         return compare_order(session, ledger, ledger.orders.at(order->second));
     if (const auto stray = ledger.strays.find(session.payment_id); stray != ledger.strays.end())
         return compare_stray(session, ledger, stray->second.last(), seen);
+    if (may_end_in_gap(std::stoull(session.checkout), ledger, seen)) return std::nullopt; // audit reports it
     return "is neither an order nor refunded";
 }
 
@@ -238,7 +244,8 @@ std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe&
     const base::WallTime horizon = shop::later_by(now, 30);
     const auto is_due = [&](const Entry& made) { return !seen.clocks_jump || *made.expires_at < horizon; };
     for (const auto& [id, hold] : ledger.holds)
-        if (hold.is_open() && is_due(*hold.made)) return "reservation " + to_string(id) + " is still open";
+        if (hold.is_open() && is_due(*hold.made) && !may_end_in_gap(id, ledger, seen))
+            return "reservation " + to_string(id) + " is still open";
     for (const auto& [id, order] : ledger.orders) {
         const Ledger::OrderState& state = order.states.last();
         if (state.status == "open" && state.payment == "unpaid" && is_due(*order.placed))

@@ -107,7 +107,6 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     if (const auto problem = find_unsettled(ledger, *stripe_, seen_, clients_clock_.wall(schedule_.now())))
         throw sim::Failure("in a quiet shop, " + *problem);
     check_decisions(entries, ledger, *stripe_, seen_);
-    replica_checker_.compare_copies(ledger);
 
     stats.with_payments = 1;
     stats.paid_orders = ledger.paid.size();
@@ -118,6 +117,10 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     }
     for (const SimStripe::Session& session : stripe_->sessions())
         stats.refunds += session.refunds.size();
+    // A journal that lacks entries explains neither the copies in the catalog nor its answers.
+    const auto lacks_end = [&](std::uint64_t hold) { return ledger.lacks_end(hold); };
+    if (seen_.may_have_gap() && std::ranges::any_of(ledger.holds | std::views::keys, lacks_end)) return 0;
+    replica_checker_.compare_copies(ledger);
     return check_books(journal, seen_, scenario_.config.timings, &ledger, claims_of(ledger, *stripe_, seen_));
 }
 
