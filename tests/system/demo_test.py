@@ -194,12 +194,20 @@ class DemoTest(unittest.TestCase):
         def voters(processes):
             return sorted(name for name, p in processes.items() if p['running'] and p.get('catalog', {}).get('voter'))
 
+        def logged(process, text):
+            return any(e.get('process') == process and e['text'].startswith(text) for moment in demo.all_moments() for e in moment['events'])
+
         with Demo('--customers=3', layout='1+1+1', spare_ports=2) as demo:
             demo.wait_rosters()
             self.assertIn('the last replica of its group', demo.refusal('retire catalog-0'))
             with socket.create_server(('127.0.0.1', demo.port + 4)):
                 self.assertIn(str(demo.port + 4), demo.refusal('add catalog'))
+            demo.do('pause catalog-0')
             self.assertEqual('catalog-1 was added', demo.do('add catalog'))
+            demo.do('add order')
+            wait_until(lambda: logged(3, 'cannot apply the configuration'), what='a refused reload')    # it has not heard from its leader
+            demo.do('resume catalog-0')
+            wait_until(lambda: logged(3, 'applied the configuration'), what='another reload')
             demo.wait(lambda p, _: voters(p) == ['catalog-0', 'catalog-1', 'frontend-0'] and 'standing' not in p['catalog-1'], 'two and a tie-breaker')
 
             self.assertEqual('catalog-0 was told to retire', demo.do('retire catalog-0'))
@@ -207,6 +215,7 @@ class DemoTest(unittest.TestCase):
             self.assertEqual(['catalog-1'], voters({p['name']: p for p in demo.last['processes']}))
             to_the_leaving = {m[1] for moment in demo.all_moments() for m in moment['messages'] if m[2] == 2 and m[6:] and 'entries' in m[6]}
             self.assertEqual({3}, to_the_leaving)    # the new leader still uses its own relay
+            demo.wait(lambda p, _: 'standing' not in p['order-1'] and p['order-1']['order']['voter'], 'the new order server')
             self.assertIn("'catalog-0' is no process", demo.refusal('restart catalog-0'))
             demo.wait_sales(3)
             printed = demo.end()

@@ -263,13 +263,14 @@ void Cluster::on_line(std::size_t process, const std::string& line) {
     if (log.text.starts_with("listening")) {
         network_.open(process);
         view.listens = true;
-        if (std::exchange(view.needs_reload, false)) reload(process);
     }
-    // A new replica has one more line than its peers had at their start, and no roster yet.
-    const bool expected =
-        view.standing != ProcessView::Standing::member && log.text.starts_with("ignoring peer");
-    if (!stopping_)
-        watchers_.on_event(process, expected ? "warning" : log.level, with_names(std::string(log.text)));
+    // Until a new replica hears from its leader, it ignores peers with other lines, and refuses to reload.
+    const bool refuses_reload = log.text.starts_with("cannot apply the configuration") &&
+                                log.text.find("replica lines are added") != std::string_view::npos;
+    if (refuses_reload) view.needs_reload = true;
+    const std::string_view level =
+        refuses_reload || log.text.starts_with("ignoring peer") ? "warning" : log.level;
+    if (!stopping_) watchers_.on_event(process, level, with_names(std::string(log.text)));
 }
 
 /// Replaces the addresses of relays by the names of the processes.
@@ -298,6 +299,7 @@ awaitable<void> Cluster::watch(std::size_t process) {
     constexpr base::Duration interval = base::milliseconds(200);
     const ProcessView& view = views_[process];
     while (!stopping_ && !view.is_retired()) {
+        if (view.needs_reload) reload(process);
         if (view.running) co_await read_status(process);
         if (watches_stock_ && view.role == Role::catalog && view.running &&
             view.stock_version != view.version)

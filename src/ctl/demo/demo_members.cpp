@@ -32,7 +32,8 @@ std::filesystem::path Cluster::write_config(std::optional<std::size_t> reader) c
     return file;
 }
 
-/// A process that does not run gets its file when it starts. SIGHUP would end one that is still starting.
+/// A process that does not run gets its file when it starts. SIGHUP would end one that is still starting, so
+/// watch() tries again.
 void Cluster::reload(std::size_t process) {
     ProcessView& view = views_[process];
     if (!view.running || view.ending || stopping_) return;
