@@ -203,11 +203,12 @@ private:
         std::vector<std::string> missing, surplus;
         for (const unsigned slot : slots)
             if (!voter_slots_.contains(slot)) missing.push_back(member_in(slot));
-        if (!missing.empty()) return "waits for " + boost::join(missing, ", ") + " to join";
+        if (!missing.empty()) return "waits for " + boost::join(missing, " and ") + " to join";
         for (const unsigned slot : member_slots_)
             if (std::ranges::count(slots, slot) == 0) surplus.push_back(member_in(slot));
         if (surplus.empty()) return {};
-        return "removes " + boost::join(surplus, ", ") + " as soon as a majority of the other voters answers";
+        return "removes " + boost::join(surplus, " and ") +
+               " as soon as a majority of the other voters answers";
     }
 
     Roster advanced() const {

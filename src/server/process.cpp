@@ -143,8 +143,7 @@ void require_same_lines(const cluster::Replicas& file, const cluster::Replicas& 
     };
     if (!std::ranges::equal(file, at_start, are_same))
         throw cluster::ConfigError("replica lines are added or retired, but this replica's group has not "
-                                   "reached feature level 9, or has not formed. Keep the former lines until "
-                                   "all processes are upgraded and ready");
+                                   "reached feature level 9; upgrade all processes first");
 }
 
 http::Response answer_ready(const roles::Readiness& readiness) {
@@ -403,7 +402,9 @@ std::string Process::reload() {
     try {
         cluster::Config config = reread_(config_);
         require_credentials_for(sockets_, config);
-        if (directory_->needs_equal_files()) require_same_lines(config.replicas, directory_->first_file());
+        // A new replica knows no roster either, but is not ready before it does.
+        if (directory_->needs_equal_files() && readiness().ready)
+            require_same_lines(config.replicas, directory_->first_file());
         Certificates certificates = certificates_.successor(config, scheduler_->wall_now());
         apply(std::move(config), std::move(certificates));
         log_warnings();

@@ -141,7 +141,8 @@ TEST_CASE("changes that undo one, or would stop the shop, are refused", "[roles]
 TEST_CASE("seats are retired when the voters match and the leases have expired", "[roles][roster]") {
     RosterFacts facts{Role::catalog, roster_from("lmj", "lm"), voters_in({0, 1, 128})};
     facts.leases_expired = true;
-    CHECK(plan_roster(facts).status.detail == "waits for catalog-2, the tie-breaker on frontend-1 to join");
+    CHECK(plan_roster(facts).status.detail ==
+          "waits for catalog-2 and the tie-breaker on frontend-1 to join");
     CHECK(plan_roster(facts).next == facts.roster);
 
     facts.members = voters_in({1, 2, 128, 129});
