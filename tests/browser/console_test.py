@@ -60,7 +60,7 @@ class Console(unittest.TestCase):
             shop.config.write_text(shop.config.read_text().replace('\n[order]', line + '[order]'))
             shop['catalog', 0].signal(signal.SIGHUP)
             browser.open('/ui')
-            browser.find('.summary li', 'The catalog group is changing its members: it waits for catalog-1 to join.')
+            browser.find('.summary li', 'The catalog group is changing its members: it waits for catalog-1 and the tie-breaker on frontend-0 to join.')
             browser.find('.summary li', 'The replica lines of frontend-0, order-0 differ from the members of the catalog group.')
             browser.find('.processes p', 'frontend-0 also votes in the catalog group')
 

@@ -202,12 +202,11 @@ class DemoTest(unittest.TestCase):
             self.assertIn('the last replica of its group', demo.refusal('retire catalog-0'))
             with socket.create_server(('127.0.0.1', demo.port + 4)):
                 self.assertIn(str(demo.port + 4), demo.refusal('add catalog'))
-            demo.do('pause catalog-0')
+            demo.do('pause catalog-0')      # the second addition comes before the first is done
             self.assertEqual('catalog-1 was added', demo.do('add catalog'))
             demo.do('add order')
-            wait_until(lambda: logged(3, 'cannot apply the configuration'), what='a refused reload')    # it has not heard from its leader
+            wait_until(lambda: logged(3, 'applied the configuration'), what='a reload of catalog-1')
             demo.do('resume catalog-0')
-            wait_until(lambda: logged(3, 'applied the configuration'), what='another reload')
             demo.wait(lambda p, _: voters(p) == ['catalog-0', 'catalog-1', 'frontend-0'] and 'standing' not in p['catalog-1'], 'two and a tie-breaker')
 
             self.assertEqual('catalog-0 was told to retire', demo.do('retire catalog-0'))

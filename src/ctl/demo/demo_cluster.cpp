@@ -264,12 +264,8 @@ void Cluster::on_line(std::size_t process, const std::string& line) {
         network_.open(process);
         view.listens = true;
     }
-    // Until a new replica hears from its leader, it ignores peers with other lines, and refuses to reload.
-    const bool refuses_reload = log.text.starts_with("cannot apply the configuration") &&
-                                log.text.find("replica lines are added") != std::string_view::npos;
-    if (refuses_reload) view.needs_reload = true;
-    const std::string_view level =
-        refuses_reload || log.text.starts_with("ignoring peer") ? "warning" : log.level;
+    // A new replica ignores peers that started with fewer lines, until it hears from its leader.
+    const std::string_view level = log.text.starts_with("ignoring peer") ? "warning" : log.level;
     if (!stopping_) watchers_.on_event(process, level, with_names(std::string(log.text)));
 }
 

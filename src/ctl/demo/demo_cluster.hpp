@@ -63,7 +63,7 @@ struct ProcessView {
     bool wiped = false;    ///< its disk is empty, or will be as soon as it has ended
     bool paused = false;
     bool listens = false;      ///< and handles signals
-    bool needs_reload = false; ///< it could not take its latest file yet
+    bool needs_reload = false; ///< its lines have changed while it started
     bool ready = false;        ///< it says that it can serve
     ProcessState state{};
     std::uint64_t version = 0;           ///< of a replica's data

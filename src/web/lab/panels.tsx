@@ -91,7 +91,7 @@ export function Members({player, moment, chosen}: {player: Player; moment: Momen
                     <strong>{titles[group]}</strong>: a majority is {majorityOf(voters)} of {voters}.
                     {tie_breaker && ` ${tie_breaker.name} has a vote, too, so that there is no tie.`}
                 </p>
-                {change && <p class="change">{change.state === 'refused' ? 'Put off:' : 'The change'} {change.detail.replace(', the tie-breaker', ' and the tie-breaker')}.</p>}
+                {change && <p class="change">{change.state === 'refused' ? 'Put off:' : 'The change'} {change.detail}.</p>}
                 <div class="actions">
                     <button type="button" class="button" onClick={() => send(`add ${group}`)}>Add a replica</button>
                     {chosen && roleOf(chosen) === group && chosen.standing !== 'leaving'
