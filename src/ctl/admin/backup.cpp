@@ -34,16 +34,17 @@ struct BackupTarget {
     offline::BackupWriter writer{file};
     std::uint64_t received_bytes = 0;
 
-    /// The writer needs room for the new part, and for a second copy of the first part when it joins them.
+    /// Besides the new part, the size of the whole backup must stay free. The writer needs some of that to
+    /// join the parts; a replica on the same disk needs it to grow, and to copy its state.
     void make_sure_of_room(std::uint64_t part_bytes) {
-        const std::uint64_t needed = part_bytes + std::exchange(received_bytes, part_bytes);
+        const std::uint64_t needed = 2 * part_bytes + std::exchange(received_bytes, part_bytes);
         if (!spare_bytes) return;
         const auto folder = std::filesystem::absolute(file).parent_path();
         const std::uint64_t free = storage::disk_space_at(folder).free_bytes;
         if (free < needed + *spare_bytes)
             throw CommandFailed(folder.string() + ": no room for a backup: " + std::to_string(free >> 20) +
                                 " MiB are free, and " + std::to_string((needed + *spare_bytes) >> 20) +
-                                " are needed; free disk space, or keep fewer backups");
+                                " are needed; free disk space, for example by removing old backups");
     }
 };
 

@@ -10,8 +10,8 @@
 namespace bookstore::ctl {
 
 /// Writes a verified backup to the file `name`, or to the standard output for "-", reports it to the
-/// replicas, and prints its summary. With `spare_bytes`, it fails rather than leave less free on the file's
-/// disk. Throws std::runtime_error.
+/// replicas, and prints its summary. With `spare_bytes`, it fails rather than leave less than these and the
+/// backup's size free on the file's disk. Throws std::runtime_error.
 boost::asio::awaitable<void> take_backup(Context& context, std::string name,
                                          std::optional<std::uint64_t> spare_bytes);
 
