@@ -67,8 +67,10 @@ bool wants_no_colours(const std::vector<std::string>& environment) {
 std::optional<net::Tls> read_certificates(const Options& options) {
     net::TlsFiles files = options.tls;
     if (files.authority.empty()) return std::nullopt;
-    // The timer's command line is the same for every shop, so it cannot name a certificate.
-    if (options.has("daily") && options.shop.client_cert_auth && files.certificate.empty()) {
+    // These run on a host of the shop, from command lines that are the same for every shop.
+    const bool acts_for_host = options.has("daily") || options.command == "host" ||
+                               (options.command == "restore" && options.has("host"));
+    if (acts_for_host && options.shop.client_cert_auth && files.certificate.empty()) {
         files.certificate = options.shop.tls.certificate;
         files.key = options.shop.tls.key;
     }

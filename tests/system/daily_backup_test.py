@@ -87,9 +87,11 @@ class Daily(DailyTest):
         self.ctl('backup', '--daily', '--wait=0.5', folder)
         self.assert_files(folder, f'{TODAY}.shop')
 
-    def test_it_shows_the_hosts_certificate_to_a_shop_that_requires_one(self):
+    def test_the_commands_of_a_host_show_its_certificate_to_a_shop_that_requires_one(self):
         self.open(tls=True, credentials=True, more_tls='client-cert-auth = yes\n')
         self.assertIn('verified', self.ctl('backup', '--daily', '--wait=0.01', self.folder('backups')))
+        self.assertIn('The shop runs on', self.ctl('host', 'wait'))
+        self.assertIn('still serves', self.ctl('restore', 'not-read', self.folder('data'), '--host=127.0.0.1', status=1))
 
     def test_a_backup_without_room_removes_nothing_and_alerts_the_staff(self):
         if not MailServer.installed():
