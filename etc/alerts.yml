@@ -110,9 +110,9 @@ groups:
         expr: max by (group) (bookstored_backup_attempt_timestamp_seconds) > max by (group) (bookstored_backup_timestamp_seconds)
         for: 15m
         annotations:
-          summary: "The last backup of the {{ $labels.group }} group was begun, but not completed. Run bookstorectl backup FILE, and read its message."
+          summary: "The last backup of the {{ $labels.group }} group was begun, but not completed. Read journalctl -u bookstored-backup on each host, or run bookstorectl backup FILE."
       - alert: BookstoredBackupOld
         expr: time() - max by (group) (bookstored_backup_timestamp_seconds) > 8 * 86400
         for: 1d
         annotations:
-          summary: "The last backup of the {{ $labels.group }} group is older than a week, or there is none. Run bookstorectl backup FILE."
+          summary: "The last backup of the {{ $labels.group }} group is older than a week, or there is none. Run bookstorectl backup FILE, and check bookstored-backup.timer on each host."

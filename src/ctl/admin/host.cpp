@@ -375,8 +375,9 @@ void print_change(Context& context, const std::vector<std::string>& commands, bo
         << "\n\n    " << boost::join(commands, "\n    ")
         << "\n\nEach command can be repeated. For a host that is down, run its commands when it is back.\n";
     if (!adding)
-        context.out << "A removed host keeps its data, its secrets, and perhaps the shop's only backups, in\n"
-                       "/var/backups/bookstored. Copy the backups, and then purge the package there.\n";
+        context.out
+            << "A removed host keeps its data and its secrets. Its /var/backups/bookstored may have the\n"
+               "shop's only backups: move them elsewhere, and then purge the package there.\n";
 }
 
 awaitable<int> change_hosts(Context& context, bool adding) {
