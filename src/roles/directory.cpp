@@ -1,7 +1,6 @@
 #include <bookstore/roles/directory.hpp>
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include <bookstore/base/bytes.hpp>
@@ -33,6 +32,19 @@ std::vector<Seat> seats_of_lines(const std::vector<net::Endpoint>& lines) {
     for (const net::Endpoint& line : lines)
         seats.push_back({line, cluster::is_retired(line) ? Seat::Standing::retired : Seat::Standing::member});
     return seats;
+}
+
+/// Seats are only appended, and their standings only advance.
+bool is_earlier(const std::vector<Seat>& seats, const std::vector<Seat>& others) {
+    return std::ranges::lexicographical_compare(seats, others, {}, &Seat::standing, &Seat::standing);
+}
+
+/// A connection that breaks may still deliver an announcement after the next one has brought a later one.
+bool is_outdated(const Announcement& announcement, const Announcement& last) {
+    const auto leader = [](const Announcement& a) { return std::pair(a.generation, a.term); };
+    if (leader(announcement) != leader(last)) return leader(announcement) < leader(last);
+    return is_earlier(announcement.roster.replicas, last.roster.replicas) ||
+           is_earlier(announcement.roster.frontends, last.roster.frontends);
 }
 
 } // namespace
@@ -118,9 +130,7 @@ void Directory::reload(const cluster::Replicas& file) {
 
 void Directory::learn(Announcement announcement, base::TimePoint now) {
     const Announcement* last = current(announcement.group, now);
-    if (last != nullptr &&
-        std::tie(announcement.generation, announcement.term) < std::tie(last->generation, last->term))
-        return;
+    if (last != nullptr && is_outdated(announcement, *last)) return;
     Known& group = groups_.at(role_index(announcement.group));
     const bool changed = !group.announced || group.announced->roster != announcement.roster ||
                          group.announced->leader_slot != announcement.leader_slot;
@@ -178,9 +188,11 @@ std::vector<const Seat*> Directory::seats(Role role, std::size_t id) const {
 net::Endpoint Directory::find_address(Role role, std::size_t id) const {
     net::Endpoint line = line_or_none(file_[role_index(role)], id);
     const auto found = seats(role, id);
+    // Each host may reach a process its own way, so a line that is retired keeps the address in use.
+    const bool is_retired_here = id < file_[role_index(role)].size() && cluster::is_retired(line);
+    const net::Endpoint own = is_retired_here ? line_or_none(of(role), id) : line;
     for (const Seat* seat : found)
-        if (seat->standing != Seat::Standing::retired)
-            return cluster::is_retired(line) ? seat->address : line;
+        if (seat->standing != Seat::Standing::retired) return cluster::is_retired(own) ? seat->address : own;
     if (!found.empty()) return {};
     // Without a roster, the processes of the start remain, whatever a reload says.
     const bool had_line = !cluster::is_retired(line_or_none(first_file_[role_index(role)], id));
