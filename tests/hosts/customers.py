@@ -1,4 +1,4 @@
-"""Buyers and readers of book 1 at the frontends of all test hosts, over TLS. They run in the network of the hosts
+"""A buyer and a reader of book 1 for the frontend of each test host, over TLS. They run in the network of the hosts
 until the standard input ends, and print a line of JSON for each completed purchase or read.
 Usage: tests/hosts/hosts run 0 python3 customers.py CA-FILE HOSTS"""
 import http.client
@@ -13,7 +13,7 @@ import uuid
 
 ATTEMPT_S = 2           # for a connection, and for an answer
 AVOID_S = 0.5           # a frontend that has failed
-PACE_S = 0.02           # between the requests of one client
+PACE_S = 0.05           # between the requests of one client
 GIVE_UP_S = 120         # on one purchase or read
 RUN_S_MAX = 3600
 
@@ -21,10 +21,11 @@ ended, output = threading.Event(), threading.Lock()
 
 
 class Client:
-    """Uses the frontends in turn, and repeats a request at the next one."""
+    """Prefers the first of its hosts, and repeats a request at the next one. If all clients used all frontends in
+    turn, they would all wait for a host without power, and hide how soon the shop sells again."""
 
     def __init__(self, context, hosts):
-        self.context, self.turns = context, itertools.cycle(range(1, hosts + 1))
+        self.context, self.hosts = context, hosts
         self.connections, self.avoided_until = {}, {}
 
     def attempt(self, host, method, target, body, headers):
@@ -41,9 +42,9 @@ class Client:
 
     def request(self, method, target, body=None, headers=()):
         """`sent` is the time of the attempt that was answered. Status 0: none was."""
-        began = time.monotonic()
+        began, turns = time.monotonic(), itertools.cycle(self.hosts)
         while (sent := time.monotonic()) < began + GIVE_UP_S:
-            host = next(self.turns)
+            host = next(turns)
             if sent < self.avoided_until.get(host, 0):
                 time.sleep(0.002)
                 continue
@@ -78,8 +79,11 @@ def repeat(action):
 
 def main(ca_file, hosts):
     context = ssl.create_default_context(cafile=ca_file)
-    for kind in ('buy', 'buy', 'buy', 'read', 'read'):
-        threading.Thread(target=repeat, args=(getattr(Client(context, int(hosts)), kind),)).start()
+    numbers = list(range(1, int(hosts) + 1))
+    for first in range(len(numbers)):
+        order = numbers[first:] + numbers[:first]
+        for action in (Client(context, order).buy, Client(context, order).read):
+            threading.Thread(target=repeat, args=(action,)).start()
     sys.stdin.read()
     ended.set()
 

@@ -40,6 +40,10 @@ def changes(host):
     return [group['change']['detail'] for group in status(host)['groups'] if group.get('change')]
 
 
+def members(host):
+    return [group.get('members') for group in status(host)['groups']]
+
+
 def host_of(replica):
     return int(re.match(r'shop-(\d+):', replica['address'])[1])
 
@@ -111,10 +115,12 @@ class Grow(unittest.TestCase):
             run_all([*late, wait])
 
         with self.step('5 to 3, power cut', (2, 3, 5)):
-            commands = printed_by(back_to_three)
-            run_all(commands[:-2])
+            # Three of five files begin the change. Then a host that is to stay loses power.
+            commands, before = printed_by(back_to_three), members(2)
+            run_all(commands[:6])
+            wait_until(lambda: members(2) != before, 'the change begins')
             self.cut_and_boot(3)
-            run_all(commands[-2:])
+            run_all(commands[6:])
         for host in (1, 4):
             on(host, '! pgrep -x bookstored')
 
