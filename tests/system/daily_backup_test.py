@@ -91,7 +91,8 @@ class Daily(DailyTest):
         self.open(tls=True, credentials=True, more_tls='client-cert-auth = yes\n')
         self.assertIn('verified', self.ctl('backup', '--daily', '--wait=0.01', self.folder('backups')))
         self.assertIn('The shop runs on', self.ctl('host', 'wait'))
-        self.assertIn('still serves', self.ctl('restore', 'not-read', self.folder('data'), '--host=127.0.0.1', status=1))
+        refusal = self.ctl('restore', 'not-read', self.folder('data'), '--host=127.0.0.1', status=1)
+        self.assertIn('still serves', refusal)
 
     def test_a_backup_without_room_removes_nothing_and_alerts_the_staff(self):
         if not MailServer.installed():
