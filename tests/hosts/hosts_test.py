@@ -61,7 +61,7 @@ class Packages(unittest.TestCase):
 
     def test_4_the_reason_of_a_failed_start_is_an_error_in_the_journal(self):
         on(3, 'echo "colour = red" >>/etc/bookstored/bookstored.conf; systemctl restart bookstored@frontend-2', status=1)
-        self.assertIn('unknown key cluster.colour', on(3, 'journalctl -q -o cat -p err -u bookstored@frontend-2'))
+        self.assertIn('unknown key shop.colour', on(3, 'journalctl -q -o cat -p err -u bookstored@frontend-2'))
         on(3, 'sed -i /colour/d /etc/bookstored/bookstored.conf; systemctl restart bookstored@frontend-2')
 
     def test_5_a_host_boots_alone_and_the_shop_survives_a_power_cut(self):
