@@ -654,14 +654,13 @@ void Bootstrap::superseded(std::uint64_t generation) {
 }
 
 /// Two groups have a leader, and this one has no other voter. It stops, and remembers that it needs a
-/// majority. The only replica of a group is a majority by itself, so it stops for good.
+/// majority.
 void Bootstrap::yield_to(const PeerInfo& rival) {
     const auto reason = net::to_string(node_.options.members[slot_in(node_.options, rival.node)].endpoint) +
                         " belongs to another " + node_.options.group +
                         " group, and that group still has a leader: both may have sold. Keep the data of one "
                         "group, and move the data directories of the other away";
     node_.identity.provisional = true;
-    if (wanted_slots() == 1) node_.identity.superseded_by = std::max<std::uint64_t>(rival.generation, 1);
     node_.driver.halt();
     node_.stop_leading();
     node_.log.write_metadata(encode(node_.identity), [this, reason] { node_.fail_fatally(reason); });

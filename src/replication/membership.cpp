@@ -143,6 +143,7 @@ std::optional<Change> Membership::next_change() {
 /// A tie-breaker must not vote before the replica that makes the number even. Three replicas and a
 /// tie-breaker need three votes, so they would stop with the host that has two of them.
 bool Membership::awaits_new_replica() const {
+    if (node_.raft()->configuration().voters.size() % 2 == 0) return false;
     const auto& seats = node_.roster.replicas;
     return std::ranges::any_of(slots_without_voter(), [&](unsigned slot) {
         return slot < seats.size() && seats[slot].standing == Seat::Standing::joining;

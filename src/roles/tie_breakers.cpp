@@ -15,6 +15,7 @@ namespace {
 
 constexpr base::Duration tie_breaker_check_interval = base::milliseconds(100);
 constexpr base::Duration tie_breaker_retry_pause = base::seconds(10);
+constexpr base::Duration tie_breaker_retry_pause_max = base::seconds(600);
 constexpr base::Duration tie_breaker_stop_time = base::seconds(2);
 
 /// A transport takes one handler for each method. This one lets the next tie-breaker replace it.
@@ -120,7 +121,8 @@ private:
                 base::log::error("cannot start the tie-breaker; will try again",
                                  {{"group", group_}, {"reason", problem.what()}});
                 // Each attempt leaves an object behind, so the pause grows.
-                const base::Duration pause = std::exchange(start_pause_, 2 * start_pause_);
+                const base::Duration pause =
+                    std::exchange(start_pause_, std::min(2 * start_pause_, tie_breaker_retry_pause_max));
                 return running_ == nullptr ? check_after(pause) : discard_node(pause);
             }
         }

@@ -143,7 +143,8 @@ void require_same_lines(const cluster::Replicas& file, const cluster::Replicas& 
     };
     if (!std::ranges::equal(file, at_start, are_same))
         throw cluster::ConfigError("replica lines are added or retired, but this replica's group has not "
-                                   "reached feature level 9; upgrade all processes first");
+                                   "reached feature level 9; upgrade all processes first. "
+                                   "If the shop has just started, reload again");
 }
 
 http::Response answer_ready(const roles::Readiness& readiness) {

@@ -56,6 +56,7 @@ class Console(unittest.TestCase):
     def test_a_change_of_the_members_and_a_file_that_differs(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop, Browser(f'http://{shop.frontend().address}') as browser:
             shop.start()
+            wait_until(lambda: all('members' in group for group in shop.get('/v1/status').json()['groups']))
             line = f'replica = 127.0.0.1:{free_ports(1)[0]}\n'
             shop.config.write_text(shop.config.read_text().replace('\n[order]', line + '[order]'))
             shop['catalog', 0].signal(signal.SIGHUP)

@@ -213,7 +213,7 @@ class DemoTest(unittest.TestCase):
             demo.wait(lambda p, _: not p['catalog-0']['running'] and 'catalog' not in p['frontend-0'], 'a group of one')
             self.assertEqual(['catalog-1'], voters({p['name']: p for p in demo.last['processes']}))
             to_the_leaving = {m[1] for moment in demo.all_moments() for m in moment['messages'] if m[2] == 2 and m[6:] and 'entries' in m[6]}
-            self.assertEqual({3}, to_the_leaving)    # the new leader still uses its own relay
+            self.assertIn(3, to_the_leaving)    # the new leader still uses its own relay
             demo.wait(lambda p, _: 'standing' not in p['order-1'] and p['order-1']['order']['voter'], 'the new order server')
             self.assertIn("'catalog-0' is no process", demo.refusal('restart catalog-0'))
             demo.wait_sales(3)

@@ -171,6 +171,11 @@ class Level8(Level7):
         return new_types
 
 
+class Level9(Level8):
+    """Its groups have rosters."""
+    release = 'level9'
+
+
 class C3dabca(ReleaseTest):
     """`bookstorectl upgrade` converts its data."""
 

@@ -90,6 +90,7 @@ class UnderLoad(unittest.TestCase):
         shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, books=BOOKS))
         shop.start()
         operator, history = Operator(shop), History(BOOKS)
+        operator.wait_until_done()
 
         def check(slots, frontends):
             operator.wait_until_done()
@@ -200,6 +201,7 @@ class Refusals(unittest.TestCase):
         shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, network=network, settings=UNHURRIED))
         shop.start()
         operator, first = Operator(shop, network), shop['catalog', 0]
+        operator.wait_until_done()
         outdated = operator.text()
         added = operator.append(['catalog']) + operator.append(['catalog'])
         operator.reload()

@@ -323,8 +323,10 @@ std::vector<Client::ShownBook> Client::parse_books(const http::Response& respons
         std::uint64_t& newest = context_.seen.newest[next.read.item];
         newest = std::max(newest, next.version);
         const auto [known, is_new] = context_.seen.versions.try_emplace(next.version, next.read);
-        // A recovered log may end with a change that was never committed. Later versions are times.
-        const bool may_be_reused = context_.seen.catalog_recovered && next.version < 1'000'000'000;
+        // A recovered log may end with a change that was never committed, under a version that was shown.
+        // The changes after a recovery take their versions from the clock.
+        constexpr std::uint64_t counted_version_max = 1'000'000'000;
+        const bool may_be_reused = context_.seen.catalog_recovered && next.version < counted_version_max;
         if (!is_new && !may_be_reused &&
             (known->second.item != next.read.item || known->second.shown != next.read.shown))
             context_.fail("version " + std::to_string(next.version) +
