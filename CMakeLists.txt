@@ -37,7 +37,7 @@ bookstore_layer(roles       NEEDS outside cluster replication consensus storage 
 bookstore_embed(roles docs/openapi.json roles::frontend::openapi_json)
 bookstore_embed_folder(roles src/web/dist/bookstored roles::frontend::web_files)
 bookstore_layer(server      NEEDS roles outside cluster storage rpc http net base LIBRARIES PkgConfig::systemd)
-bookstore_layer(ctl         NEEDS legacy offline roles outside replication consensus cluster rpc http net verify import shop record base LIBRARIES Boost::json)
+bookstore_layer(ctl         NEEDS legacy offline roles outside replication consensus storage cluster rpc http net verify import shop record base LIBRARIES Boost::json)
 bookstore_embed(ctl etc/classics.csv ctl::demo::classics_csv)
 bookstore_embed_folder(ctl src/web/dist/bookstorectl ctl::demo::page_files)
 
