@@ -217,7 +217,8 @@ private:
         Roster next = roster_;
         for (const SeatList list : seat_lists)
             for (Seat& seat : next.*list) {
-                if (seat.standing == expiring && facts_.leases_expired) seat = {{}, retired};
+                // Without first_node, a late message of that node would count for the slot in its id.
+                if (seat.standing == expiring && facts_.leases_expired) seat = {{}, retired, seat.first_node};
                 if (seat.standing == leaving && matches) seat.standing = expiring;
                 if (seat.standing == joining && matches) seat.standing = member;
             }

@@ -162,6 +162,16 @@ TEST_CASE("seats are retired when the voters match and the leases have expired",
     CHECK(plan_roster(facts).status == ChangeStatus{});
 }
 
+TEST_CASE("the first tie-breaker never takes the slot of a later replica", "[roles][roster]") {
+    RosterFacts facts{Role::catalog, roster_from("mmm", "em"), voters_in({0, 1, 2})};
+    facts.roster.frontends[0].first_node = NodeId{0x202};
+    facts.leases_expired = true;
+    Directory directory(file_from("mmm", "-m"));
+    const auto layout = directory.layout(Role::catalog, plan_roster(facts).next);
+    CHECK(layout.moved == replication::MovedNode{NodeId{0x202}, 128});
+    CHECK(layout.members.at(128).vacant());
+}
+
 TEST_CASE("the first roster moves the tie-breaker to the slot of its frontend", "[roles][roster]") {
     const Roster lines = roster_from("mm", "m");
     auto members = voters_in({0, 1, 2});
