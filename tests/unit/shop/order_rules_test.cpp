@@ -8,7 +8,7 @@ namespace {
 using namespace test;
 using Copies = std::vector<std::int64_t>;
 using enum Refused::Reason;
-using Lines = std::vector<Line>;
+using OrderLines = std::vector<Line>;
 
 TEST_CASE_METHOD(CheckoutShop, "an order on invoice is shipped first and paid later", "[shop][orders]") {
     const OrderNumber n = reserved(checkout("k", "later", 2)).order;
@@ -62,7 +62,7 @@ TEST_CASE_METHOD(CheckoutShop, "a cancellation returns the copies and the money 
     CHECK(!changes(note));
     CHECK(order(n).refunded == 50);
     CHECK(state.apply(command(OrderAction::take_back, n)) == refused(not_completed));
-    CHECK(changes(command(OrderAction::take_back, n, {Lines(), true, 400})));
+    CHECK(changes(command(OrderAction::take_back, n, {OrderLines(), true, 400})));
     CHECK(order(n).refunded == 450);
 }
 
@@ -87,9 +87,9 @@ TEST_CASE_METHOD(CheckoutShop, "returns never exceed the order", "[shop][orders]
     const auto back = [&](Return returned) {
         return command(OrderAction::take_back, n, std::move(returned));
     };
-    CHECK(state.apply(back({Lines{{ItemId{1}, 1}}})) == refused(not_in_order));
-    CHECK(state.apply(back({Lines{{ItemId{2}, 4}}})) == refused(too_many_copies));
-    const ChangeOrder concurrent = back({Lines{{ItemId{2}, 2}}, true, 400});
+    CHECK(state.apply(back({OrderLines{{ItemId{1}, 1}}})) == refused(not_in_order));
+    CHECK(state.apply(back({OrderLines{{ItemId{2}, 4}}})) == refused(too_many_copies));
+    const ChangeOrder concurrent = back({OrderLines{{ItemId{2}, 2}}, true, 400});
     CHECK(changes(concurrent));
     CHECK(state.apply(concurrent) == refused(too_many_copies));
     CHECK(copies() == Copies{4, 0, 1});
@@ -108,7 +108,7 @@ TEST_CASE_METHOD(CheckoutShop, "an order has a limit of refunds, and the catalog
                  "[shop][orders]") {
     state.apply(Update{ItemId{2}, 20'000, {}});
     const Sold first = std::get<Sold>(state.apply(sell("k", {{ItemId{2}, 1}})));
-    const ChangeOrder refund = command(OrderAction::take_back, first.number, {Lines(), true, 1});
+    const ChangeOrder refund = command(OrderAction::take_back, first.number, {OrderLines(), true, 1});
     for (std::int64_t i = 1; i < Refund::count_max; ++i)
         REQUIRE(changes(refund));
     CHECK(state.apply(refund) == refused(too_many_refunds));
