@@ -256,8 +256,8 @@ replication::Layout Directory::layout(Role group, const Roster& logged) {
         update();
     }
     const Announcement* announcement = announced(group);
-    if (logged.empty() && announcement == nullptr) return first_layout(group);
-    const Roster& roster = logged.empty() ? announcement->roster : logged;
+    const Roster& roster = logged.empty() && announcement != nullptr ? announcement->roster : logged;
+    if (roster.empty()) return first_layout(group);
     replication::Layout layout{.members = {}, .has_roster = true};
     const auto place = [&](Role role, const std::vector<Seat>& list, unsigned first_slot) {
         for (unsigned id = 0; id < std::min<std::size_t>(of(role).size(), first_frontend_slot); ++id) {

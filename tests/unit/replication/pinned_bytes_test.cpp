@@ -49,7 +49,7 @@ TEST_CASE("the messages that form a group, and the small ones, keep their bytes"
 }
 
 TEST_CASE("the messages about members keep their bytes", "[replication][pinned]") {
-    const auto pin_change = [](consensus::Change change, std::string_view hex) {
+    const auto pin_change = [](const consensus::Change& change, std::string_view hex) {
         const std::string bytes = replication::encode(change);
         CHECK(test::hex_of(bytes) == std::string(hex));
         CHECK(decode_change(bytes).value() == change);
