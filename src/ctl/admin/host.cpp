@@ -28,7 +28,6 @@ namespace bookstore::ctl {
 namespace {
 
 using boost::asio::awaitable;
-using cluster::Replicas;
 using cluster::Role;
 namespace fs = std::filesystem;
 namespace json = boost::json;
@@ -37,12 +36,12 @@ constexpr std::array host_roles{Role::catalog, Role::order, Role::frontend};
 
 // The replica lines
 
-std::vector<net::Endpoint>& lines_in(Replicas& replicas, Role role) {
+std::vector<net::Endpoint>& lines_in(cluster::Replicas& replicas, Role role) {
     return replicas[static_cast<std::size_t>(role)];
 }
 
 /// The processes that are not retired, such as "catalog-0", with their hosts.
-std::map<std::string, std::string> hosts_by_process(const Replicas& replicas) {
+std::map<std::string, std::string> hosts_by_process(const cluster::Replicas& replicas) {
     std::map<std::string, std::string> found;
     for (const Role role : host_roles)
         for (std::size_t id = 0; const net::Endpoint& line : replicas[static_cast<std::size_t>(role)]) {
@@ -75,9 +74,9 @@ std::set<Role> chosen_roles(const Options& options) {
     return roles;
 }
 
-Replicas with_hosts(const cluster::Config& config, const std::vector<std::string>& hosts,
-                    const std::set<Role>& chosen) {
-    Replicas replicas = config.replicas;
+cluster::Replicas with_hosts(const cluster::Config& config, const std::vector<std::string>& hosts,
+                             const std::set<Role>& chosen) {
+    cluster::Replicas replicas = config.replicas;
     const std::vector<std::string> present = hosts_in(config);
     for (const std::string& host : hosts) {
         if (std::ranges::count(present, host) > 0)
@@ -102,12 +101,12 @@ Replicas with_hosts(const cluster::Config& config, const std::vector<std::string
     return replicas;
 }
 
-Replicas without_hosts(const cluster::Config& config, const std::vector<std::string>& hosts) {
+cluster::Replicas without_hosts(const cluster::Config& config, const std::vector<std::string>& hosts) {
     const std::vector<std::string> present = hosts_in(config);
     for (const std::string& host : hosts)
         if (std::ranges::count(present, host) == 0)
             throw CommandFailed(host + " is not a host of the shop, which has " + boost::join(present, ", "));
-    Replicas replicas = config.replicas;
+    cluster::Replicas replicas = config.replicas;
     for (const Role role : host_roles) {
         auto& lines = lines_in(replicas, role);
         for (net::Endpoint& line : lines)
@@ -128,7 +127,7 @@ std::string contents_of_file(const fs::path& file) {
 }
 
 /// The text of the configuration with other replicas. Lines that keep their values keep their comments.
-std::string text_with(const cluster::Config& config, Replicas wanted) {
+std::string text_with(const cluster::Config& config, cluster::Replicas wanted) {
     std::vector<std::string> text;
     boost::split(text, contents_of_file(config.file), boost::is_any_of("\n"));
     for (const Role role : host_roles) {
@@ -163,7 +162,7 @@ std::string text_with(const cluster::Config& config, Replicas wanted) {
 }
 
 /// Whether `other` has added or retired a process that `own` has not.
-bool is_ahead_of(const Replicas& other, const Replicas& own) {
+bool is_ahead_of(const cluster::Replicas& other, const cluster::Replicas& own) {
     for (std::size_t role = 0; role < own.size(); ++role)
         for (std::size_t id = 0; id < other[role].size(); ++id)
             if (id >= own[role].size() ||
@@ -250,11 +249,11 @@ awaitable<int> wait_for_members(Context& context) {
 
 /// Two changes that begin with the same file would give one id to two hosts. A removal may begin during
 /// another change, because it cancels an addition that cannot complete.
-awaitable<void> require_current_file(Context& context, const cluster::Config& config, const Replicas& wanted,
-                                     bool adding) {
+awaitable<void> require_current_file(Context& context, const cluster::Config& config,
+                                     const cluster::Replicas& wanted, bool adding) {
     const fs::path written = fs::path(top_folder) / "bookstored.conf";
     if (fs::exists(written)) {
-        const Replicas earlier = cluster::read_for_client(written).replicas;
+        const cluster::Replicas earlier = cluster::read_for_client(written).replicas;
         if (earlier != wanted && is_ahead_of(earlier, config.replicas))
             throw CommandFailed(
                 written.string() + " has a change that " + config.file.string() +
@@ -326,7 +325,7 @@ void write_new_host(Context& context, const cluster::Config& config, const std::
             write_file(folder / file.filename(), contents_of_file(file), fs::status(file).permissions());
 }
 
-std::string units_on(const std::string& host, const Replicas& replicas) {
+std::string units_on(const std::string& host, const cluster::Replicas& replicas) {
     std::string units;
     for (const auto& [process, its_host] : hosts_by_process(replicas))
         if (its_host == host) units += " bookstored@" + process;
@@ -335,7 +334,7 @@ std::string units_on(const std::string& host, const Replicas& replicas) {
 
 /// New hosts come first, so that a change never waits for them. `sync`, because a power cut must not bring
 /// the former file back.
-std::vector<std::string> commands_for_change(const cluster::Config& config, const Replicas& wanted,
+std::vector<std::string> commands_for_change(const cluster::Config& config, const cluster::Replicas& wanted,
                                              const std::vector<std::string>& hosts, bool adding) {
     const std::string top(top_folder);
     std::vector<std::string> commands;
@@ -385,7 +384,7 @@ awaitable<int> change_hosts(Context& context, bool adding) {
     const auto hosts = parse_hosts({options.arguments.begin() + 1, options.arguments.end()});
     const std::set<Role> roles = chosen_roles(options);
     const cluster::Config config = read_cluster_config(options);
-    const Replicas wanted = adding ? with_hosts(config, hosts, roles) : without_hosts(config, hosts);
+    const cluster::Replicas wanted = adding ? with_hosts(config, hosts, roles) : without_hosts(config, hosts);
     const std::string text = text_with(config, wanted);
     co_await require_current_file(context, config, wanted, adding);
 

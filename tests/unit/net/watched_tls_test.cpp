@@ -17,7 +17,7 @@ struct Watched {
     void replace(int days) const { write_certificates(certificates.folder, {"127.0.0.1"}, days); }
     base::WallTime expires() const { return tls.current().certificate_expires(); }
 
-    test::Certificates certificates;
+    bookstore::test::Certificates certificates;
     WatchedTls tls{certificates.files(), "127.0.0.1"};
     base::WallTime first_expiry = expires(), today = days_after(first_expiry, -host_days);
 };

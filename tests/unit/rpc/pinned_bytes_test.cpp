@@ -11,7 +11,7 @@ TEST_CASE("frames keep their bytes", "[rpc][pinned]") {
     const auto pin = [](const Frame& frame, std::string_view hex) {
         std::string bytes, again;
         append_frame(bytes, frame);
-        CHECK(test::hex_of(bytes) == std::string(hex));
+        CHECK(bookstore::test::hex_of(bytes) == std::string(hex));
         FrameReader reader(bytes);
         append_frame(again, reader.next().value().value_or(Frame{}));
         CHECK(again == bytes);
