@@ -27,8 +27,10 @@ ReplicaHealth::ReplicaHealth(unsigned rise, unsigned fall, ReplicaView replica)
 }
 
 void ReplicaHealth::answered(const Heartbeat& heartbeat, base::WallTime at) {
-    // A replica that has just started reports an earlier level until it has read its log and caught up.
-    const std::uint64_t level = (heartbeat.ready ? heartbeat : view_.last).group_feature_level;
+    // A replica that has just started reports an earlier level or none until it has read its log and caught
+    // up.
+    const bool knows_level = heartbeat.ready && heartbeat.group_feature_level != 0;
+    const std::uint64_t level = (knows_level ? heartbeat : view_.last).group_feature_level;
     view_.last = heartbeat;
     view_.last.group_feature_level = level;
     view_.last_seen = at;

@@ -534,7 +534,8 @@ Status Node::status() const {
     status.role = raft()->role();
     status.term = number(raft()->term());
     status.committed = number(raft()->commit_index());
-    status.feature_level = feature_level_;
+    // After a restart of the whole group, a replica may serve before it knows that its level is committed.
+    status.feature_level = raft()->configuration().feature_level > feature_level_ ? 0 : feature_level_;
     status.last_index = number(raft()->last_index());
     status.leader_slot = leader_slot();
     return status;

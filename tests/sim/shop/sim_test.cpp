@@ -49,6 +49,11 @@ TEST_CASE("simulated shops grow and shrink among faults", "[sim]") {
     CHECK(total.changed_among_faults > 0);
 }
 
+TEST_CASE("a change just after a restart of all processes has its author and details", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    REQUIRE_NOTHROW(Simulation({.seed = 1495, .resizing = true}).run());
+}
+
 TEST_CASE("a seed always gives the same simulation", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     const bool payments = GENERATE(false, true);
