@@ -19,7 +19,8 @@ class ApiGuide(unittest.TestCase):
                           'TOKEN': self.shop.administrator['Authorization'].removeprefix('Bearer ')}
 
     def wait_for_quotes(self):
-        wait_until(lambda: self.shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200, what='the newest feature level')
+        wait_until(lambda: self.shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200,
+                   what='the newest feature level')
 
     def restart_with(self, settings):
         self.shop.config.write_text(self.shop.config.read_text() + settings)

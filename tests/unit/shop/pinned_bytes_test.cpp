@@ -9,6 +9,9 @@
 namespace bookstore::shop {
 namespace {
 
+using bookstore::test::check_pinned;
+using bookstore::test::hex_of;
+
 static_assert(std::variant_size_v<CatalogCommand> == 26 && std::variant_size_v<CatalogOutcome> == 25 &&
                   std::variant_size_v<OrderCommand> == 6 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
@@ -25,7 +28,7 @@ std::vector<SoldLine> pinned_lines() {
 
 TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogCommand& command, std::string_view hex) {
-        test::check_pinned(command, decode_catalog_command, hex);
+        check_pinned(command, decode_catalog_command, hex);
     };
     pin(LoadCatalog{2, true, {pinned_book()}, false}, "01020101ac02074772c3b6c39f65026473c4130e2900");
     pin(LoadCatalog{0, false, {}, true}, "0100000001");
@@ -51,7 +54,7 @@ TEST_CASE("commands of the catalog keep their bytes", "[shop][pinned]") {
 
 TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogOutcome& outcome, std::string_view hex) {
-        test::check_pinned(outcome, decode_catalog_outcome, hex);
+        check_pinned(outcome, decode_catalog_outcome, hex);
     };
     pin(Done{}, "01");
     pin(Sold{OrderNumber{200}, pinned_lines(), 2500, pinned_time},
@@ -72,15 +75,15 @@ TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
 
 TEST_CASE("commands and outcomes of the order group keep their bytes", "[shop][pinned]") {
     const OrderCommand record = RecordOrder{{OrderNumber{200}, "key", pinned_time, pinned_lines(), 2500}};
-    test::check_pinned(record, decode_order_command,
-                       "01c801036b6579f6c1e285e36802ac02074772c3b6c39f6504c41301015206008827");
-    test::check_pinned(OrderOutcome{Done{}}, record::decode<OrderOutcome>, "01");
-    test::check_pinned(OrderOutcome{InvalidCommand{}}, record::decode<OrderOutcome>, "02");
+    check_pinned(record, decode_order_command,
+                 "01c801036b6579f6c1e285e36802ac02074772c3b6c39f6504c41301015206008827");
+    check_pinned(OrderOutcome{Done{}}, record::decode<OrderOutcome>, "01");
+    check_pinned(OrderOutcome{InvalidCommand{}}, record::decode<OrderOutcome>, "02");
 }
 
 TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogCommand& command, std::string_view hex) {
-        test::check_pinned(command, decode_catalog_command, hex);
+        check_pinned(command, decode_catalog_command, hex);
     };
     Entry entry{EntryDetails(), EntryNumber{12}, pinned_time, "type", OrderNumber{200}};
     std::tie(entry.total, entry.by, entry.book, entry.kept) =
@@ -101,10 +104,10 @@ TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
     pin(KeyAge{OrderNumber{200}, 3, 86'400, EntryNumber{5}}, "0ac8010380a30500030105");
     pin(Update{ItemId{300}, -2, std::nullopt, {.author = {"alice", pinned_time}}},
         "03ac0201030000020c05616c696365f6c1e285e368");
-    test::check_pinned(CatalogOutcome{Sold{OrderNumber{200}, {}, 0, pinned_time, EntryNumber{12}}},
-                       decode_catalog_outcome, "02c8010000f6c1e285e3680004010c");
-    test::check_pinned(OrderCommand{FollowJournal{{cursor, {"entry"}}, pinned_time}}, decode_order_command,
-                       "020b08070605040302010105656e747279f6c1e285e368");
+    check_pinned(CatalogOutcome{Sold{OrderNumber{200}, {}, 0, pinned_time, EntryNumber{12}}},
+                 decode_catalog_outcome, "02c8010000f6c1e285e3680004010c");
+    check_pinned(OrderCommand{FollowJournal{{cursor, {"entry"}}, pinned_time}}, decode_order_command,
+                 "020b08070605040302010105656e747279f6c1e285e368");
     CHECK(cursor.next(record::encode(entry)).hash == 0x7dcefeb60407c632u);
     // Replicas of different releases store and hash this text.
     CHECK(
@@ -116,10 +119,10 @@ TEST_CASE("the journal keeps its bytes", "[shop][pinned]") {
 
 TEST_CASE("the details of books keep their bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogCommand& command, std::string_view hex) {
-        test::check_pinned(command, decode_catalog_command, hex);
+        check_pinned(command, decode_catalog_command, hex);
     };
     const auto pin_outcome = [](const CatalogOutcome& outcome, std::string_view hex) {
-        test::check_pinned(outcome, decode_catalog_outcome, hex);
+        check_pinned(outcome, decode_catalog_outcome, hex);
     };
     const Book book{ItemId{3}, "T", "t", 1, 2, 4, false, "d", "i", {"a", "b"}, "v", "p", "y", "c", "x"};
     const ChangeTerms terms{"key", pinned_time, std::vector<std::uint64_t>{41}};
@@ -146,13 +149,13 @@ TEST_CASE("the details of books keep their bytes", "[shop][pinned]") {
 
 TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
     const auto pin = [](const CatalogCommand& command, std::string_view hex) {
-        test::check_pinned(command, decode_catalog_command, hex);
+        check_pinned(command, decode_catalog_command, hex);
     };
     const auto pin_outcome = [](const CatalogOutcome& outcome, std::string_view hex) {
-        test::check_pinned(outcome, decode_catalog_outcome, hex);
+        check_pinned(outcome, decode_catalog_outcome, hex);
     };
     const auto pin_order = [](const OrderCommand& command, std::string_view hex) {
-        test::check_pinned(command, decode_order_command, hex);
+        check_pinned(command, decode_order_command, hex);
     };
     const Author author{"a", base::WallTime{1}};
     const std::vector<SoldLine> lines{{ItemId{2}, "T", 3, 4}};
@@ -220,7 +223,7 @@ TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
     pin_order(ChangeCustomers{2, {{3, 4, customer}}, base::WallTime{5}},
               "05020103040000000000000001016e0165010131013201630170017302444500000a");
     pin_order(ForgetCustomers{base::WallTime{2}, base::WallTime{3}}, "060406");
-    test::check_pinned(OrderOutcome{CustomerStored{2}}, decode_order_outcome, "0302");
+    check_pinned(OrderOutcome{CustomerStored{2}}, decode_order_outcome, "0302");
 
     Entry entry;
     entry.reservation = EntryNumber{1};
@@ -230,7 +233,7 @@ TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
         std::tuple("s", "u", "p", "c");
     std::tie(entry.refund, entry.refund_id, entry.tracking, entry.dispute) = std::tuple(3, "r", "t", "d");
     entry.returned = {{ItemId{4}, 5}};
-    CHECK(test::hex_of(record::encode(entry)) ==
+    CHECK(hex_of(record::encode(entry)) ==
           "00000000000000000000000000000f010100101001016d01640a0101370c100163017509001102010400120201730013"
           "0201750014020170001502016300160106001702017200180301040a0019020174001a020164");
     // Replicas of different releases store and hash these texts.
