@@ -151,7 +151,7 @@ bool Membership::awaits_new_replica() const {
 }
 
 /// Removes a member that the roster does not want. A voter goes only when all wanted slots have theirs, so
-/// the group never has fewer voters than before and after the change. The leader hands over instead (Health).
+/// the number of voters never falls below that of the roster. The leader hands over instead (Health).
 std::optional<Change> Membership::next_retirement() const {
     if (node_.roster.empty()) return std::nullopt;
     const auto& raft = *node_.raft();

@@ -197,7 +197,7 @@ private:
         });
     }
 
-    /// What the Raft configuration lacks to match the roster; empty: nothing.
+    /// The step that the Raft configuration still needs to match the roster; empty: none.
     std::string pending_step() const {
         const auto slots = roster_.voter_slots();
         std::vector<std::string> missing, surplus;

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// How a leader takes its group's roster to the `replica` lines in the files, one step at a time. Pure.
+/// Plans the way from a group's roster to the `replica` lines in the files, one step at a time. Pure.
 #include <map>
 #include <optional>
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace bookstore::roles {
 
-/// What a leader knows while no change of its Raft configuration is uncommitted.
+/// A leader's view of its group. All changes of its Raft configuration are committed.
 struct RosterFacts {
     cluster::Role group = cluster::Role::catalog;
     replication::Roster roster{};

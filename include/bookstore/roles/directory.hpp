@@ -30,7 +30,7 @@ base::Duration announcement_interval(const cluster::Timings& timings);
 /// "catalog-2".
 std::string process_name(cluster::Role role, std::size_t id);
 
-/// What becomes of the `replica` lines in the files.
+/// The progress of a change to the `replica` lines.
 struct ChangeStatus {
     enum class State : std::uint8_t { none, in_progress, refused };
     State state = State::none;

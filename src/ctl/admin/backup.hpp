@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// What `backup FILE` and `backup --daily DIR` have in common.
+/// The code that `backup FILE` and `backup --daily DIR` share.
 #include <cstdint>
 #include <optional>
 #include <string>

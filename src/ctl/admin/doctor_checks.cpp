@@ -7,6 +7,8 @@
 #include <optional>
 #include <set>
 
+#include <boost/algorithm/string/join.hpp>
+
 #include <bookstore/base/time.hpp>
 #include <bookstore/roles/heartbeat.hpp>
 #include <bookstore/shop/commands.hpp>
@@ -399,9 +401,8 @@ void check_roster(const Facts& facts, std::string_view group, Check& check) {
                 check.findings.push_back(
                     {Severity::warning, where, "is changing its members: " + text(change, "detail"),
                      "start the new processes, and stop no other until the change is done"});
-            std::string processes;
-            for (const auto& name : roles::member_or_default<std::vector<std::string>>(shown, "files_differ"))
-                processes += (processes.empty() ? "" : ", ") + printable(name);
+            const auto names = roles::member_or_default<std::vector<std::string>>(shown, "files_differ");
+            const std::string processes = printable(boost::join(names, ", "));
             if (!processes.empty())
                 check.findings.push_back({Severity::warning, where,
                                           "has other members than the replica lines of " + processes,

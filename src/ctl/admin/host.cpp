@@ -18,6 +18,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/net/certificates.hpp>
+#include <bookstore/roles/directory.hpp>
 #include <bookstore/roles/heartbeat.hpp>
 
 #include "ctl/admin/init.hpp"
@@ -45,7 +46,7 @@ std::map<std::string, std::string> hosts_by_process(const cluster::Replicas& rep
     std::map<std::string, std::string> found;
     for (const Role role : host_roles)
         for (std::size_t id = 0; const net::Endpoint& line : replicas[static_cast<std::size_t>(role)]) {
-            const std::string name = std::string(to_string(role)) + "-" + std::to_string(id++);
+            const std::string name = roles::process_name(role, id++);
             if (!cluster::is_retired(line)) found[name] = line.host;
         }
     return found;
@@ -173,7 +174,7 @@ bool is_ahead_of(const cluster::Replicas& other, const cluster::Replicas& own) {
 
 // The running shop
 
-/// How the members of the shop compare with the replica lines of a file.
+/// A comparison of the shop's members with the replica lines of a file.
 struct MemberComparison {
     bool known = false;     ///< both groups have named their members
     std::string difference; ///< the first one; empty: none

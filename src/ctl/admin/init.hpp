@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// What `init` and `host` have in common: both write a folder for each host, and print commands.
+/// The code that `init` and `host` share: both write a folder for each host, and print commands.
 #include <cstddef>
 #include <filesystem>
 #include <string>

@@ -2,6 +2,8 @@
 #include <map>
 #include <set>
 
+#include <boost/algorithm/string/join.hpp>
+
 #include <bookstore/roles/heartbeat.hpp>
 
 #include "ctl/shop_api.hpp"
@@ -108,9 +110,8 @@ std::string show_group(const json::value& group, const Style& style) {
                     ? style.red(name + " refuses a change: " + text(change, "detail"))
                     : style.yellow(name + " is changing: " + text(change, "detail"))) +
                "\n";
-    std::string processes;
-    for (const auto& process : member_or_default<std::vector<std::string>>(group, "files_differ"))
-        processes += (processes.empty() ? "" : ", ") + printable(process);
+    const std::string processes =
+        printable(boost::join(member_or_default<std::vector<std::string>>(group, "files_differ"), ", "));
     if (!processes.empty())
         out +=
             style.yellow("the replica lines of " + processes + " differ from the members of " + name) + "\n";

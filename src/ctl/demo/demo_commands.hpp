@@ -19,7 +19,7 @@ namespace bookstore::ctl::demo {
 /// Loop thread only. A command has an effect, or is refused.
 class Commands {
 public:
-    /// What a command has done: to a process, or else to the customers. The level is "action" for a fault,
+    /// Gets a command's effect on a process, or else on the customers. The level is "action" for a fault,
     /// "repair", "members", or "note".
     using Watcher = std::function<void(std::optional<std::size_t> process, std::string_view level,
                                        std::string_view text)>;

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// What a process of `demo` believes, as its log tells it: the state of its replicas
+/// The beliefs of a process of `demo`, read from its log: the state of its replicas
 /// (src/replication/trace.hpp) and the books in its cache. The process writes each change by itself, so the
 /// last state of a paused or dead process is known, too.
 #include <cstdint>

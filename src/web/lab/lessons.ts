@@ -192,7 +192,7 @@ export const lessons: Lesson[] = [
     },
 ];
 
-/** What the cluster lacks for a lesson. */
+/** The reason why the cluster cannot run a lesson. */
 export function lack({needs = {}}: Lesson, moment: Moment): string | undefined {
     const catalogs = named(moment, 'catalog').filter(process => process.standing !== 'leaving');
     if (needs.catalog && catalogs.length !== needs.catalog) return `needs ${needs.catalog} catalog servers`;

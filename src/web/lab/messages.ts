@@ -2,7 +2,7 @@
 import type {Contents, Message, Recording, VoteRefusal} from './recording';
 import {count, listed, milliseconds} from './situation';
 
-/** What people see of the messages of one kind. Kinds without an entry are not shown. */
+/** The labels for the messages of one kind. Kinds without an entry are not shown. */
 export interface Look {
     kind: string; ///< also the name of its colour in lab.css
     name: string;

@@ -7,7 +7,7 @@ import {groups, roleOf, withRole, type Group, type Happening, type Moment, type 
 import {count, groupNames, isDisturbed, listed, majorityOf, membersOf, milliseconds, standingOf} from './situation';
 import {timerLeft_ms, titles} from './stage';
 
-/** What a process believes, in words. */
+/** The beliefs of a process, in words. */
 export function Beliefs({moment, process}: {moment: Moment; process: Process}) {
     const lines: string[] = [];
     if (roleOf(process) === 'frontend' && process.running) {
@@ -157,7 +157,7 @@ function memberText(text: string): string | undefined {
     }
 }
 
-/** What an audience should see, in plain words. The rest of the logs is for those who want to know everything. */
+/** The events for an audience, in plain words. The rest of the logs is for those who want to know everything. */
 function plainText({level, text}: Happening): string | undefined {
     if (level === 'result' || level === 'error' || commandLevels.includes(level)) return text;
     const elected = /^elected leader group=\w+ term=(\d+)/.exec(text);

@@ -144,7 +144,7 @@ export class Recording {
         return this.latest.value?.processes[process ?? this.customers]?.name ?? 'customers';
     }
     kind(message: Message): string { return this.cluster.message_kinds[message[3]]!; }
-    /** What an entry of a log is about, if a message has carried it. */
+    /** The subject of a log entry, if a message has carried it. */
     word(group: Group, index: number, term: number) { return this.words.get(`${group} ${index} ${term}`); }
 
     /** Index of the last moment at or before the time; 0 if there is none. */

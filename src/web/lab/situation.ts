@@ -1,4 +1,4 @@
-/** What a moment means: who leads, who has a majority, and one sentence about all of it. */
+/** The meaning of a moment: who leads, who has a majority, and one sentence about all of it. */
 import {exists, groups, roleOf, withRole, type Group, type Moment, type Process} from './recording';
 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
