@@ -186,12 +186,12 @@ struct OrderState::Impl {
         entries.clear();
         Cursor end = command.page.after;
         for (const std::string& bytes : command.page.entries) {
-            auto entry = decode_entry(bytes);
-            if (!entry) throw base::UnknownCommand(encode(command));
-            if (entry->number <= end.number || number(entry->number) > entry_number_max)
+            auto& [entry, hash] = entries.emplace_back();
+            if (!record::Decoder().decode(bytes, entry)) throw base::UnknownCommand(encode(command));
+            if (entry.number <= end.number || number(entry.number) > entry_number_max)
                 return InvalidCommand{};
             end = end.next(bytes);
-            entries.push_back({std::move(*entry), end.hash});
+            hash = end.hash;
         }
         const bool follows = command.page.after == Cursor{cursor.number, cursor.hash};
         const bool restores = !entries.empty() && entries.front().entry.kept == cursor.number &&
@@ -203,6 +203,7 @@ struct OrderState::Impl {
             complete(stored.entry, command.at);
             store(stored);
         }
+        entries.clear(); // while they are in the processor's cache
         return Done{};
     }
 
@@ -296,7 +297,7 @@ struct OrderState::Impl {
         tables, {order_changes_table, "order_changes", checkout_level}, &cursor.changes_digest};
     record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
     Customers customers{tables};
-    std::vector<StoredEntry> followed; ///< the last page; entries are large, so its memory is used again
+    std::vector<StoredEntry> followed; ///< the present page; entries are large, so its memory is used again
 };
 
 OrderState::OrderState() : impl_(std::make_unique<Impl>()) {}
