@@ -34,6 +34,7 @@ public:
 
     Client(Network& network, base::Scheduler& scheduler, const cluster::StripeSettings& settings, Pace pace)
         : network_(network), scheduler_(scheduler), settings_(settings), pace_(pace) {}
+    void set_pace(Pace pace) { pace_ = pace; }
 
     /// Returns the body of the answer.
     Call<std::string> send(Request request, base::TimePoint deadline);

@@ -1,6 +1,7 @@
 #include "roles/payments/cashier.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include <bookstore/base/mutant.hpp>
@@ -22,11 +23,15 @@ struct Cashier::Impl {
 
     explicit Impl(ShopLink& link) : shop(link), context(link.context()) {
         if (!StripeLink::is_configured(context)) return;
-        const auto frontends =
-            std::max<std::int64_t>(std::ssize(context.config.ids(cluster::Role::frontend)), 1);
-        const base::Duration share = base::seconds(frontends);
-        const stripe::Client::Pace pace{share / new_sessions_per_second, share / others_per_second};
-        stripe_link = std::make_unique<StripeLink>(link, pace);
+        stripe_link = std::make_unique<StripeLink>(link, pace());
+        context.directory->on_change([this] { stripe_link->client().set_pace(pace()); });
+    }
+
+    stripe::Client::Pace pace() const {
+        const auto frontends = std::ranges::count_if(context.directory->of(cluster::Role::frontend),
+                                                     std::not_fn(cluster::is_retired));
+        const base::Duration share = base::seconds(std::max<std::int64_t>(frontends, 1));
+        return {share / new_sessions_per_second, share / others_per_second};
     }
 
     bool may_poll(shop::EntryNumber checkout) {

@@ -198,6 +198,24 @@ TEST_CASE("browsers that poll cause one call a second", "[roles][payments][limit
     CHECK(shop.calls == 2);
 }
 
+TEST_CASE("a frontend's share of Stripe's rate follows the number of frontends",
+          "[roles][payments][limits]") {
+    PayingShop shop;
+    const auto time_between_sessions = [&](std::size_t frontends, std::size_t retired) {
+        cluster::Replicas file;
+        auto& lines = file[static_cast<std::size_t>(Role::frontend)];
+        lines.assign(frontends, {"host", 1});
+        lines.resize(frontends + retired);
+        shop.link.context().directory->reload(file);
+        REQUIRE(shop.open(shop.reserve()).has_value());
+        const base::TimePoint first = shop.scheduler.now();
+        REQUIRE(shop.open(shop.reserve()).has_value());
+        return shop.scheduler.now() - first;
+    };
+    CHECK(time_between_sessions(20, 0) > base::milliseconds(700));
+    CHECK(time_between_sessions(2, 18) < base::milliseconds(150));
+}
+
 TEST_CASE("without events, a payment after a forced release becomes an order or a refund",
           "[roles][payments]") {
     PayingShop shop;
