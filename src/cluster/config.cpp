@@ -296,31 +296,6 @@ void require_credentials(const Config& config, std::string_view address) {
                           "; name a file that holds a token, or listen on loopback only");
 }
 
-Group group_of(const Replicas& replicas, Role role) {
-    INVARIANT(role != Role::frontend); // frontends have no replicated state
-    Group group{role, {}};
-    std::size_t voters = 0;
-    for (const net::Endpoint& endpoint : replicas[static_cast<std::size_t>(role)]) {
-        group.slots.push_back({endpoint, false});
-        if (!is_retired(endpoint)) ++voters;
-    }
-    const auto& frontends = replicas[static_cast<std::size_t>(Role::frontend)];
-    const auto first = std::ranges::find_if_not(frontends, is_retired);
-    if (voters % 2 == 0 && voters > 0 && first != frontends.end()) group.slots.push_back({*first, true});
-    return group;
-}
-
-Group group_of(const Config& config, Role role) {
-    return group_of(config.replicas, role);
-}
-
-int slot_of(const Config& config, const Group& group) {
-    if (config.role == group.role) return static_cast<int>(config.id);
-    const bool hosts_tie_breaker = config.role == Role::frontend && group.has_tie_breaker() &&
-                                   config.id == config.ids(Role::frontend).front();
-    return hosts_tie_breaker ? static_cast<int>(group.slots.size()) - 1 : -1;
-}
-
 ConfigReader::ConfigReader(std::string version) : version_(std::move(version)) {}
 
 Config ConfigReader::read(int argc, const char* const* argv, const std::vector<std::string>& environment) {

@@ -301,6 +301,10 @@ void Bootstrap::slots_changed() {
     if (started_at_ && !node_.ended()) timer_ = node_.env.scheduler.after({}, [this] { ask_all(); });
 }
 
+void Bootstrap::note_existing_group() {
+    group_exists_ = node_.options.listen_time > base::Duration{};
+}
+
 std::vector<unsigned> Bootstrap::other_slots() const {
     std::vector<unsigned> slots;
     for (unsigned slot = 0; slot < node_.options.members.size(); ++slot) {
@@ -316,12 +320,12 @@ std::size_t Bootstrap::wanted_slots() const {
 }
 
 bool Bootstrap::listens() const {
-    return wanted_slots() == 1 && node_.env.scheduler.now() < started_at_.value() + node_.options.listen_time;
+    return node_.env.scheduler.now() < started_at_.value() + node_.options.listen_time;
 }
 
 bool Bootstrap::may_form() const {
     return !node_.options.has_roster && !node_.identity.formed() && !node_.identity.must_join &&
-           node_.options.first_start.value_or(true);
+           node_.options.first_start.value_or(!listens() && !group_exists_);
 }
 
 bool Bootstrap::is_initial_member() const {
@@ -501,7 +505,6 @@ bool Bootstrap::is_only_founder(const PeerInfo& info) const {
 void Bootstrap::form_if_agreed() {
     auto all = candidates();
     if (std::ranges::count(all, consensus::no_node) > 0) return;
-    if (!node_.options.first_start && listens()) return;
     for (const unsigned slot : other_slots())
         if (others_[slot].info->candidates != all) return;
     decided_ = true;
@@ -696,8 +699,12 @@ std::string Bootstrap::waiting_reason() const {
     if (node_.options.has_roster) return "waiting for an answer from a member that has data";
     if (std::ranges::any_of(node_.options.members, &Member::vacant))
         return "waiting for a member that has data: a file with a retired line opens no new shop";
-    if (!may_form()) return "waiting for a member that has data (--first-start=0)";
-    if (wanted_slots() == 1) return "listening for a shop that exists already";
+    if (group_exists_ && node_.options.first_start != true)
+        return "the shop runs on other hosts: give this host their file. To open another shop here, empty "
+               "the "
+               "data directory and start with --first-start=1";
+    if (node_.options.first_start == false) return "waiting for a member that has data (--first-start=0)";
+    if (wanted_slots() == 1 || listens()) return "listening for a shop that exists already";
     if (missing.empty()) return "waiting for every member to start without --first-start=0";
     return "waiting for an answer from " + missing;
 }

@@ -76,11 +76,11 @@ public:
     explicit Bootstrap(Node& node);
     void listen();
 
-    /// Asks until every member has answered once. A group of one is formed after
-    /// ReplicaOptions::listen_time.
+    /// Asks until every member has answered once. See also ReplicaOptions::listen_time.
     void start();
     /// Asks the slots that are new.
     void slots_changed();
+    void note_existing_group();
     void stop() { timer_.reset(); }
 
     /// A node of another generation sent a Raft message: one of the two groups is obsolete.
@@ -113,7 +113,7 @@ private:
     /// The slots that may have a replica, except the own one.
     std::vector<unsigned> other_slots() const;
     std::size_t wanted_slots() const;
-    /// Whether the only replica of a group still waits for the call of a larger one.
+    /// Whether this replica still waits for the call of a group on other hosts.
     bool listens() const;
     bool may_form() const;
     bool is_initial_member() const;
@@ -149,6 +149,7 @@ private:
     std::vector<Other> others_; ///< by slot; the own one is unused
     std::unique_ptr<base::Timer> timer_;
     std::optional<base::TimePoint> started_at_;
+    bool group_exists_ = false;      ///< on other hosts
     bool decided_ = false;           ///< the group is known, or this replica must not join it
     bool held_ = false;              ///< the group is known, but Raft has not started
     base::TimePoint survey_until_{}; ///< then a silent slot counts as absent

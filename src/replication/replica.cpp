@@ -173,6 +173,10 @@ void RaftNode::update_layout() {
     if (node_->state != Node::State::created && !node_->ended()) node_->update_layout();
 }
 
+void RaftNode::note_existing_group() {
+    node_->bootstrap.note_existing_group();
+}
+
 void RaftNode::discard() {
     INVARIANT(node_->ended());
     node_->driver.discard();

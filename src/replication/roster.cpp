@@ -11,11 +11,22 @@ namespace {
 
 constexpr std::size_t seat_bytes_min = 4;
 
+void write_address(base::ByteWriter& out, const net::Endpoint& address) {
+    out.string(address.host);
+    out.varint(address.port);
+}
+
+net::Endpoint read_address(base::ByteReader& in) {
+    std::string host(in.string());
+    const std::uint64_t port = in.varint();
+    if (port > std::numeric_limits<std::uint16_t>::max()) in.fail();
+    return {std::move(host), static_cast<std::uint16_t>(port)};
+}
+
 void write_seats(base::ByteWriter& out, const std::vector<Seat>& seats) {
     out.varint(seats.size());
     for (const Seat& seat : seats) {
-        out.string(seat.address.host);
-        out.varint(seat.address.port);
+        write_address(out, seat.address);
         out.u8(static_cast<std::uint8_t>(seat.standing));
         out.varint(number(seat.first_node));
     }
@@ -24,17 +35,14 @@ void write_seats(base::ByteWriter& out, const std::vector<Seat>& seats) {
 std::vector<Seat> read_seats(base::ByteReader& in) {
     std::vector<Seat> seats(in.count(seat_bytes_min));
     for (Seat& seat : seats) {
-        seat.address.host = in.string();
-        const std::uint64_t port = in.varint();
+        seat.address = read_address(in);
         const std::uint8_t standing = in.u8();
         seat.first_node = consensus::NodeId{in.varint()};
         constexpr auto retired = static_cast<std::uint8_t>(Seat::Standing::retired);
-        if (port > std::numeric_limits<std::uint16_t>::max() || standing > retired ||
-            seat.address.host.empty() != (standing == retired)) {
+        if (standing > retired || seat.address.host.empty() != (standing == retired)) {
             in.fail();
             break;
         }
-        seat.address.port = static_cast<std::uint16_t>(port);
         seat.standing = static_cast<Seat::Standing>(standing);
     }
     return seats;
@@ -62,6 +70,7 @@ std::string encode(const Roster& roster) {
     base::ByteWriter out;
     write_seats(out, roster.replicas);
     write_seats(out, roster.frontends);
+    if (!roster.first_address.host.empty()) write_address(out, roster.first_address);
     return out.take();
 }
 
@@ -71,6 +80,10 @@ base::result<Roster> decode_roster(std::string_view bytes) {
     base::ByteReader in(bytes);
     roster.replicas = read_seats(in);
     roster.frontends = read_seats(in);
+    if (in.remaining() > 0) {
+        roster.first_address = read_address(in);
+        if (roster.first_address.host.empty()) in.fail();
+    }
     if (!in.complete() || std::ranges::none_of(roster.replicas, &Seat::stays) ||
         roster.replicas.size() > first_frontend_slot || roster.voter_slots().back() >= slots_max)
         return base::Errc::corrupt;

@@ -11,6 +11,14 @@ namespace {
 /// Two announcements, and the longest pause between two attempts to connect.
 constexpr base::Duration new_shop_listen_time = base::milliseconds(1'500);
 
+/// Replicas that share a host can ask no other host whether the shop exists, so they wait for a call. No call
+/// reaches a loopback address.
+bool listens_for_shop(const net::Endpoint& self, const std::vector<replication::Member>& members) {
+    return !net::is_loopback(self) && std::ranges::all_of(members, [&](const replication::Member& member) {
+        return member.vacant() || member.endpoint.host == self.host || net::is_loopback(member.endpoint);
+    });
+}
+
 } // namespace
 
 std::uint64_t supported_feature_level(const cluster::Config& config) {
@@ -35,8 +43,7 @@ replication::ReplicaOptions replica_options(const cluster::Config& config, const
     replication::ReplicaOptions options;
     options.group = to_string(group);
     options.methods = methods;
-    for (const cluster::Slot& slot : cluster::group_of(file, group).slots)
-        options.members.push_back({slot.endpoint, slot.tie_breaker, !cluster::is_retired(slot.endpoint)});
+    options.members = Directory(file).layout(group, {}).members;
     options.slot = config.id;
     options.first_start = config.first_start;
     // Only a shop that exists has retired lines.
@@ -50,8 +57,7 @@ replication::ReplicaOptions replica_options(const cluster::Config& config, const
             is_in_file ? static_cast<unsigned>(options.members.size()) - 1 : *options.frontend_slot;
         if (!is_in_file) options.first_start = false;
     }
-    // No other host can call a loopback address.
-    if (!net::is_loopback(config.self())) options.listen_time = new_shop_listen_time;
+    if (listens_for_shop(config.self(), options.members)) options.listen_time = new_shop_listen_time;
     options.feature_level = supported_feature_level(config);
     options.election_timeout = config.timings.election;
     options.heartbeat_interval = config.timings.peer_heartbeat;

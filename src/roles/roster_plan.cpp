@@ -51,6 +51,10 @@ public:
             if (refusal.empty()) plan.next = std::move(wanted);
         }
         if (plan.next == roster_) plan.next = advanced();
+        if (const net::Endpoint& address = roster_.replicas.front().address;
+            address != plan.next.replicas.front().address && roster_.first_address.host.empty() &&
+            !net::is_loopback(address))
+            plan.next.first_address = address;
         if (!refusal.empty()) {
             plan.status.state = ChangeStatus::State::refused;
             plan.status.detail = std::move(refusal);

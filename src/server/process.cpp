@@ -329,8 +329,10 @@ roles::NodeContext Process::context() {
             directory_};
 }
 
-/// An announcement always passes: it tells a new replica, or one that is behind, that there is a roster.
+/// A notice is meant for a process with an outdated file. An announcement passes with any numbers of lines:
+/// it tells a new replica, or one that is behind, that there is a roster.
 bool Process::tolerates(std::string_view fingerprint, rpc::Method method) const {
+    if (method == roles::notice_method) return true;
     return without_numbers(fingerprint) == without_numbers(fingerprint_) &&
            (method == roles::announcement_method || !directory_->needs_equal_files());
 }

@@ -111,7 +111,7 @@ class UnderLoad(unittest.TestCase):
             third = operator.append()               # the reload first
             operator.reload()
             wait_until(lambda: 'the catalog group is changing: waits for catalog-2 to join' in operator.ctl('status'))
-            self.assertIn('is changing its members: waits for order-2 to join', operator.ctl('doctor'))
+            wait_until(lambda: 'is changing its members: waits for order-2 to join' in operator.ctl('doctor'))
             for process in third:
                 process.start()
             check([0, 1, 2], frontends=(1, 2))
@@ -172,7 +172,7 @@ class Refusals(unittest.TestCase):
         shop.restart('catalog', leader.id)
         wait_until(lambda: f'the replica lines of {leader.name} differ from the members of the catalog group'
                    in operator.ctl('status'))
-        self.assertIn(f'has other members than the replica lines of {leader.name}', operator.ctl('doctor'))
+        wait_until(lambda: f'has other members than the replica lines of {leader.name}' in operator.ctl('doctor'))
         leader.kill()
         leader.config = None
         shop.restart('catalog', leader.id)
@@ -186,7 +186,7 @@ class Refusals(unittest.TestCase):
         operator.reload()
         reason = 'the voters that would remain have no majority: no answer from catalog-2'
         wait_until(lambda: operator.group('catalog').get('change') == {'state': 'refused', 'detail': reason})
-        self.assertIn(reason, operator.ctl('doctor'))
+        wait_until(lambda: reason in operator.ctl('doctor'))
         order = shop.bought((1, 1))['order']
 
         shop.restart('catalog', 2)
@@ -194,33 +194,89 @@ class Refusals(unittest.TestCase):
         self.assertEqual({2: voters[2]}, operator.voters('catalog'))
         self.assertEqual(order + 1, shop.bought((1, 1))['order'])
 
-    @needs_network
-    def test_the_first_host_with_its_first_file_and_an_empty_disk_forms_no_second_shop(self):
+
+class NoSecondShop(unittest.TestCase):
+    """The first host returns with an empty disk and the file of its first day."""
+
+    def grow(self, catalogs, roles, outdated_settings=''):
         network = Network()
         self.addCleanup(network.close)
-        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, network=network, settings=UNHURRIED))
+        shop = self.enterContext(Shop(catalogs, orders=1, frontends=1, host='10.99.0.1', credentials=True,
+                                      settings=UNHURRIED))
         shop.start()
-        operator, first = Operator(shop, network), shop['catalog', 0]
+        operator = Operator(shop, network)
         operator.wait_until_done()
-        outdated = operator.text()
-        added = operator.append(['catalog']) + operator.append(['catalog'])
+        (shop.folder / 'outdated.conf').write_text(operator.text() + outdated_settings)
+        added = operator.append(roles)
         operator.reload()
         for process in added:
             process.start()
         operator.wait_until_done()
-        stock = shop.get('/v1/books/1').json()['stock'] - shop.bought((1, 1))['lines'][0]['quantity']
-        former = operator.voters('catalog')[0]
+        return shop, operator
 
-        first.kill()
-        wait_until(lambda: shop.leader('catalog'), what='another leader')
-        shutil.rmtree(first.data)
-        first.log.unlink()
-        first.config = shop.folder / 'outdated.conf'
-        first.config.write_text(outdated)
-        shop.restart('catalog', 0)
+    def start_anew(self, process, *arguments):
+        process.kill()
+        shutil.rmtree(process.data)
+        process.log.unlink()
+        process.config = process.shop.folder / 'outdated.conf'
+        process.start(*arguments)
+
+    def wait_for_detail(self, process, start):
+        def shows():
+            try:
+                return process.get('/readyz').json().get('detail', '').startswith(start)
+            except OSError:
+                return False
+        wait_until(shows, what=f'{process.name} saying "{start}"')
+
+    @needs_network
+    def test_a_member_joins_again(self):
+        shop, operator = self.grow(1, ['catalog', 'catalog'])
+        stock = shop.get('/v1/books/1').json()['stock'] - shop.bought((1, 1))['lines'][0]['quantity']
+        first, former = shop['catalog', 0], operator.voters('catalog')[0]
+
+        self.start_anew(first)
         wait_until(lambda: operator.voters('catalog').get(0, former) != former, what='its new vote')
         self.assertEqual(stock, shop.wait_agreement()[0]['stock'])
         self.assertNotIn('the group has formed', first.log.read_text())
+
+    @needs_network
+    def test_it_waits_when_the_others_have_no_majority(self):
+        shop, _ = self.grow(1, ['catalog'])
+        first = shop['catalog', 0]
+        first.kill()
+        shop.kill('frontend', 0)    # with the tie-breaker
+
+        self.start_anew(first)
+        self.wait_for_detail(first, 'forming: the shop runs on other hosts')
+
+    @needs_network
+    def test_a_retired_host_opens_a_shop_only_when_told_to(self):
+        shop, operator = self.grow(3, ROLES, '[consensus]\ndrift-margin-ms = 77\n')
+        retired = operator.retire(0) + operator.retire(1, ['catalog']) + operator.retire(2, ['catalog'])
+        operator.reload()
+        operator.wait_until_done()
+        for process in retired:
+            process.kill()
+
+        for process in retired:
+            self.start_anew(process)
+        for role in GROUPS:
+            self.wait_for_detail(shop[role, 0], 'forming: the shop runs on other hosts')
+        self.wait_for_detail(shop['catalog', 1], 'forming: waiting for every member')
+        for process in retired:
+            self.assertNotIn('the group has formed', process.log.read_text())
+        self.wait_for_detail(shop.frontend(0), '')
+        self.assertEqual(503, shop.order((1, 1)).status)
+        self.assertEqual(1, shop.bought((1, 1), frontend=1)['order'])
+
+        for process in retired:
+            process.kill()
+        for process in retired:
+            self.start_anew(process, '--first-start=1')
+        shop.wait_ready()
+        self.assertEqual(1, shop.bought((1, 1))['order'])
+        self.assertEqual(2, shop.bought((1, 1), frontend=1)['order'])
 
 
 class Upgraded(unittest.TestCase):

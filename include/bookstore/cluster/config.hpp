@@ -203,14 +203,7 @@ struct Group {
     std::vector<Slot> slots;   ///< replicas in id order, then the tie-breaker if there is one
 
     std::string name() const { return std::string(to_string(role)); }
-    bool has_tie_breaker() const { return !slots.empty() && slots.back().tie_breaker; }
 };
-
-Group group_of(const Replicas& replicas, Role role);
-Group group_of(const Config& config, Role role);
-
-/// The slot of `group` that this process fills, or -1: its own, or the tie-breaker's.
-int slot_of(const Config& config, const Group& group);
 
 /// What a client needs of a configuration file: the replicas, and the names of the secret files and of the
 /// certificates. Nothing else in it is checked, and none of these files is read. Throws ConfigError.

@@ -43,6 +43,8 @@ struct Seat {
 
 struct Roster {
     std::vector<Seat> replicas, frontends; ///< by id
+    /// The first address of replica 0 that other hosts could reach, once the replica has moved or is retired.
+    net::Endpoint first_address{};
 
     /// The group has no roster yet.
     bool empty() const { return replicas.empty(); }

@@ -23,6 +23,9 @@ namespace bookstore::roles {
 
 /// A group's leader → every process: Announcement → FileReport.
 inline constexpr rpc::Method announcement_method{0x3000};
+/// A replica → the present and the first address of replica 0: an empty message. It says that the shop
+/// exists.
+inline constexpr rpc::Method notice_method{0x3001};
 
 /// A leader announces its group at least this often.
 base::Duration announcement_interval(const cluster::Timings& timings);

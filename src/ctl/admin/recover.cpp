@@ -37,7 +37,7 @@ std::string when(std::filesystem::file_time_type time) {
 /// Every process that the disk or the file counts as a member. The file has the newer addresses.
 std::vector<Other> members_of(const cluster::Config& config, const ReplicaInfo& replica) {
     const cluster::Role role = parse_group_role("", replica.group);
-    const auto group = cluster::group_of(config, role);
+    const auto group = roles::Directory(config.replicas).group(role);
     std::map<unsigned, net::Endpoint> members;
     const auto add = [&](unsigned slot) {
         const bool is_replica = slot < replication::first_frontend_slot;

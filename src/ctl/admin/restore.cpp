@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 offline::RestoreTarget target_of(const cluster::Config& config, cluster::Role role, unsigned id) {
-    const auto group = cluster::group_of(config, role);
+    const auto group = roles::Directory(config.replicas).group(role);
     return {group.name(), id, group.slots.size(), roles::supported_feature_level(config)};
 }
 

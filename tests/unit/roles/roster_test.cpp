@@ -158,8 +158,25 @@ TEST_CASE("seats are retired when the voters match and the leases have expired",
 
     facts.leases_expired = true;
     facts.roster = plan_roster(facts).next;
-    CHECK(facts.roster == roster_from("-mm", "-m"));
+    Roster expected = roster_from("-mm", "-m");
+    expected.first_address = {"host-0", 1};
+    CHECK(facts.roster == expected);
     CHECK(plan_roster(facts).status == ChangeStatus{});
+}
+
+TEST_CASE("the roster keeps the first address of replica 0 that other hosts could reach", "[roles][roster]") {
+    Roster roster = roster_from("mmm", "mmm");
+    roster.replicas[0].address.host = "localhost";
+    const auto move_to = [&](const std::string& host) {
+        Roster file = roster_from("mmm", "mmm");
+        file.replicas[0].address.host = host;
+        roster = plan_roster(facts_with(roster, file, {0, 1, 2})).next;
+        REQUIRE(roster.replicas[0].address.host == host);
+        return roster.first_address.host;
+    };
+    CHECK(move_to("first").empty());
+    CHECK(move_to("second") == "first");
+    CHECK(move_to("third") == "first");
 }
 
 TEST_CASE("the first tie-breaker never takes the slot of a later replica", "[roles][roster]") {
@@ -170,6 +187,21 @@ TEST_CASE("the first tie-breaker never takes the slot of a later replica", "[rol
     const auto layout = directory.layout(Role::catalog, plan_roster(facts).next);
     CHECK(layout.moved == replication::MovedNode{NodeId{0x202}, 128});
     CHECK(layout.members.at(128).vacant());
+}
+
+TEST_CASE("an even number of replicas has a tie-breaker on the first frontend that stays",
+          "[roles][roster]") {
+    const auto slots = [](std::string_view catalogs, std::string_view frontends) {
+        Names found;
+        const Directory directory(file_from(catalogs, frontends));
+        for (const cluster::Slot& slot : directory.group(Role::catalog).slots)
+            found.push_back(slot.endpoint.host + (slot.tie_breaker ? " tie-breaker" : ""));
+        return found;
+    };
+    CHECK(slots("m", "m") == Names{"host-0"});
+    CHECK(slots("mm", "mm") == Names{"host-0", "host-1", "host-0 tie-breaker"});
+    CHECK(slots("mmm", "mm") == Names{"host-0", "host-1", "host-2"});
+    CHECK(slots("-mm", "-mm") == Names{"", "host-1", "host-2", "host-1 tie-breaker"});
 }
 
 TEST_CASE("the first roster moves the tie-breaker to the slot of its frontend", "[roles][roster]") {
@@ -227,6 +259,9 @@ TEST_CASE("rosters and their messages keep their bytes", "[roles][roster][pinned
                         {{{"b", 1}, Seat::Standing::member, NodeId{0x102}}}};
     const std::string bytes = "020000040001618b19000001016201018202";
     test::check_pinned(roster, replication::decode_roster, bytes);
+    const Roster moved{roster.replicas, roster.frontends, {"c", 2}};
+    CHECK(encode(moved) == encode(roster) + "\1c\2");
+    CHECK(replication::decode_roster(encode(moved)).value() == moved);
     test::check_pinned(FileReport{"x", roster}, decode_file_report, "017812" + bytes);
     const Announcement announcement{
         Role::order, 7, 1, 2, 128, roster, {NodeId{0x101}}, {ChangeStatus::State::refused, "y", Names{"z"}}};

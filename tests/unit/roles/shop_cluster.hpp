@@ -184,7 +184,10 @@ private:
                              std::make_unique<test::VirtualWorker>(scheduler, base::milliseconds(2))};
         };
         const auto takes_part = [&](cluster::Role group) {
-            return cluster::slot_of(started.config, cluster::group_of(started.config, group)) >= 0;
+            const cluster::Config& own = started.config;
+            return own.role == cluster::Role::frontend
+                       ? lines_for(own.replicas, group).tie_breaker() == own.id
+                       : own.role == group;
         };
         if (takes_part(cluster::Role::catalog)) started.nodes.push_back(make_catalog_node(context, open));
         if (takes_part(cluster::Role::order)) started.nodes.push_back(make_order_node(context, open));
