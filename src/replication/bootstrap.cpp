@@ -301,8 +301,9 @@ void Bootstrap::slots_changed() {
     if (started_at_ && !node_.ended()) timer_ = node_.env.scheduler.after({}, [this] { ask_all(); });
 }
 
+/// Without a listen time the file names other hosts, and their answers decide.
 void Bootstrap::note_existing_group() {
-    group_exists_ = node_.options.listen_time > base::Duration{};
+    if (node_.options.listen_time > base::Duration{}) group_exists_ = true;
 }
 
 std::vector<unsigned> Bootstrap::other_slots() const {
@@ -320,7 +321,7 @@ std::size_t Bootstrap::wanted_slots() const {
 }
 
 bool Bootstrap::listens() const {
-    return node_.env.scheduler.now() < started_at_.value() + node_.options.listen_time;
+    return started_at_ && node_.env.scheduler.now() < *started_at_ + node_.options.listen_time;
 }
 
 bool Bootstrap::may_form() const {
@@ -699,13 +700,13 @@ std::string Bootstrap::waiting_reason() const {
     if (node_.options.has_roster) return "waiting for an answer from a member that has data";
     if (std::ranges::any_of(node_.options.members, &Member::vacant))
         return "waiting for a member that has data: a file with a retired line opens no new shop";
-    if (group_exists_ && node_.options.first_start != true)
-        return "the shop runs on other hosts: give this host their file. To open another shop here, empty "
-               "the "
-               "data directory and start with --first-start=1";
     if (node_.options.first_start == false) return "waiting for a member that has data (--first-start=0)";
+    if (!listens() && !may_form())
+        return "the shop runs on other hosts: give this host their file. To open another shop here, "
+               "empty the data directory and start with --first-start=1";
     if (wanted_slots() == 1 || listens()) return "listening for a shop that exists already";
-    if (missing.empty()) return "waiting for every member to start without --first-start=0";
+    if (missing.empty())
+        return "waiting for every member to start without --first-start=0; see their /readyz";
     return "waiting for an answer from " + missing;
 }
 

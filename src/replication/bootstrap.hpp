@@ -113,7 +113,7 @@ private:
     /// The slots that may have a replica, except the own one.
     std::vector<unsigned> other_slots() const;
     std::size_t wanted_slots() const;
-    /// Whether this replica still waits for the call of a group on other hosts.
+    /// Whether this replica still waits to hear of a group on other hosts.
     bool listens() const;
     bool may_form() const;
     bool is_initial_member() const;

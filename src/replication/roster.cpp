@@ -70,7 +70,8 @@ std::string encode(const Roster& roster) {
     base::ByteWriter out;
     write_seats(out, roster.replicas);
     write_seats(out, roster.frontends);
-    if (!roster.first_address.host.empty()) write_address(out, roster.first_address);
+    for (const net::Endpoint& origin : roster.origins)
+        write_address(out, origin);
     return out.take();
 }
 
@@ -80,10 +81,8 @@ base::result<Roster> decode_roster(std::string_view bytes) {
     base::ByteReader in(bytes);
     roster.replicas = read_seats(in);
     roster.frontends = read_seats(in);
-    if (in.remaining() > 0) {
-        roster.first_address = read_address(in);
-        if (roster.first_address.host.empty()) in.fail();
-    }
+    while (in.remaining() > 0 && roster.origins.size() < Roster::origins_max)
+        roster.origins.push_back(read_address(in));
     if (!in.complete() || std::ranges::none_of(roster.replicas, &Seat::stays) ||
         roster.replicas.size() > first_frontend_slot || roster.voter_slots().back() >= slots_max)
         return base::Errc::corrupt;

@@ -277,6 +277,16 @@ replication::Layout Directory::layout(Role group, const Roster& logged) {
     return layout;
 }
 
+std::vector<net::Endpoint> Directory::origins(Role group) const {
+    const auto& roster = known(group).logged;
+    if (!roster || roster->empty()) return {};
+    auto found = roster->origins;
+    if (const net::Endpoint& first = of(group).front();
+        !cluster::is_retired(first) && std::ranges::count(found, first) == 0)
+        found.push_back(first);
+    return found;
+}
+
 bool Directory::needs_equal_files() const {
     return std::ranges::any_of(groups_, [](const Known& group) {
         return group.logged && group.logged->empty() && !group.announced;

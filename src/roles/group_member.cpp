@@ -8,10 +8,10 @@ namespace bookstore::roles {
 
 namespace {
 
-/// Two announcements, and the longest pause between two attempts to connect.
-constexpr base::Duration new_shop_listen_time = base::milliseconds(1'500);
+/// An existing shop sends a notice every second.
+constexpr base::Duration new_shop_listen_time = base::seconds(3);
 
-/// Replicas that share a host can ask no other host whether the shop exists, so they wait for a call. No call
+/// Replicas that share a host can ask no other host whether the shop exists, so they wait for a notice. None
 /// reaches a loopback address.
 bool listens_for_shop(const net::Endpoint& self, const std::vector<replication::Member>& members) {
     return !net::is_loopback(self) && std::ranges::all_of(members, [&](const replication::Member& member) {

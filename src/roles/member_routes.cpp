@@ -141,6 +141,12 @@ std::vector<http::Route> member_routes(replication::RaftNode& replica, cluster::
         {post, "/v1/members", [&](http::Request r) { return add(replica, std::move(r)); }, access},
         {delete_, "/v1/members/{node}", [&](http::Request r) { return remove(replica, std::move(r)); },
          access},
+        {post, "/v1/notice",
+         [&](http::Request) {
+             replica.note_existing_group();
+             return http::text_response("ok\n");
+         },
+         http::Access::internal},
     };
 }
 

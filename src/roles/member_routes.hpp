@@ -1,6 +1,7 @@
 #pragma once
 /// \file
-/// GET, POST /v1/members and DELETE /v1/members/{node}: the members of a replica's group.
+/// GET, POST /v1/members and DELETE /v1/members/{node}: the members of a replica's group. POST /v1/notice:
+/// the group exists on other hosts.
 #include <vector>
 
 #include <bookstore/cluster/config.hpp>
@@ -9,7 +10,7 @@
 
 namespace bookstore::roles {
 
-/// Requests are forwarded to the leader. `replica` outlives the routes. Thread: the loop.
+/// Requests about members are forwarded to the leader. `replica` outlives the routes. Thread: the loop.
 std::vector<http::Route> member_routes(replication::RaftNode& replica, cluster::Role group);
 
 } // namespace bookstore::roles

@@ -28,15 +28,11 @@ RosterKeeper::RosterKeeper(const NodeContext& context, Role group, replication::
 
 void RosterKeeper::start() {
     context_.directory->on_change([this] { replica_.update_layout(); });
-    if (context_.config.role == group_)
-        context_.transport.on_message(notice_method,
-                                      [this](const std::string&) { replica_.note_existing_group(); });
     tick();
 }
 
 void RosterKeeper::tick() {
     timer_ = context_.scheduler.after(interval_ / keeper_ticks_per_interval, [this] { tick(); });
-    send_notices();
     if (proposing_ || replica_.feature_level() < replication::roster_level) return;
     auto members = replica_.settled_members();
     if (members.empty()) return;
@@ -44,20 +40,6 @@ void RosterKeeper::tick() {
     // All voters have these lines: see Directory::needs_equal_files().
     if (const auto first = first_roster(lines_for(context_.directory->first_file(), group_), members))
         propose(*first);
-}
-
-/// The first host may start with an empty disk and a file that names no other host. If nobody called it, it
-/// would open a second shop. Followers leave the calls to their leader, unless that is replica 0.
-void RosterKeeper::send_notices() {
-    const auto now = context_.scheduler.now();
-    if (now < next_notice_ || replica_.roster().empty()) return;
-    next_notice_ = now + interval_;
-    const bool leader_calls = !replica_.leading() && replica_.status().leader_slot.value_or(0) != 0;
-    if (leader_calls) return;
-    for (const net::Endpoint& address :
-         {context_.directory->of(group_).front(), replica_.roster().first_address})
-        if (!cluster::is_retired(address) && !net::is_loopback(address) && address != context_.config.self())
-            context_.transport.notify(address, notice_method, {});
 }
 
 void RosterKeeper::lead(std::vector<MemberStatus> members) {

@@ -42,7 +42,6 @@ private:
     };
 
     void tick();
-    void send_notices();
     void lead(std::vector<replication::MemberStatus> members);
     RosterFacts facts(std::vector<replication::MemberStatus> members) const;
     std::map<std::string, net::Endpoint> other_processes() const;
@@ -58,7 +57,6 @@ private:
     Leadership leadership_;
     std::set<std::string> asking_; ///< one call at a time to each process
     bool proposing_ = false;
-    base::TimePoint next_notice_{};
     std::unique_ptr<base::Timer> timer_;
 };
 

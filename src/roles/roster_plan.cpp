@@ -28,6 +28,25 @@ bool has_same_lines(const Roster& one, const Roster& other) {
     });
 }
 
+/// The address of replica 0, if its host has all replicas and other hosts can reach it. With the file of that
+/// time and an empty disk, the host would open a shop.
+std::optional<net::Endpoint> origin_of(const Roster& roster) {
+    const net::Endpoint& first = roster.replicas.front().address;
+    const auto is_there = [&](const Seat& seat) {
+        return seat.address.host == first.host || net::is_loopback(seat.address);
+    };
+    if (net::is_loopback(first) || !std::ranges::all_of(roster.replicas, is_there)) return std::nullopt;
+    return first;
+}
+
+void note_origin(const Roster& roster, Roster& next) {
+    const auto origin = origin_of(roster);
+    if (!origin || origin == origin_of(next)) return;
+    std::erase(next.origins, *origin);
+    if (next.origins.size() == Roster::origins_max) next.origins.erase(next.origins.begin());
+    next.origins.push_back(*origin);
+}
+
 class RosterPlanner {
 public:
     explicit RosterPlanner(const RosterFacts& facts) : facts_(facts), roster_(facts.roster) {
@@ -51,10 +70,7 @@ public:
             if (refusal.empty()) plan.next = std::move(wanted);
         }
         if (plan.next == roster_) plan.next = advanced();
-        if (const net::Endpoint& address = roster_.replicas.front().address;
-            address != plan.next.replicas.front().address && roster_.first_address.host.empty() &&
-            !net::is_loopback(address))
-            plan.next.first_address = address;
+        note_origin(roster_, plan.next);
         if (!refusal.empty()) {
             plan.status.state = ChangeStatus::State::refused;
             plan.status.detail = std::move(refusal);

@@ -38,6 +38,7 @@
 #include <bookstore/storage/file.hpp>
 
 #include "server/certificates.hpp"
+#include "server/notice_sender.hpp"
 #include "server/process_metrics.hpp"
 #include "server/reload_socket.hpp"
 #include "server/systemd.hpp"
@@ -234,6 +235,7 @@ private:
     net::ConnectOptions connect_;
     rpc::TcpTransport transport_;
     http::Client client_;
+    NoticeSender notices_{loop_, *scheduler_, connect_, config_, *directory_};
     std::unique_ptr<outside::Network> outside_;
     std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last is the role's own
     http::Router router_, public_router_;
@@ -329,10 +331,8 @@ roles::NodeContext Process::context() {
             directory_};
 }
 
-/// A notice is meant for a process with an outdated file. An announcement passes with any numbers of lines:
-/// it tells a new replica, or one that is behind, that there is a roster.
+/// An announcement always passes: it tells a new replica, or one that is behind, that there is a roster.
 bool Process::tolerates(std::string_view fingerprint, rpc::Method method) const {
-    if (method == roles::notice_method) return true;
     return without_numbers(fingerprint) == without_numbers(fingerprint_) &&
            (method == roles::announcement_method || !directory_->needs_equal_files());
 }
@@ -366,6 +366,7 @@ int Process::run() {
     for (const auto& node : nodes_)
         node->start();
     listen();
+    notices_.start();
     systemd_.ready();
     watch_readiness();
     loop_.run();

@@ -20,6 +20,7 @@ IN_A_GROUP = {
     'GET /v1/members': 'cluster',
     'POST /v1/members': 'cluster',
     'DELETE /v1/members/{node}': 'cluster',
+    'POST /v1/notice': 'internal',
     'POST /v1/backup': 'cluster',
     'POST /v1/backup-begun': 'cluster',
     'POST /v1/backup-stored': 'cluster',

@@ -2,6 +2,7 @@
 import os
 import re
 import shutil
+import socket
 import unittest
 from pathlib import Path
 
@@ -258,6 +259,15 @@ class NoSecondShop(unittest.TestCase):
         operator.wait_until_done()
         for process in retired:
             process.kill()
+
+        with socket.create_server((shop.host, retired[0].port)) as stranger:
+            stranger.settimeout(TIMEOUT_S)
+            request = b''
+            while not request.startswith(b'POST /v1/notice '):      # former peers connect for another minute
+                with stranger.accept()[0] as connection:
+                    connection.settimeout(TIMEOUT_S)
+                    request = connection.recv(4096)
+        self.assertNotIn(b'authorization', request.lower())
 
         for process in retired:
             self.start_anew(process)

@@ -70,7 +70,7 @@ struct ReplicaOptions {
     unsigned slot = 0; ///< of this replica
     /// Of a tie-breaker: its slot in a group with a roster. The disk may have either slot.
     std::optional<unsigned> frontend_slot{};
-    /// Unless first_start is set, the replica waits this long for a call from an existing group.
+    /// Unless first_start is set, the replica waits this long to hear of an existing group.
     base::Duration listen_time{};
     std::optional<bool> first_start;
     /// The highest feature level that this process supports.
@@ -266,7 +266,8 @@ public:
     const std::vector<Member>& slots() const;
     /// ReplicaOptions::layout has another result now.
     void update_layout();
-    /// An existing group has called. A replica that has a ReplicaOptions::listen_time then forms no new one.
+    /// The group exists on other hosts. A replica that has a ReplicaOptions::listen_time then forms no new
+    /// one.
     void note_existing_group();
 
     bool leading() const;                ///< leader, with an entry of its own term committed

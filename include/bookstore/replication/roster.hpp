@@ -43,8 +43,9 @@ struct Seat {
 
 struct Roster {
     std::vector<Seat> replicas, frontends; ///< by id
-    /// The first address of replica 0 that other hosts could reach, once the replica has moved or is retired.
-    net::Endpoint first_address{};
+    /// Earlier addresses of replica 0 from times when its host had all replicas, the latest last.
+    std::vector<net::Endpoint> origins{};
+    static constexpr std::size_t origins_max = 4;
 
     /// The group has no roster yet.
     bool empty() const { return replicas.empty(); }

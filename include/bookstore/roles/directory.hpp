@@ -23,9 +23,6 @@ namespace bookstore::roles {
 
 /// A group's leader → every process: Announcement → FileReport.
 inline constexpr rpc::Method announcement_method{0x3000};
-/// A replica → the present and the first address of replica 0: an empty message. It says that the shop
-/// exists.
-inline constexpr rpc::Method notice_method{0x3001};
 
 /// A leader announces its group at least this often.
 base::Duration announcement_interval(const cluster::Timings& timings);
@@ -109,6 +106,9 @@ public:
     /// Whether this process has a replica of a group without a roster. Leases and elections then depend on
     /// equal numbers of lines in all files.
     bool needs_equal_files() const;
+    /// Where a replica of `group` may start with an empty disk and a file that names no other host: the
+    /// address of replica 0, and Roster::origins. None while this process has no roster in its log.
+    std::vector<net::Endpoint> origins(cluster::Role group) const;
 
 private:
     struct Known {

@@ -119,7 +119,7 @@ bool Simulation::knows_as_settled(Host& host, Role group, const cluster::Replica
     const auto* heard = host.running() ? host.process()->directory().announced(group) : nullptr;
     if (heard == nullptr || heard->change.state != roles::ChangeStatus::State::none) return false;
     replication::Roster roster = heard->roster;
-    roster.first_address = {};
+    roster.origins.clear();
     for (replication::Seat& seat : roster.frontends)
         seat.first_node = consensus::no_node;
     return roster == roles::lines_for(file, group) && heard->nodes.size() == roster.voter_slots().size();

@@ -158,25 +158,40 @@ TEST_CASE("seats are retired when the voters match and the leases have expired",
 
     facts.leases_expired = true;
     facts.roster = plan_roster(facts).next;
-    Roster expected = roster_from("-mm", "-m");
-    expected.first_address = {"host-0", 1};
-    CHECK(facts.roster == expected);
+    CHECK(facts.roster == roster_from("-mm", "-m"));
     CHECK(plan_roster(facts).status == ChangeStatus{});
 }
 
-TEST_CASE("the roster keeps the first address of replica 0 that other hosts could reach", "[roles][roster]") {
-    Roster roster = roster_from("mmm", "mmm");
+TEST_CASE("the roster keeps the latest addresses at which one host had all replicas",
+          "[roles][roster][limits]") {
+    Roster roster = roster_from("m", "m");
     roster.replicas[0].address.host = "localhost";
-    const auto move_to = [&](const std::string& host) {
-        Roster file = roster_from("mmm", "mmm");
-        file.replicas[0].address.host = host;
-        roster = plan_roster(facts_with(roster, file, {0, 1, 2})).next;
-        REQUIRE(roster.replicas[0].address.host == host);
-        return roster.first_address.host;
+    const auto change = [&](std::string_view replicas, const std::string& first_host) {
+        Roster file = roster_from(replicas, "m");
+        file.replicas[0].address.host = first_host;
+        RosterFacts facts = facts_with(roster, file, {0, 1, 2});
+        roster = plan_roster(facts).next;
+        REQUIRE(roster.replicas[0].address.host == first_host);
+        std::string hosts;
+        for (const net::Endpoint& origin : roster.origins)
+            hosts += origin.host;
+        return hosts;
     };
-    CHECK(move_to("first").empty());
-    CHECK(move_to("second") == "first");
-    CHECK(move_to("third") == "first");
+    CHECK(change("m", "a").empty());
+    CHECK(change("m", "a").empty());
+    CHECK(change("m", "b") == "a");
+    CHECK(change("m", "c") == "ab");
+    CHECK(change("m", "d") == "abc");
+    CHECK(change("m", "e") == "abcd");
+    CHECK(change("mmm", "e") == "bcde");
+    CHECK(change("mmm", "f") == "bcde");
+
+    Directory directory(file_from("mmm", "m"));
+    CHECK(directory.origins(Role::catalog).empty());
+    directory.layout(Role::catalog, roster);
+    roster.origins.push_back({"host-0", 1});
+    CHECK(directory.origins(Role::catalog) == roster.origins);
+    CHECK(replication::decode_roster(encode(roster)).has_error());
 }
 
 TEST_CASE("the first tie-breaker never takes the slot of a later replica", "[roles][roster]") {
@@ -259,7 +274,7 @@ TEST_CASE("rosters and their messages keep their bytes", "[roles][roster][pinned
                         {{{"b", 1}, Seat::Standing::member, NodeId{0x102}}}};
     const std::string bytes = "020000040001618b19000001016201018202";
     test::check_pinned(roster, replication::decode_roster, bytes);
-    const Roster moved{roster.replicas, roster.frontends, {"c", 2}};
+    const Roster moved{roster.replicas, roster.frontends, {{"c", 2}}};
     CHECK(encode(moved) == encode(roster) + "\1c\2");
     CHECK(replication::decode_roster(encode(moved)).value() == moved);
     test::check_pinned(FileReport{"x", roster}, decode_file_report, "017812" + bytes);
