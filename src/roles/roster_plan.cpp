@@ -35,7 +35,9 @@ std::optional<net::Endpoint> origin_of(const Roster& roster) {
     const auto is_there = [&](const Seat& seat) {
         return seat.address.host == first.host || net::is_loopback(seat.address);
     };
-    if (net::is_loopback(first) || !std::ranges::all_of(roster.replicas, is_there)) return std::nullopt;
+    if (cluster::is_retired(first) || net::is_loopback(first) ||
+        !std::ranges::all_of(roster.replicas, is_there))
+        return std::nullopt;
     return first;
 }
 

@@ -194,6 +194,13 @@ TEST_CASE("the roster keeps the latest addresses at which one host had all repli
     CHECK(replication::decode_roster(encode(roster)).has_error());
 }
 
+TEST_CASE("a retired replica 0 is no origin", "[roles][roster]") {
+    const Roster file = roster_from("-m", "m");
+    Roster roster = file;
+    roster.replicas[1].address.host = "localhost";
+    CHECK(plan_roster(facts_with(roster, file, {0, 1})).next == file);
+}
+
 TEST_CASE("the first tie-breaker never takes the slot of a later replica", "[roles][roster]") {
     RosterFacts facts{Role::catalog, roster_from("mmm", "em"), voters_in({0, 1, 2})};
     facts.roster.frontends[0].first_node = NodeId{0x202};
