@@ -12,12 +12,13 @@ import uuid
 
 from support.http import request
 from support.mail_server import PASSWORD, USER, MailServer
-from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
+from support.shop import BIN, STEADY, TIMEOUT_S, Shop, free_ports, wait_until
 
 BOOKS = [{'id': 1, 'title': 'Die Verwandlung', 'topic': 'novels', 'stock': 100, 'cost': 999}]
 ADDRESS = {'line1': 'Marktstraße 1', 'city': 'Köln', 'postal_code': '50667', 'country': 'DE'}
 STAFF = 'orders@books.example'
-CHECKOUT = UNHURRIED + '''
+# A new leader may repeat a mail, and the tests count mails.
+CHECKOUT = STEADY + '''
 [shop]
 name = Bücher & Co.
 currency = EUR

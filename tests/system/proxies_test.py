@@ -15,7 +15,7 @@ import uuid
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, TIMEOUT_S, Shop, free_ports, wait_until
+from support.shop import BIN, STEADY, TIMEOUT_S, Shop, free_ports, wait_until
 
 PURCHASES = int(os.environ.get('PROXY_PURCHASES', '400'))
 CLIENTS = 8
@@ -63,7 +63,7 @@ class Counts:
 class Proxies(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = Shop(2, 2, 1, books=BOOKS).__enter__()
+        cls.shop = Shop(2, 2, 1, books=BOOKS, settings=STEADY).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
 

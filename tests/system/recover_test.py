@@ -3,9 +3,15 @@ import shutil
 import subprocess
 import unittest
 
-from support.entries import all_orders, explained_journal, journal_of, stock_of, types
+from support.entries import all_orders, explained_journal, journal_of, read, stock_of, types
 from support.promises import bookstorectl
 from support.shop import BIN, TIMEOUT_S, Shop, wait_until
+
+
+def orders_at(replica):
+    """Repeats the request while the answer is 503."""
+    answer = wait_until(lambda: (sent := replica.get('/v1/orders')).status != 503 and sent, what=f'the orders at {replica.name}')
+    return answer.json()['orders']
 
 
 class Recover(unittest.TestCase):
@@ -34,9 +40,8 @@ class Recover(unittest.TestCase):
         for i in range(5):
             self.shop.bought((1, 1), key=f'key-{i}')
         self.shop.wait_agreement()
-        wait_until(lambda: all('orders' in p.get('/v1/orders').json() and len(p.get('/v1/orders').json()['orders']) == 5
-                               for p in self.shop.of('order')), what='all orders everywhere')
-        version = self.shop.get('/v1/books/2').json()['version']
+        wait_until(lambda: all(len(orders_at(p)) == 5 for p in self.shop.of('order')), what='all orders everywhere')
+        version = read(self.shop, '/v1/books/2')['version']
         for role in ('catalog', 'order'):
             self.lose(role, 1, 2)
         for role in ('catalog', 'order'):
@@ -57,7 +62,7 @@ class Recover(unittest.TestCase):
         for role in ('catalog', 'order'):
             self.rejoin(role, 1, 2)
         self.assertEqual([f'key-{i}' for i in range(5)] + ['after'],
-                         [o['key'] for o in self.shop['order', 2].get('/v1/orders').json()['orders']])
+                         [o['key'] for o in orders_at(self.shop['order', 2])])
         done = subprocess.run([str(BIN / 'bookstorectl'), f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'], capture_output=True,
                               text=True, timeout=3 * TIMEOUT_S)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)

@@ -58,7 +58,7 @@ class Reproduce(unittest.TestCase):
         self.assertEqual(2, len(figures['faults']['copies']))
 
     def test_at_a_shop_that_runs_other_parts_are_skipped(self):
-        with Shop(catalogs=1, orders=1, books=BOOKS) as shop:
+        with Shop(catalogs=1, orders=1, books=BOOKS, settings=UNHURRIED) as shop:
             shop.start()
             done = reproduce(f'--endpoint={shop.frontend().address}', f'--report={self.report}', '--only=tables,miss,faults')
             self.assertIn('skipped', done.stderr)

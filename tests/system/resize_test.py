@@ -11,11 +11,12 @@ from support.history import History
 from support.network import Network, needs_network
 from support.promises import audited_orders, bookstorectl, check_promises
 from support.recorders import Recorders
-from support.shop import BIN, ROLES, TIMEOUT_S, UNHURRIED, Process, Shop, free_ports, wait_until
+from support.shop import BIN, ROLES, STEADY, TIMEOUT_S, UNHURRIED, Process, Shop, free_ports, wait_until
 from support.vitals import metrics
 
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100 * i, 'stock': 100_000} for i in range(1, 13)]
 GROUPS = ('catalog', 'order')
+NO_ROSTER = 'has not reached feature level 9'
 
 
 class Operator:
@@ -56,8 +57,10 @@ class Operator:
             del self.shop.processes[process.role, process.id]
 
     def reload(self, processes=None):
+        """A process learns its group's first roster later than the leader, and refuses new lines until then."""
         for process in processes or [p for p in self.shop.processes.values() if p.running()]:
-            said = reload(process)
+            said = wait_until(lambda: NO_ROSTER not in (line := reload(process)) and line,
+                              what=f'{process.name} knowing the roster')
             assert APPLIED in said, said
 
     def group(self, name):
@@ -144,7 +147,7 @@ class UnderLoad(unittest.TestCase):
 
 class TieBreaker(unittest.TestCase):
     def test_it_votes_only_after_the_replica_that_makes_the_number_even(self):
-        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, settings=UNHURRIED))
+        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, settings=STEADY))
         shop.start()
         operator = Operator(shop)
         operator.wait_until_done()
@@ -307,7 +310,7 @@ class Upgraded(unittest.TestCase):
         *upgraded, last = shop.processes.values()
         upgrade(upgraded[0])
         shop.config.write_text(operator.text(catalog=[*operator.lines['catalog'], '127.0.0.1:1']))
-        self.assertIn('has not reached feature level 9', reload(upgraded[0]))
+        self.assertIn(NO_ROSTER, reload(upgraded[0]))
         shop.config.write_text(operator.text())
         for process in upgraded[1:]:
             upgrade(process)

@@ -9,7 +9,7 @@ import subprocess
 import time
 import unittest
 
-from support.entries import all_orders, explained_journal, journal_of, stock_of, types
+from support.entries import all_orders, explained_journal, journal_of, read, stock_of, types
 from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, wait_until
 
 BOOKS = [{'id': 1, 'title': 'Plenty', 'topic': 'ds', 'cost': 5, 'stock': 1000},
@@ -93,8 +93,8 @@ class Rivals(ShopTest):
             def waits():
                 return (all(says(p, 'restore or recover only one') for p in replicas[:restored])
                         and all(says(p, 'has no leader yet') for p in replicas[restored:]))
-            wait_until(lambda: waits() or self.shop.leader(role), what=f'the {role} group leading or waiting')
-            if self.shop.leader(role):
+            found = wait_until(lambda: waits() or self.shop.leader(role), what=f'the {role} group leading or waiting')
+            if found in replicas or self.shop.leader(role):     # a group that has had a leader may be electing the next
                 self.assertLess(restored, len(replicas))
                 continue
             kept = chance.randrange(restored)
@@ -127,7 +127,7 @@ class Rivals(ShopTest):
                 wait_until(lambda: self.try_to_buy() != 503, what='an answer to a purchase')
             print(f'restored on {3 if on_all else 2}: {self.numbers}')
             self.assertLessEqual(len(self.numbers), 5)
-            self.assertEqual(0, self.shop.get('/v1/books/7').json()['stock'])
+            self.assertEqual(0, read(self.shop, '/v1/books/7')['stock'])
             earlier += self.numbers
             self.assertEqual(len(earlier), len(set(earlier)), earlier)
 

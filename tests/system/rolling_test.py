@@ -15,11 +15,13 @@ from support.promises import bookstorectl
 from support.vitals import metrics
 
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 10_000_000} for i in range(1, 4)]
+# A frontend answers 503 at once while all running replicas count as down, which uses up a client's attempts.
+NO_FALSE_ALARMS = '[health]\nfall = 30\n'
 
 
 class Rolling(unittest.TestCase):
     def roll(self, catalogs, orders):
-        with Shop(catalogs, orders, frontends=2, books=BOOKS) as shop:
+        with Shop(catalogs, orders, frontends=2, books=BOOKS, settings=NO_FALSE_ALARMS) as shop:
             shop.start()
             whole(shop)
             with Clients(shop, buyers=4, readers=4, pace=0.002, attempts=8) as clients:
@@ -123,7 +125,7 @@ class Upgrade(unittest.TestCase):
 
 class PlannedStop(unittest.TestCase):
     def test_a_frontend_that_stops_holds_up_no_write(self):
-        settings = '[cache]\nlease-ms = 12000\nlease-renewal-ms = 250\n[http]\nrequest-ms = 30000\n'
+        settings = NO_FALSE_ALARMS + '[cache]\nlease-ms = 12000\nlease-renewal-ms = 250\n[http]\nrequest-ms = 30000\n'
         with Shop(catalogs=1, orders=1, frontends=2, books=BOOKS, settings=settings) as shop:
             shop.start()
             shop.get('/lookup?item=1', frontend=1)  # it has something cached that writes must drop

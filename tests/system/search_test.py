@@ -2,7 +2,7 @@
 import unittest
 
 from support import http
-from support.shop import Shop, free_ports, wait_until
+from support.shop import UNHURRIED, Shop, free_ports, wait_until
 
 BOOKS = [
     {'id': 1, 'title': 'The Power of Habit', 'topic': 'advice', 'cost': 900, 'stock': 1},
@@ -16,7 +16,7 @@ class Search(unittest.TestCase):
     def open(self, credentials):
         self.public = f'127.0.0.1:{free_ports(1)[0]}'
         self.shop = self.enterContext(Shop(catalogs=1, orders=1, books=BOOKS, credentials=credentials,
-                                           arguments=[f'--frontend.public={self.public}']))
+                                           settings=UNHURRIED, arguments=[f'--frontend.public={self.public}']))
         self.shop.start()
         wait_until(lambda: self.ask('sort=title').status == 200, what='the feature level of sorted lists')
         wait_until(lambda: http.accepts(self.public), what='the public listener')
