@@ -7,7 +7,8 @@ import subprocess
 import unittest
 
 from support.clients import Clients
-from support.shop import BIN, TIMEOUT_S, Shop, wait_until
+from support.readers import last_entry
+from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
 
 
 def audit(shop, wait=TIMEOUT_S):
@@ -30,13 +31,16 @@ class Audit(unittest.TestCase):
         with Shop(catalogs=3, orders=3, frontends=2, books=[{'id': i, 'title': f'B{i}', 'topic': 'ds', 'cost': 5, 'stock': 10_000}
                                                             for i in (1, 2)]) as shop:
             shop.start()
+            wait_until(lambda: last_entry(shop) >= 2, what='the opening stock')
             self.assertEqual(0, audit(shop)[0])
             with Clients(shop, buyers=4, items=(1, 2)) as buyers:
                 buyers.wait_for(50)
                 shop.wait_leader('order').kill()
                 buyers.wait_for(50)
+            wait_until(lambda: all(p.get('/resync').headers['Bookstore-Unconfirmed'] == '0' for p in shop.of('catalog')),
+                       what='the sales being confirmed')
 
-            def incomplete(): # or busy, for as long as sales are being confirmed
+            def incomplete(): # or busy, for as long as a replica applies entries
                 status, said = audit(shop, wait=0.5)
                 self.assertEqual(3, status, said)
                 return len(said['not_heard']) == 1 if said['result'] == 'incomplete' else False
@@ -66,7 +70,7 @@ class Audit(unittest.TestCase):
                    ('order', "update recorded set numbers = '1-2'",
                     lambda target: target.get('/v1/orders/1').json()['key'], 'the-key'))
         for role, statement, shown, right in cases:
-            with self.subTest(role), Shop(catalogs=3, orders=3, frontends=1) as shop:
+            with self.subTest(role), Shop(catalogs=3, orders=3, frontends=1, settings=STEADY) as shop:
                 shop.start()
                 shop.bought((3, 1), key='the-key')
                 self.assertEqual(0, audit(shop)[0])
@@ -104,7 +108,7 @@ class Audit(unittest.TestCase):
 
 class Pages(unittest.TestCase):
     def test_the_orders_of_a_replica_page_by_page(self):
-        with Shop(catalogs=1, orders=2, frontends=1) as shop:
+        with Shop(catalogs=1, orders=2, frontends=1, settings=STEADY) as shop:
             shop.start()
             for i in range(5):
                 shop.bought((1, 1), key=f'key-{i}')
@@ -123,10 +127,10 @@ class Pages(unittest.TestCase):
                     self.assertEqual(400, p.get(f'/v1/orders?{wrong}').status, wrong)
 
     def test_the_journal_of_a_replica_page_by_page(self):
-        with Shop(catalogs=1, orders=2, frontends=1) as shop:
+        with Shop(catalogs=1, orders=2, frontends=1, settings=STEADY) as shop:
             shop.start()
+            wait_until(lambda: last_entry(shop) >= 7, what='the opening stock')
             shop.bought((1, 1))
-            wait_until(lambda: shop['frontend', 0].get('/v1/journal').status == 200, what='the journal')
             entries = shop['frontend', 0].get('/v1/journal').json()['entries']
             for p in shop.of('order'):
                 answer = p.get('/v1/journal?after=2&limit=3')
@@ -148,8 +152,9 @@ class Pages(unittest.TestCase):
 
     def test_a_catalogue_of_many_pages(self):
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 5, 'stock': 10} for i in range(1, 20_002)]
-        with Shop(catalogs=2, orders=1, frontends=1, books=books) as shop:
+        with Shop(catalogs=2, orders=1, frontends=1, settings=STEADY, books=books) as shop:
             shop.start()
+            wait_until(lambda: last_entry(shop) >= len(books), what='the opening stock')
             shop.bought((20_001, 2))
             self.assertEqual(20_001, len(shop['catalog', 0].get('/resync').json()))
             status, said = audit(shop)

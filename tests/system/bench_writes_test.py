@@ -4,7 +4,7 @@ import subprocess
 import sys
 import unittest
 
-from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, Shop, environment, free_ports
+from support.shop import BIN, STEADY, TIMEOUT_S, TOP, UNHURRIED, Shop, environment, free_ports
 
 sys.path.append(str(TOP / 'tests' / 'bench' / 'lib'))
 from peers.base import LeftOut, Tools, need  # noqa: E402
@@ -21,7 +21,7 @@ class BenchWrites(unittest.TestCase):
         self.assertTrue(all(int(rate.replace(',', '')) > 0 for _, rate in rows), rows)
 
     def test_its_count_equals_the_copies_sold(self):
-        with Tools() as tools, Shop(2, 2, 1, books=catalogue(5), settings=UNHURRIED) as shop:
+        with Tools() as tools, Shop(2, 2, 1, books=catalogue(5), settings=STEADY) as shop:
             shop.start()
             peer = Bookstored(5, free_ports, tools)
             with peer:

@@ -4,14 +4,14 @@ import unittest
 
 from support import http
 from support.clients import Clients
-from support.shop import TIMEOUT_S, Shop
+from support.shop import STEADY, TIMEOUT_S, Shop
 
 
 class Buyout(unittest.TestCase):
     def test_64_clients_buy_out_a_catalogue(self):
         stock = {item: 40 + item for item in range(1, 11)}
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 10 * i, 'stock': n} for i, n in stock.items()]
-        with Shop(catalogs=3, orders=3, frontends=2, books=books) as shop:
+        with Shop(catalogs=3, orders=3, frontends=2, settings=STEADY, books=books) as shop:
             shop.start()
             total = sum(stock.values())
             sold = collections.Counter()

@@ -5,7 +5,7 @@ import unittest
 import uuid
 
 from support import http
-from support.shop import UNHURRIED, Shop, wait_until
+from support.shop import STEADY, Shop, wait_until
 
 CHECKOUT = '''[shop]
 currency = EUR
@@ -29,7 +29,7 @@ clients = (f'192.0.2.{n}' for n in itertools.count(1))
 class Checkouts(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = cls.enterClassContext(Shop(3, 1, 2, UNHURRIED + CHECKOUT, credentials=True))
+        cls.shop = cls.enterClassContext(Shop(3, 1, 2, STEADY + CHECKOUT, credentials=True))
         cls.shop.start()
         for frontend in (0, 1):
             wait_until(lambda: cls.shop.post('/v1/quotes', {'lines': [{'item': 1}]}, frontend).status == 200)

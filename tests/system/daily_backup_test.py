@@ -8,7 +8,7 @@ import unittest
 
 from support.http import request
 from support.mail_server import MailServer
-from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
+from support.shop import BIN, STEADY, TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
 
 # A zone in which it is about noon, so that no test runs at midnight.
 NOW = datetime.datetime.now(datetime.timezone.utc)
@@ -133,7 +133,7 @@ class Daily(DailyTest):
 class RestoreHosts(DailyTest):
     def setUp(self):
         """Two hosts, so that the first frontend has data, too."""
-        self.shop = self.enterContext(Shop(2, 2, 2, settings=UNHURRIED))
+        self.shop = self.enterContext(Shop(2, 2, 2, settings=STEADY))
         text = self.shop.config.read_text()
         for process in self.shop.processes.values():
             if process.id == 1:

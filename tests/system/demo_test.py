@@ -135,7 +135,7 @@ class DemoTest(unittest.TestCase):
             self.assertNotIn('socket', files)
 
     def test_a_killed_leader_is_replaced_and_returns(self):
-        with Demo() as demo:
+        with Demo(env=STEADY) as demo:
             demo.wait_sales()
             killed = demo.leader('catalog')
             demo.type('kill catalog-leader')

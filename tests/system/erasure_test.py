@@ -4,9 +4,9 @@ import unittest
 import uuid
 
 from support import http
-from support.shop import BIN, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
 
-SETTINGS = '''
+SETTINGS = STEADY + '''
 [checkout]
 payment = later
 delivery = post 3.90 DE

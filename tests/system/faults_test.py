@@ -4,7 +4,7 @@ import unittest
 
 from support import http
 from support.clients import Clients
-from support.shop import UNHURRIED, Shop, wait_until, whole
+from support.shop import STEADY, Shop, wait_until, whole
 
 STOCK = 100_000
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': STOCK} for i in range(1, 6)]
@@ -76,14 +76,16 @@ class KillingOneProcess(unittest.TestCase):
             check_books(self, shop, buyers)
 
     def test_a_replica_that_was_away_resynchronises(self):
-        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, settings=UNHURRIED) as shop:
+        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, settings=STEADY) as shop:
             shop.start()
             whole(shop)  # the frontend has seen it up
             shop.kill('catalog', 1)
             wait_until(lambda: shop.get('/crashed?id=1').text == 'True', what='the frontend noticing')
-            self.assertEqual({'0'}, {shop.get('/getcatalog').text for _ in range(4)})
             for _ in range(20):
                 shop.bought((1, 1))
+            # A heartbeat during the election may have found catalog-0 not ready.
+            wait_until(lambda: shop.get('/getcatalog').status == 200, what='a catalog being up')
+            self.assertEqual({'0'}, {shop.get('/getcatalog').text for _ in range(4)})
             shop.restart('catalog', 1)
             books = shop.wait_agreement()
             self.assertEqual(STOCK - 20, books[0]['stock'])

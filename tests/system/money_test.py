@@ -127,7 +127,7 @@ class FailingLeaders(unittest.TestCase):
 
 class ShopBeforeItsUpgrade(unittest.TestCase):
     def test_an_expected_total_is_refused_with_the_reason_and_other_purchases_work(self):
-        with Shop(1, 1, 1, '[consensus]\nfeature-level-max = 4\n') as shop:
+        with Shop(1, 1, 1, UNHURRIED + '[consensus]\nfeature-level-max = 4\n') as shop:
             shop.start()
             shop.bought((2, 1))
             refusal = order(shop, 200)
