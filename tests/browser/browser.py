@@ -10,7 +10,7 @@ from support.shop import wait_until
 
 try:
     from selenium import webdriver
-    from selenium.common.exceptions import StaleElementReferenceException
+    from selenium.common.exceptions import StaleElementReferenceException, WebDriverException
     from selenium.webdriver.chrome.service import Service
     from selenium.webdriver.common.action_chains import ActionChains
     from selenium.webdriver.common.by import By
@@ -20,6 +20,8 @@ except ImportError:
 
 # Chromium logs these when a server is away or refuses, as some tests want it.
 EXPECTED_FAILURES = ('Failed to load resource: the server responded with a status of', 'net::ERR_')
+# ChromeDriver reports these instead of a stale element when another document replaces the page during a command.
+PAGE_REPLACED = ('does not belong to the document', 'aborted by navigation')
 
 
 def require_browser():
@@ -62,6 +64,10 @@ class Browser:
             return [e for e in self.driver.find_elements(By.CSS_SELECTOR, selector) if text in e.text and e.is_displayed()]
         except StaleElementReferenceException:      # drawn again meanwhile
             return []
+        except WebDriverException as error:
+            if any(part in str(error) for part in PAGE_REPLACED):
+                return []
+            raise
 
     def find(self, selector, text=''):
         """The first of them, as soon as there is one."""

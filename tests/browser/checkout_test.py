@@ -164,6 +164,7 @@ class Checkout(unittest.TestCase):
         self.addCleanup(held.release)
         self.browser.find(BUTTON, 'pay €33.40')
         self.proxy.keys.clear()
+        self.proxy.faults['POST'].append(lost)      # the first attempt may miss the mishap and reach the other frontend
         with self.paused('order'):
             self.browser.click(BUTTON)
             wait_until(lambda: any(self.proxy.keys), what='the first attempt')
@@ -236,9 +237,12 @@ class Checkout(unittest.TestCase):
     def test_only_an_answer_of_the_shop_ends_the_repetitions(self):
         self.to_button('later')
         self.proxy.keys.clear()
-        self.proxy.faults['POST'].extend([lost, problem(429), problem(503), page(200, '{}', 'application/json')])
+        held = Held()
+        self.addCleanup(held.release)
+        self.proxy.faults['POST'].extend([lost, problem(429), problem(503), page(200, '{}', 'application/json'), held])
         self.browser.run('const button = document.querySelector(arguments[0]); button.click(); button.click()', BUTTON)
         self.browser.find('[role=status]', 'You will buy only once')
+        held.release()
         order = self.the_order()
         self.assertEqual([order['key']] * 5, [key for key in self.proxy.keys if key])
 

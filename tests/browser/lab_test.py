@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from browser import Browser, require_browser
-from demo_test import Demo
+from demo_test import STEADY, Demo
 from packages import axe_script
 from support.shop import wait_until
 
@@ -68,8 +68,9 @@ class Lab(unittest.TestCase):
             demo.end()
 
     def test_time_stops_and_goes_back_and_a_request_is_followed(self):
-        with Demo(layout='1+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
+        with Demo(layout='1+1+1', env=STEADY) as demo, Browser(f'http://{demo.address}', height=720) as browser:
             browser.open()
+            browser.find('.stage')
             demo.wait_sales(5)
             self.assertRegex(wait_until(lambda: browser.run(CLICK_ON_A_DOT), what='a dot'), r'^\S+ to \S+: \w')
             stopped = browser.find('.counts').text
@@ -79,6 +80,10 @@ class Lab(unittest.TestCase):
             wait_until(lambda: browser.find('.counts').text != stopped, what='the present')
             self.assertRegex(browser.driver.execute_async_script(STEP_BACK, 'customers to frontend-0: Buy'), r'Buy book \d. The key \w{8} names')
 
+            # The diagram also shows a customer's lookup or purchase that overlaps the single request.
+            demo.do('stop customers')
+            demo.wait(lambda _, now: demo.last.get('resting') and now['waiting_ms'] == 0
+                      and now.get('checked', {}).get('bought') == now['confirmed'], 'a quiet shop')
             browser.click('.tabs button', 'Follow')
             browser.click('.follow .button', 'One purchase')
             browser.find('.sequence')
@@ -132,7 +137,7 @@ class Lab(unittest.TestCase):
 
     def test_accessibility(self):
         axe = axe_script(self)
-        with Demo('--customers=1', layout='3+1+1') as demo:
+        with Demo('--customers=1', layout='3+1+1', env=STEADY) as demo:
             demo.wait_sales(1)
             for dark in (False, True):
                 with self.subTest(dark=dark), Browser(f'http://{demo.address}', height=720, dark=dark) as browser:

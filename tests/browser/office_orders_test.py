@@ -90,6 +90,17 @@ class Orders(unittest.TestCase):
 
     def begin(self, label):
         self.office.click('.order .button:not([aria-disabled=true])', label)
+        self.office.find('.action:focus-within')    # the form takes the focus and scrolls after it is drawn
+
+    def wait_attention(self):
+        """Waits for the disputed orders of earlier tests. They load separately and push the list of orders down."""
+        if any(order.get('dispute') for order in self.staff('GET', '/v1/orders?flagged=true')['orders']):
+            self.office.find('.attention')
+
+    def begin_release(self):
+        self.office.find('.strays .empty, .strays li')      # they load separately and push the checkouts down
+        self.office.click('.checkouts button', 'Release the books')
+        self.office.find('.action:focus-within')
 
     def texts(self, selector):
         return self.office.run('return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)', selector)
@@ -116,6 +127,7 @@ class Orders(unittest.TestCase):
         number = self.checkout({emma: 2, dracula: 1})['order']
         office.open('/office')
         office.go('Orders')
+        self.wait_attention()
         office.click('.orders a', f'Order {number}')
         self.wait_texts('.next-step .button', ['Mark as paid', 'Ship', 'Cancel the order'])
 
@@ -180,6 +192,7 @@ class Orders(unittest.TestCase):
         for number, action in ((paid, 'payment'), (on_invoice, 'shipment'), (cancelled, 'cancellation')):
             self.staff('POST', f'/v1/orders/{number}/{action}', {})
         self.office.open('/office?orders')
+        self.wait_attention()
         self.assertEqual([collected, paid, unpaid], self.listed('New', numbers))
         self.assertEqual([on_invoice, collected, unpaid], self.listed('Waiting for payment', numbers))
         self.assertEqual([paid, collected], self.listed('To pack', numbers))
@@ -332,7 +345,7 @@ class Orders(unittest.TestCase):
         office.find('.reserved', '1 more reserved')
         office.go('Orders')
         office.click('.page-head a', 'Online payments')
-        office.click('.checkouts button', 'Release the books')
+        self.begin_release()
         office.click(CONFIRM, 'Yes, release')
         office.find('.checkouts .empty')
         office.open_book(item)
@@ -342,7 +355,7 @@ class Orders(unittest.TestCase):
         checkout = self.checkout({item: 1}, payment='stripe')
         office.open('/office?payments')
         self.proxy.faults['DELETE'].append(problem(503))
-        office.click('.checkouts button', 'Release the books')
+        self.begin_release()
         office.click(CONFIRM, 'Yes, release')
         office.click(CONFIRM, 'Release anyway')
         office.find('.checkouts .empty')

@@ -7,7 +7,7 @@ from pathlib import Path
 from browser import EXPECTED_FAILURES, require_browser
 from office import Office, isbn
 from proxy import Held, Proxy, lost, page, problem
-from support.shop import TIMEOUT_S, UNHURRIED, Shop, wait_until
+from support.shop import STEADY, TIMEOUT_S, Shop, wait_until
 
 SAVE = '.save-bar .main'
 BOOK = '.summary .main'
@@ -19,7 +19,7 @@ class BackOffice(unittest.TestCase):
     def setUpClass(cls):
         require_browser()
         books = [{'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 10}]
-        settings = UNHURRIED + '[frontend]\nupload-mb = 2\n'
+        settings = STEADY + '[frontend]\nupload-mb = 2\n'
         cls.shop = cls.enterClassContext(Shop(3, 1, 1, books=books, credentials=True, settings=settings))
         cls.shop.start()
         cls.token = cls.shop.administrator['Authorization'].split()[1]
@@ -250,6 +250,7 @@ class BackOffice(unittest.TestCase):
 
     def test_no_scan_is_lost(self):
         office, one, two = self.office, self.add('Oar'), self.add('Sail', isbn='0-306-40615-2')
+        office.find('.books')       # or the proxy may hold the request for this list
         office.go('Delivery')
         held = self.hold('GET')
         office.scan(one['isbn'], '0306406152', one['isbn'] + '51299')
@@ -285,6 +286,7 @@ class BackOffice(unittest.TestCase):
         signed = self.add('Reef', isbn=plain['isbn'], variant='signed')
         office.go('Delivery')
         office.scan(plain['isbn'], plain['isbn'], unknown, '9786000000000')
+        office.find('.question a', 'Add this book')     # this line grows and pushes the variants down
         office.click('.question button', 'signed')
         office.scan(plain['isbn'])
         office.click('.question button', 'standard')

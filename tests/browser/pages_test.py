@@ -6,7 +6,7 @@ from pathlib import Path
 
 from browser import Browser, require_browser
 from packages import axe_script
-from support.shop import Shop
+from support.shop import UNHURRIED, Shop
 
 BOOKS = Path(__file__).with_name('books.csv')
 first_view_bytes_max = 100_000
@@ -16,7 +16,8 @@ CART = '{"key": "abc", "lines": [{"item": 5, "title": "How Clocks Learned to Agr
 class Pages(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = cls.enterClassContext(Shop(catalogs=1, orders=1, frontends=1, arguments=[f'--catalog-file={BOOKS}']))
+        cls.shop = cls.enterClassContext(Shop(catalogs=1, orders=1, frontends=1, arguments=[f'--catalog-file={BOOKS}'],
+                                              settings=UNHURRIED))
         cls.shop.start()
         cls.page = f'http://{cls.shop.frontend().address}'
 
@@ -71,7 +72,7 @@ class Pages(unittest.TestCase):
                                              headers: {'Content-Type': 'application/json', 'Idempotency-Key': crypto.randomUUID()}})
                      .then(answer => answer.json()).then(order => order.order, error => error.name)"""
         require_browser()
-        with Shop(1, 1, 1, settings=f'[frontend]\nallowed-origins = {self.page}\n') as other:
+        with Shop(1, 1, 1, settings=UNHURRIED + f'[frontend]\nallowed-origins = {self.page}\n') as other:
             other.start()
             for origin, expected in ((self.page.replace('127.0.0.1', 'localhost'), 'TypeError'), (self.page, 1)):
                 with self.subTest(origin=origin), Browser(origin) as browser:

@@ -53,10 +53,11 @@ class ShopPage(unittest.TestCase):
     def test_search_choose_buy_and_read_the_order(self):
         browser = self.browser
         browser.open()
-        self.assertEqual('All books · Harbour Books', browser.driver.title)
+        wait_until(lambda: browser.driver.title == 'All books · Harbour Books', what='the title')
         browser.find('.book-title', TITLES[1])
         browser.find('input[type=search]').send_keys('brea')
-        wait_until(lambda: [e.text for e in browser.all('.book-title')] == [TITLES[BREAD]], what='the search')
+        titles = 'return [...document.querySelectorAll(".book-title")].map(title => title.textContent)'
+        wait_until(lambda: browser.run(titles) == [TITLES[BREAD]], what='the search')
         browser.click('.book-title', TITLES[BREAD])
         browser.find('h1', TITLES[BREAD])
         browser.click('.actions .button', 'Add to cart')
