@@ -533,7 +533,8 @@ Status Node::status() const {
     status.generation = identity.generation;
     status.waiting = batcher.waiting();
     status.disk_free = health.space.free_bytes();
-    if (is_leader()) status.takeover = takeover;
+    if (is_leader())
+        status.takeover = batcher.leads() ? takeover : health.readiness.since_contact(env.scheduler.now());
     if (raft() == nullptr) return status;
     status.role = raft()->role();
     status.term = number(raft()->term());

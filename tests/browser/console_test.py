@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
-from support.shop import Shop, free_ports, wait_until
+from support.shop import STEADY, Shop, free_ports, wait_until
 
 BOOKS = Path(__file__).with_name('books.csv')
 
@@ -14,7 +14,8 @@ class Console(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         require_browser()
-        cls.shop = cls.enterClassContext(Shop(catalogs=3, orders=1, frontends=1, credentials=True, arguments=[f'--catalog-file={BOOKS}']))
+        cls.shop = cls.enterClassContext(Shop(catalogs=3, orders=1, frontends=1, settings=STEADY, credentials=True,
+                                              arguments=[f'--catalog-file={BOOKS}']))
         cls.shop.start()
 
     def setUp(self):
@@ -26,6 +27,8 @@ class Console(unittest.TestCase):
         browser, shop = self.browser, self.shop
         self.assertEqual(5, len(browser.all('.processes tbody tr')))
         dead = shop.wait_leader('catalog')
+        browser.find('.processes tr:has(.lead)', dead.name)
+        self.addCleanup(lambda: dead.running() or dead.start())
         dead.kill()
         browser.find('h1', 'The shop sells, but needs attention')
         browser.find('.summary li', f'{dead.name} does not answer.')

@@ -174,6 +174,29 @@ TEST_CASE("a leader that stops transfers leadership at once") {
     CHECK(group.add(*group.leader(), "a")->outcome == "2");
 }
 
+TEST_CASE("a leader reports the time of its takeover from the moment it is elected") {
+    ServingGroup group(3);
+    group.crash(group.first);
+    unsigned elected = group.first;
+    REQUIRE(group.run([&] {
+        for (elected = 0; elected < 3; ++elected) {
+            if (elected != group.first && group.replica(elected).status().role == consensus::Role::leader)
+                return true;
+        }
+        return false;
+    }));
+    REQUIRE_FALSE(group.replica(elected).leading());
+    const auto so_far = group.replica(elected).status().takeover;
+    REQUIRE(so_far);
+    CHECK(*so_far >= group.options.election_timeout);
+
+    REQUIRE(group.run_until_leader());
+    const auto whole = group.replica(elected).status().takeover;
+    CHECK(whole > so_far);
+    group.scheduler.run_for(base::seconds(1));
+    CHECK(group.replica(elected).status().takeover == whole);
+}
+
 TEST_CASE("a group of one stops without waiting for anybody, and its state is durable") {
     ServingGroup group(1);
     REQUIRE(group.add(0, "a"));
