@@ -246,6 +246,7 @@ private:
     Systemd systemd_;
     std::unique_ptr<base::Timer> readiness_timer_;
     roles::Readiness reported_{false, "starting"};
+    bool was_ready_ = false; ///< at any time since the start
     bool public_open_ = false;
     std::optional<base::TimePoint> unready_since_;
     base::LogLimit public_log_limit_{base::seconds(60)};
@@ -407,7 +408,7 @@ std::string Process::reload() {
         cluster::Config config = reread_(config_);
         require_credentials_for(sockets_, config);
         // A new replica knows no roster either, but is not ready before it does.
-        if (directory_->needs_equal_files() && readiness().ready)
+        if (directory_->needs_equal_files() && (was_ready_ || readiness().ready))
             require_same_lines(config.replicas, directory_->first_file());
         Certificates certificates = certificates_.successor(config, scheduler_->wall_now());
         apply(std::move(config), std::move(certificates));
@@ -495,6 +496,7 @@ void Process::watch_readiness() {
     if (now.reason != reported_.reason) systemd_.status(now.reason);
     if (now.ready && !reported_.ready) base::log::info("ready", {{"as", now.reason}});
     if (!now.ready && reported_.ready) base::log::warning("not ready", {{"reason", now.reason}});
+    was_ready_ = was_ready_ || now.ready;
     reported_ = std::move(now);
     for (net::WatchedTls* tls : certificates_.all())
         tls->renew(scheduler_->wall_now());

@@ -326,6 +326,18 @@ class Upgraded(unittest.TestCase):
         shop.kill('catalog', 0)
         self.assertEqual(len(shop.processes), shop.bought((1, 1))['order'])
 
+    def test_new_lines_are_refused_before_the_upgrade_while_the_group_has_no_leader(self):
+        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, books=BOOKS))
+        shop.start('--consensus.feature-level-max=8')
+        operator = Operator(shop)
+        left, *others = shop.of('catalog')
+        wait_until(lambda: any(' ready ' in line and 'as=' in line for line in left.log_lines()), what='its first readiness')
+        for process in others:
+            process.kill()
+        wait_until(lambda: not left.ready(), what='the loss of the leader')
+        shop.config.write_text(operator.text(catalog=[*operator.lines['catalog'], '127.0.0.1:1']))
+        self.assertIn(NO_ROSTER, reload(left))
+
 
 if __name__ == '__main__':
     unittest.main()
