@@ -4,6 +4,7 @@ import shutil
 import sqlite3
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from support.clients import Clients
@@ -73,6 +74,17 @@ class Backup(unittest.TestCase):
         self.assertGreater(restored['number'], entries[-1]['number'])
         self.shop.kill('order', 0) # the others are full members
         self.shop.bought((1, 1))
+
+    def test_a_backup_waits_for_a_group_to_serve_but_not_for_ever(self):
+        self.shop.start()
+        for replica in self.shop.of('order'):
+            replica.kill()
+        self.assertIn('no replica of the order group serves', self.ctl('--timeout=3', 'backup', self.file, status=1))
+        with ThreadPoolExecutor() as pool:
+            backup = pool.submit(self.ctl, f'--timeout={TIMEOUT_S}', 'backup', self.file)
+            for replica in self.shop.of('order'):
+                replica.start()
+            self.assertIn('written, read back and verified', backup.result())
 
     def test_a_damaged_backup_is_found_and_nothing_is_restored_of_it(self):
         self.shop.start()

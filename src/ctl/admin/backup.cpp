@@ -97,21 +97,27 @@ awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress
     co_return catalog_knows&& order_knows;
 }
 
-/// Prefers followers, because the leader has more work.
+/// Prefers followers, because the leader has more work. Waits for --timeout while none serves, as during an
+/// election.
 awaitable<ReplicaSnapshot> choose_source(Context& context, const std::vector<ReplicaAddress>& replicas,
                                          std::string role, const std::string& secret) {
-    std::optional<ReplicaSnapshot> chosen;
-    int best = 0;
-    for (const ReplicaAddress& replica : replicas) {
-        if (replica.role != role) continue;
-        ReplicaSnapshot source(context, replica, secret);
-        const std::optional<int> rank = co_await source.rank();
-        if (!rank || (chosen && best <= *rank)) continue;
-        chosen.emplace(source);
-        best = *rank;
+    const base::TimePoint deadline = context.scheduler.now() + context.options.timeout;
+    for (;;) {
+        std::optional<ReplicaSnapshot> chosen;
+        int best = 0;
+        for (const ReplicaAddress& replica : replicas) {
+            if (replica.role != role) continue;
+            ReplicaSnapshot source(context, replica, secret);
+            const std::optional<int> rank = co_await source.rank();
+            if (!rank || (chosen && best <= *rank)) continue;
+            chosen.emplace(source);
+            best = *rank;
+        }
+        if (chosen) co_return *chosen;
+        if (context.scheduler.now() >= deadline)
+            throw CommandFailed("no replica of the " + role + " group serves");
+        co_await pause_between_polls(context);
     }
-    if (!chosen) throw CommandFailed("no replica of the " + role + " group serves");
-    co_return *chosen;
 }
 
 std::string to_text(const BackupPart& part) {
