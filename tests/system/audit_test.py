@@ -64,6 +64,14 @@ class Audit(unittest.TestCase):
                 self.assertIn((status, said['result']), ((3, 'busy'), (0, 'clean')))
             self.assertEqual(0, audit(shop)[0])
 
+    def test_a_sale_that_is_about_to_be_confirmed_is_no_disagreement(self):
+        with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY) as shop:
+            shop.start()
+            for _ in range(3):
+                shop.bought((3, 1))
+                status, said = audit(shop, wait=0.1)
+                self.assertIn((status, said['result']), ((3, 'busy'), (0, 'clean')), said)
+
     def test_a_changed_row_is_mended_before_its_replica_is_ready(self):
         cases = (('catalog', 'update books set cost = 299 where id = 3',
                     lambda target: target.get('/query?item=3').json()['books'][0]['cost'], 300),

@@ -261,7 +261,10 @@ bool is_quiet(const ShopFacts& before, const ShopFacts& after) {
 
 /// Reads the replicas again and again until the result is certain.
 awaitable<Audit> audit_until(Context& context, Reader& reader, base::TimePoint deadline) {
+    // Sales are confirmed twice a second, so a shorter pause does not show that the shop has finished.
+    constexpr base::Duration quiet_min = base::seconds(2);
     Audit last;
+    base::TimePoint quiet_since{};
     for (;;) {
         const ShopFacts before = std::move(last.facts);
         ShopFacts facts = co_await reader.read();
@@ -269,13 +272,17 @@ awaitable<Audit> audit_until(Context& context, Reader& reader, base::TimePoint d
         if (last.conclusion == Conclusion::clean ||
             std::ranges::any_of(last.disagreements, &Disagreement::lasting))
             break;
-        // A purchase under way can explain a disagreement, unless the shop is quiet.
-        if (last.conclusion == Conclusion::disagreement && !is_quiet(before, last.facts)) {
+        const base::TimePoint now = context.scheduler.now();
+        const bool quiet = is_quiet(before, last.facts);
+        if (!quiet) quiet_since = now;
+        // A purchase under way can explain a disagreement, unless the shop has been quiet for long enough.
+        const bool uncertain = last.conclusion == Conclusion::disagreement && now < quiet_since + quiet_min;
+        if (uncertain) {
             last.conclusion = Conclusion::busy;
             last.reason = last.disagreements.front().text;
             last.disagreements.clear();
         }
-        if (context.scheduler.now() >= deadline) break;
+        if (now >= deadline && !(uncertain && quiet)) break;
         const bool interrupted = co_await context.interruption.sleep(base::milliseconds(200));
         if (interrupted) break;
     }
