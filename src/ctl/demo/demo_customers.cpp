@@ -62,12 +62,14 @@ awaitable<void> Customers::visit(base::Random rng) {
     while (!stopped_) {
         co_await pause(base::milliseconds(rng.below(2 * mean_pause_ms)));
         if (resting_) continue;
+        ++active_;
         const ItemId seen = items_[rng.below(items_.size())], item = items_[rng.below(items_.size())];
         static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + decimal(seen)));
         while (context_.scheduler.now() < hold_until_)
             co_await pause(base::milliseconds(2));
         std::string key = rng.uuid();
         if (!stopped_ && !resting_) co_await buy(item, std::move(key));
+        --active_;
     }
 }
 

@@ -49,6 +49,8 @@ public:
     /// No new requests while they rest. Customers who wait for an answer continue, and so does the check.
     void rest(bool rests) { resting_ = rests; }
     bool resting() const { return resting_; }
+    /// Whether a lookup, a purchase or a delivery is under way.
+    bool active() const { return active_ > 0; }
     /// One more check. False when the shop could not be read.
     boost::asio::awaitable<bool> check();
 
@@ -86,6 +88,7 @@ private:
     ShopClient reader_; ///< for checks
     std::vector<shop::ItemId> items_;
     bool started_visits_ = false, resting_ = false, stopped_ = false;
+    std::size_t active_ = 0;       ///< customers
     base::TimePoint hold_until_{}; ///< no new purchase begins before
 
     std::uint64_t started_ = 0, bought_ = 0;

@@ -45,7 +45,7 @@ boost::asio::awaitable<void> SingleRequests::run(SingleRequest request) {
     constexpr base::Duration between_attempts = base::milliseconds(250);
     base::Scheduler& scheduler = context_.scheduler;
     const base::TimePoint quiet_by = scheduler.now() + quiet_wait_max;
-    while (customers_.longest_wait() > base::Duration{} && scheduler.now() < quiet_by)
+    while (customers_.active() && scheduler.now() < quiet_by)
         co_await net::sleep_until(scheduler, scheduler.now() + base::milliseconds(5));
     if (!is_current(request)) co_return;
 
