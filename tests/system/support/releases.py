@@ -5,7 +5,8 @@ import tarfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from .shop import TOP
+from .entries import read
+from .shop import TOP, wait_until
 
 RELEASES = TOP / 'tests' / 'releases'
 # The first byte of each kind of command.
@@ -88,12 +89,15 @@ def commands(group_folder):
 
 def books_of(shop):
     """With their descriptions, which lists leave out."""
-    return [shop.get(f'/v1/books/{book["id"]}').json() for book in shop.get('/v1/books').json()['books']]
+    return [read(shop, f'/v1/books/{book["id"]}') for book in read(shop, '/v1/books')['books']]
 
 
 def orders_of(replica):
+    def decided():
+        answer = replica.get(f'/v1/orders?after={after}')
+        return answer.status != 503 and answer
     found, after = [], 0
     while after is not None:
-        page = replica.get(f'/v1/orders?after={after}').json()
+        page = wait_until(decided, what=f'the orders of {replica.name}').json()
         found, after = found + page['orders'], page['next']
     return found
