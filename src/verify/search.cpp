@@ -84,7 +84,7 @@ public:
     /// False when one that was visited makes `configuration` redundant.
     bool add(const Configuration& configuration) {
         auto& similar = by_hash_[hash_of(configuration)];
-        for (std::size_t i = 0; i < similar.size();) {
+        for (std::size_t i = 0; i < similar.size(); ++comparisons_) {
             const Configuration& other = all_[similar[i]];
             const bool comparable = are_comparable(other, configuration);
             if (comparable && allows_all_of(other, configuration)) return false;
@@ -101,6 +101,7 @@ public:
     }
 
     const std::vector<Configuration>& all() const { return all_; }
+    std::uint64_t comparisons() const { return comparisons_; }
 
 private:
     std::uint64_t hash_of(const Configuration& c) const {
@@ -131,6 +132,7 @@ private:
     std::size_t certain_classes_;
     std::vector<Configuration> all_;
     std::unordered_map<std::uint64_t, std::vector<std::uint32_t>> by_hash_; ///< positions in all_
+    std::uint64_t comparisons_ = 0;
 };
 
 /// Operations that never return and have equal effects: it does not matter which of them takes effect.
@@ -308,7 +310,7 @@ public:
 
     SearchResult run() {
         while (!to_try_.empty()) {
-            if (pending_.too_many() || result_.configurations >= configurations_max_) {
+            if (pending_.too_many() || at_limit()) {
                 result_.result = Result::undecided;
                 return std::move(result_);
             }
@@ -329,6 +331,13 @@ private:
         std::uint32_t previous;
         std::uint32_t operation;
     };
+
+    /// Comparisons count too: their number can grow with the square of the number of configurations.
+    bool at_limit() const {
+        constexpr std::uint64_t comparisons_per_configuration = 100;
+        return result_.configurations >= configurations_max_ ||
+               visited_.comparisons() / comparisons_per_configuration >= configurations_max_;
+    }
 
     /// To the next return of an operation that has not taken effect, or to the end.
     void advance(Configuration& c) {
@@ -355,8 +364,12 @@ private:
         const Effect& wanted = operations_[returning].effect;
         if (!is_reachable(c, wanted)) return;
         const bool possible = !wanted.is_read_only() && wanted.apply(c.state);
+        const auto from = static_cast<std::ptrdiff_t>(to_try_.size());
         if (!possible || !is_indistinguishable(c, wanted)) branch_every_way(c);
-        if (possible) to_try_.push_back(step(c, Choice{false, pending_.slot_of(returning)}));
+        if (possible) return to_try_.push_back(step(c, Choice{false, pending_.slot_of(returning)}));
+        // One operation that makes `wanted` possible is a likelier explanation than several.
+        std::stable_partition(to_try_.begin() + from, to_try_.end(),
+                              [&](const Configuration& next) { return !wanted.apply(next.state); });
     }
 
     void branch_every_way(const Configuration& c) {

@@ -213,5 +213,24 @@ TEST_CASE("a search that reaches its limit is undecided", "[verify]") {
     CHECK(report.undecided_items == std::vector<Item>{1});
 }
 
+TEST_CASE("one unknown outcome that explains an answer is tried before combinations", "[verify]") {
+    History history{stocked(1, 1'000)};
+    for (int i = 1; i <= 24; ++i)
+        history.push_back(perhaps_bought(i, "k" + std::to_string(i), 2 * i));
+    history.push_back(perhaps_bought(25, "odd", 299));
+    history.push_back(saw(during(100, 101), 701));
+    CHECK(check(history, std::nullopt, {.configurations_max = 10}).result == Result::correct);
+}
+
+TEST_CASE("comparisons of configurations count towards the limit of a search", "[verify]") {
+    History history{stocked(1, 1'000)};
+    for (int i = 1; i <= 24; ++i) // many sets of these have the same sum, and no sum is odd
+        history.push_back(perhaps_bought(i, "k" + std::to_string(i), 2 * i));
+    history.push_back(saw(during(100, 101), 701));
+    const Report report = check(history, std::nullopt, {.configurations_max = 50'000});
+    CHECK(report.result == Result::undecided);
+    CHECK(report.configurations < 50'000);
+}
+
 } // namespace
 } // namespace bookstore::verify
