@@ -8,8 +8,6 @@
 #include <stdexcept>
 #include <type_traits>
 
-#include <bookstore/verify/check.hpp>
-
 namespace bookstore::shopsim {
 namespace {
 
@@ -234,14 +232,14 @@ std::optional<std::string> check_orders_kept(const Observations& seen, const ver
 
 } // namespace
 
-std::optional<std::string> check_history(const Observations& seen, const verify::OrderBook& orders) {
+HistoryVerdict check_history(const Observations& seen, const verify::OrderBook& orders) {
     OrdersByKey by_key;
     for (const auto& order : orders)
         if (!by_key.try_emplace(order.key, &order).second && !seen.may_forget_keys())
-            return "the key " + order.key + " has two orders";
-    if (auto problem = check_totals(seen, by_key)) return problem;
+            return {"the key " + order.key + " has two orders"};
+    if (auto problem = check_totals(seen, by_key)) return {problem};
     // The history lacks the copies of checkouts.
-    if (seen.may_forget() || seen.has_checkout) return check_orders_kept(seen, orders);
+    if (seen.may_forget() || seen.has_checkout) return {check_orders_kept(seen, orders)};
     auto history = seen.history;
     for (auto& operation : history) {
         auto* buy = std::get_if<verify::Buy>(&operation.what);
@@ -252,11 +250,11 @@ std::optional<std::string> check_history(const Observations& seen, const verify:
     verify::CheckLimits limits;
     limits.findings_max = 3;
     const auto report = verify::check(history, orders, limits);
-    if (report.findings.empty()) return std::nullopt;
+    if (report.findings.empty()) return {std::nullopt, report.result};
     std::ostringstream text;
     for (const auto& finding : report.findings)
         text << finding.text << '\n';
-    return text.str();
+    return {text.str(), report.result};
 }
 
 } // namespace bookstore::shopsim

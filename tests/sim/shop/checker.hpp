@@ -13,7 +13,7 @@
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
-#include <bookstore/verify/history.hpp>
+#include <bookstore/verify/check.hpp>
 
 #include "sim/shop/client.hpp"
 #include "sim/shop/host.hpp"
@@ -75,8 +75,13 @@ private:
     std::map<cluster::Role, std::uint64_t> first_terms_; ///< earlier reports are from before a recovery
 };
 
-/// Checks what the clients saw against each other and against all recorded orders. Returns the violations, or
-/// nothing.
-std::optional<std::string> check_history(const Observations& seen, const verify::OrderBook& orders);
+struct HistoryVerdict {
+    std::optional<std::string> violations;
+    /// Of the search for a linearization; nothing in a shop without such a search.
+    std::optional<verify::Result> search{};
+};
+
+/// Checks what the clients saw against each other and against all recorded orders.
+HistoryVerdict check_history(const Observations& seen, const verify::OrderBook& orders);
 
 } // namespace bookstore::shopsim

@@ -81,7 +81,10 @@ int run(const Arguments& arguments) {
                                .resizing = arguments.resizing};
         if (arguments.trace) setup.trace = [](const std::string& line) { std::cout << line << '\n'; };
         try {
-            total += shopsim::Simulation(setup).run();
+            const auto stats = shopsim::Simulation(setup).run();
+            if (stats.undecided != 0)
+                std::cout << "undecided: the search reached its limit in seed " << seed << std::endl;
+            total += stats;
         } catch (const std::exception& broken) {
             std::cout << "seed " << seed << ": " << broken.what() << "\nreplay: shop_simulator --seed "
                       << seed << " --virtual-seconds " << arguments.virtual_seconds
@@ -103,7 +106,8 @@ int run(const Arguments& arguments) {
               << " of them after their release, " << total.stray_payments << " payments without an order, "
               << total.refunds << " refunds), " << total.resized << " with changing sizes (" << total.added
               << " processes added, " << total.retired << " retired; " << total.changed_among_faults
-              << " shops finished a change among the faults), no promise broken\n";
+              << " shops finished a change among the faults), " << total.linearized
+              << " histories linearized, " << total.undecided << " undecided, no promise broken\n";
     return 0;
 }
 

@@ -28,6 +28,8 @@ Stats& Stats::operator+=(const Stats& other) {
                              &Stats::journal_reads,
                              &Stats::corrections,
                              &Stats::compared_reads,
+                             &Stats::linearized,
+                             &Stats::undecided,
                              &Stats::upgraded,
                              &Stats::upgraded_among_faults,
                              &Stats::recovered,
@@ -131,9 +133,11 @@ Stats Simulation::run() {
     const std::uint64_t compared_reads =
         stripe_ ? check_payments(journal, stats) : check_books(journal, seen_, scenario_.config.timings);
     complete_history(journal, seen_);
-    const auto violations = check_history(seen_, orders);
+    const auto [violations, search] = check_history(seen_, orders);
     if (violations) fail(*violations);
     if (failure_) throw_failure();
+    stats.linearized = search == verify::Result::correct;
+    stats.undecided = search == verify::Result::undecided;
     stats.resized = scenario_.resizing.has_value();
     stats.changed_among_faults = changed_among_faults;
     for (const auto& host : hosts_) {

@@ -35,6 +35,8 @@ struct Stats {
     std::uint64_t corrections = 0;    ///< successful corrections, stock changes and imports
     std::uint64_t compared_reads = 0; ///< reads of books that were compared with the journal
     // Numbers of shops.
+    std::uint64_t linearized = 0; ///< the search found a linearization
+    std::uint64_t undecided = 0;  ///< the search reached its limit
     std::uint64_t upgraded = 0;
     std::uint64_t upgraded_among_faults = 0; ///< it had a journal and a correction before the faults ended
     std::uint64_t recovered = 0;
