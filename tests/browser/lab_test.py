@@ -80,10 +80,6 @@ class Lab(unittest.TestCase):
             wait_until(lambda: browser.find('.counts').text != stopped, what='the present')
             self.assertRegex(browser.driver.execute_async_script(STEP_BACK, 'customers to frontend-0: Buy'), r'Buy book \d. The key \w{8} names')
 
-            # The diagram also shows a customer's lookup or purchase that overlaps the single request.
-            demo.do('stop customers')
-            demo.wait(lambda _, now: demo.last.get('resting') and now['waiting_ms'] == 0
-                      and now.get('checked', {}).get('bought') == now['confirmed'], 'a quiet shop')
             browser.click('.tabs button', 'Follow')
             browser.click('.follow .button', 'One purchase')
             browser.find('.sequence')

@@ -67,9 +67,9 @@ class Audit(unittest.TestCase):
     def test_a_sale_that_is_about_to_be_confirmed_is_no_disagreement(self):
         with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY) as shop:
             shop.start()
-            for _ in range(3):
+            for wait in (0.1, 0.2, 0.3):
                 shop.bought((3, 1))
-                status, said = audit(shop, wait=0.1)
+                status, said = audit(shop, wait)
                 self.assertIn((status, said['result']), ((3, 'busy'), (0, 'clean')), said)
 
     def test_a_changed_row_is_mended_before_its_replica_is_ready(self):

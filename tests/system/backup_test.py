@@ -77,12 +77,12 @@ class Backup(unittest.TestCase):
 
     def test_a_backup_waits_for_a_group_to_serve_but_not_for_ever(self):
         self.shop.start()
-        for replica in self.shop.of('order'):
+        for replica in self.shop.of('catalog'):
             replica.kill()
-        self.assertIn('no replica of the order group serves', self.ctl('--timeout=3', 'backup', self.file, status=1))
+        self.assertIn('no replica of the catalog group serves', self.ctl('--timeout=1', 'backup', self.file, status=1))
         with ThreadPoolExecutor() as pool:
             backup = pool.submit(self.ctl, f'--timeout={TIMEOUT_S}', 'backup', self.file)
-            for replica in self.shop.of('order'):
+            for replica in self.shop.of('catalog'):
                 replica.start()
             self.assertIn('written, read back and verified', backup.result())
 

@@ -28,7 +28,8 @@ enum class Result {
 };
 
 struct CheckLimits {
-    /// For each item. One million take about a second and 100 MB.
+    /// For each item. One million take about a second and 100 MB. The search also ends after 100 times as
+    /// many comparisons between configurations.
     std::uint64_t configurations_max = 5'000'000;
     std::size_t findings_max = 20; ///< further ones are only counted
 };

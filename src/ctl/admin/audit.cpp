@@ -261,8 +261,8 @@ bool is_quiet(const ShopFacts& before, const ShopFacts& after) {
 
 /// Reads the replicas again and again until the result is certain.
 awaitable<Audit> audit_until(Context& context, Reader& reader, base::TimePoint deadline) {
-    // Sales are confirmed twice a second, so a shorter pause does not show that the shop has finished.
-    constexpr base::Duration quiet_min = base::seconds(2);
+    // A sale that has lost its order replica is recorded only after five seconds.
+    constexpr base::Duration quiet_min = base::seconds(7);
     Audit last;
     base::TimePoint quiet_since{};
     for (;;) {
@@ -340,7 +340,7 @@ awaitable<int> audit(Context& context) {
 }
 
 constexpr CommandOption audit_options[] = {
-    {"wait", "SECONDS", "For a quiet moment, at most: 30."},
+    {"wait", "SECONDS", "For a quiet moment to begin, at most: 30."},
     {"secret-file", "FILE", "The cluster's credential, when it has one."},
 };
 

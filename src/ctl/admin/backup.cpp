@@ -97,8 +97,8 @@ awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress
     co_return catalog_knows&& order_knows;
 }
 
-/// Prefers followers, because the leader has more work. Waits for --timeout while none serves, as during an
-/// election.
+/// Prefers followers, because the leader has more work. Waits up to --timeout for a replica that serves,
+/// because none does during an election.
 awaitable<ReplicaSnapshot> choose_source(Context& context, const std::vector<ReplicaAddress>& replicas,
                                          std::string role, const std::string& secret) {
     const base::TimePoint deadline = context.scheduler.now() + context.options.timeout;

@@ -88,7 +88,7 @@ private:
     ShopClient reader_; ///< for checks
     std::vector<shop::ItemId> items_;
     bool started_visits_ = false, resting_ = false, stopped_ = false;
-    std::size_t active_ = 0;       ///< customers
+    std::size_t active_ = 0;       ///< customers with a request under way
     base::TimePoint hold_until_{}; ///< no new purchase begins before
 
     std::uint64_t started_ = 0, bought_ = 0;

@@ -232,7 +232,7 @@ std::optional<std::string> check_orders_kept(const Observations& seen, const ver
 
 } // namespace
 
-HistoryVerdict check_history(const Observations& seen, const verify::OrderBook& orders) {
+HistoryResult check_history(const Observations& seen, const verify::OrderBook& orders) {
     OrdersByKey by_key;
     for (const auto& order : orders)
         if (!by_key.try_emplace(order.key, &order).second && !seen.may_forget_keys())

@@ -75,13 +75,13 @@ private:
     std::map<cluster::Role, std::uint64_t> first_terms_; ///< earlier reports are from before a recovery
 };
 
-struct HistoryVerdict {
+struct HistoryResult {
     std::optional<std::string> violations;
-    /// Of the search for a linearization; nothing in a shop without such a search.
+    /// The result of the search for a linearization; nothing in a shop without such a search.
     std::optional<verify::Result> search{};
 };
 
 /// Checks what the clients saw against each other and against all recorded orders.
-HistoryVerdict check_history(const Observations& seen, const verify::OrderBook& orders);
+HistoryResult check_history(const Observations& seen, const verify::OrderBook& orders);
 
 } // namespace bookstore::shopsim

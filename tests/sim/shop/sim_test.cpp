@@ -21,7 +21,7 @@ TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
     CHECK(total.compared_reads > total.reads / 3);
     CHECK(total.corrections > 2 * seeds);
     CHECK(total.journal_reads > 5 * seeds);
-    CHECK(total.linearized > total.undecided);
+    CHECK(total.linearized > 50 * total.undecided);
 }
 
 TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {
