@@ -57,19 +57,19 @@ def environment(settings):
 
 
 _blocks = []    # sockets that reserve blocks of ports for this process, until it ends
-_ports = iter(())
+_ports = {}     # the unused ports of the latest block, by network namespace: a socket reserves nothing in another
 
 
 def free_ports(count):
     """Ports for this process alone, also while others run tests beside it and while a server that was killed is away.
     A block of 50 belongs to the process that holds its first port. All lie below the range from which the kernel serves
     outgoing connections."""
-    global _ports
+    namespace = os.readlink('/proc/thread-self/ns/net')
     found = []
     while len(found) < count:
-        port = next(_ports, None)
+        port = next(_ports.get(namespace, iter(())), None)
         if port is None:
-            _ports = _reserve_block()
+            _ports[namespace] = _reserve_block()
         elif probe := _bind(port):
             probe.close()
             found.append(port)
