@@ -286,7 +286,11 @@ bool RowReader::next() {
                             select_sql(stored_) + " ORDER BY 1");
         }
         if (!select_->next()) continue;
-        row_ = read_row(*select_, stored_, table_);
+        try {
+            row_ = read_row(*select_, stored_, table_);
+        } catch (const CorruptionError& damage) {
+            throw CorruptionError(database_.path() + ": " + damage.what());
+        }
         if (table.in_digest)
             digest_ += table.archived ? checksum_of(*select_, stored_) : base::row_hash(table_, row_);
         return true;

@@ -236,6 +236,16 @@ TEST_CASE("a changed backup is refused", "[offline][backup]") {
     CHECK_THROWS_AS(verify_backup(file), std::runtime_error);
 }
 
+TEST_CASE("the refusal of a changed row names the backup", "[offline][backup]") {
+    const TemporaryFolder folder;
+    const auto file = folder.path() / "shop.backup";
+    SavedShop().write(file);
+    const auto* const change = GENERATE("UPDATE books SET title = 'x'", "UPDATE orders SET key = 'x'");
+    CAPTURE(change);
+    storage::test::Shell(file).run(change);
+    CHECK_THROWS_WITH(verify_backup(file), Catch::Contains("shop.backup: "));
+}
+
 TEST_CASE("a flipped bit in a backup is found or changes nothing that is restored", "[offline][backup]") {
     const TemporaryFolder folder;
     const auto file = folder.path() / "shop.backup";
