@@ -164,7 +164,7 @@ class Checkout(unittest.TestCase):
         self.addCleanup(held.release)
         self.browser.find(BUTTON, 'pay €33.40')
         self.proxy.keys.clear()
-        self.proxy.faults['POST'].append(lost)      # forces a repetition, also when the other frontend gets this attempt
+        self.proxy.faults['POST'].append(lost)      # forces a repetition, whichever frontend gets this attempt
         with self.paused('order'):
             self.browser.click(BUTTON)
             wait_until(lambda: any(self.proxy.keys), what='the first attempt')

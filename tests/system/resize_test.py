@@ -331,7 +331,8 @@ class Upgraded(unittest.TestCase):
         shop.start('--consensus.feature-level-max=8')
         operator = Operator(shop)
         left, *others = shop.of('catalog')
-        wait_until(lambda: any(' ready ' in line and 'as=' in line for line in left.log_lines()), what='its first readiness')
+        wait_until(lambda: any(' ready ' in line and 'as=' in line for line in left.log_lines()),
+                   what='its first readiness')
         for process in others:
             process.kill()
         wait_until(lambda: not left.ready(), what='the loss of the leader')
