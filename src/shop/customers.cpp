@@ -13,6 +13,9 @@ constexpr std::size_t customer_id_column = 1, email_hash_column = 2;
 constexpr std::int64_t customer_rows_per_ms = 1'000;
 /// In the year 2223. Ids stay below 2^53, where JSON numbers are exact.
 constexpr std::int64_t customer_id_ms_max = 8'000'000'000'000;
+constexpr std::uint64_t customer_id_max = std::uint64_t{1} << 53U;
+/// Ids that are further ahead of the clock than this second take random steps of up to this size.
+constexpr std::uint64_t customer_id_step_max = 1'000 * customer_rows_per_ms;
 constexpr std::int64_t address_limit_seconds = 86'400;
 
 /// Never 0, which is not indexed. Leaves out a subaddress ("+tag"), which reaches the same mailbox.
@@ -21,6 +24,11 @@ std::uint64_t hash_of_email(std::string_view email) {
     if (const auto plus = mailbox.find('+'), at = mailbox.find('@'); plus < at)
         mailbox.erase(plus, at - plus);
     return base::hash64(mailbox) | 1U;
+}
+
+std::uint64_t first_row_at(base::WallTime time) {
+    const std::int64_t ms = std::clamp(static_cast<std::int64_t>(time), std::int64_t{0}, customer_id_ms_max);
+    return static_cast<std::uint64_t>(ms * customer_rows_per_ms);
 }
 
 } // namespace
@@ -80,6 +88,9 @@ OrderOutcome Customers::apply(const StoreCustomer& command) {
     if (reaches_limit(command)) return Refused{Refused::Reason::address_limit};
     if (keys_.size() >= keys_max) return MemoryFull{};
 
+    // After a clock was ahead, plain counting would repeat the ids that a recovery has lost.
+    if (counters_.last_row > first_row_at(command.at) + customer_id_step_max)
+        counters_.last_row += command.key_hash % customer_id_step_max;
     const std::uint64_t id = next_row(command.at);
     const std::uint64_t email_hash = hash_of_email(command.customer.email);
     const std::uint64_t row_hash = rows_.put({id, id, email_hash, command.at, command.customer});
@@ -98,9 +109,7 @@ bool Customers::reaches_limit(const StoreCustomer& command) const {
 }
 
 std::uint64_t Customers::next_row(base::WallTime now) {
-    const std::int64_t ms = std::clamp(static_cast<std::int64_t>(now), std::int64_t{0}, customer_id_ms_max);
-    counters_.last_row =
-        std::max(counters_.last_row + 1, static_cast<std::uint64_t>(ms * customer_rows_per_ms));
+    counters_.last_row = std::max(counters_.last_row + 1, first_row_at(now));
     return counters_.last_row;
 }
 
@@ -173,6 +182,8 @@ Customers::Use Customers::use_after(const Entry& entry, Use before) {
 void Customers::follow(const Entry& entry) {
     if (!entry.checkout || entry.checkout->customer == 0) return;
     const std::uint64_t id = entry.checkout->customer;
+    // A recovery may have lost the row.
+    if (id < customer_id_max) counters_.last_row = std::max(counters_.last_row, id);
     // Numbers rise. A second row with one key would spoil the digest at every replica.
     if (entry.type == entry_type::order_placed && entry.order > counters_.last_order) {
         orders_.put({entry.order, id});

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include <bookstore/base/hash.hpp>
 #include <bookstore/record/codec.hpp>
 
 #include "unit/shop/fixtures.hpp"
@@ -118,6 +119,30 @@ TEST_CASE("a country is two letters, which become capitals", "[shop][customers]"
     }
 }
 
+TEST_CASE("an id that a recovery loses is not given again, also after a wrong clock", "[shop][customers]") {
+    StoredCustomers lost;
+    StoredCustomers recovered;
+    for (StoredCustomers* shop : {&lost, &recovered})
+        shop->add(base::hash64("first"), buyer, hours_later(9'000));
+    std::set<std::uint64_t> ids;
+    for (int count = 0; count < 20; ++count) {
+        ids.insert(lost.add(base::hash64("before-" + std::to_string(count)), reader));
+        ids.insert(recovered.add(base::hash64("after-" + std::to_string(count)), buyer));
+    }
+    CHECK(ids.size() == 40);
+}
+
+TEST_CASE("a new id is above those that the journal names", "[shop][customers]") {
+    const std::uint64_t lost = StoredCustomers().add(1, reader);
+    StoredCustomers recovered;
+    recovered.follow(entry_type::order_placed, lost);
+    CHECK(recovered.add(2, buyer) > lost);
+    CHECK_FALSE(recovered.data(lost));
+
+    recovered.follow(entry_type::order_placed, INT64_MAX);
+    CHECK(recovered.data(recovered.add(3, reader)) == reader);
+}
+
 TEST_CASE("a key has one customer, also after a restart and an erasure", "[shop][customers]") {
     StoredCustomers shop;
     const std::uint64_t id = shop.add(1, reader);
@@ -140,7 +165,7 @@ TEST_CASE("a key has one customer, also after a restart and an erasure", "[shop]
 TEST_CASE("ids rise whatever the clock says, and are exact in JSON", "[shop][customers]") {
     StoredCustomers shop;
     const std::uint64_t first = shop.add(1, reader);
-    CHECK(shop.add(2, reader, base::WallTime{INT64_MIN}) == first + 1);
+    CHECK(shop.add(2, reader, base::WallTime{INT64_MIN}) > first);
     CHECK(shop.add(3, reader, base::WallTime{INT64_MAX}) < entry_number_max);
     CHECK(StoredCustomers().add(1, reader, later_by(noon, 1)) > first + 1);
 }
