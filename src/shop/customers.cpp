@@ -13,7 +13,8 @@ constexpr std::size_t customer_id_column = 1, email_hash_column = 2;
 constexpr std::int64_t customer_rows_per_ms = 1'000;
 /// In the year 2223. Ids stay below 2^53, where JSON numbers are exact.
 constexpr std::int64_t customer_id_ms_max = 8'000'000'000'000;
-constexpr std::uint64_t customer_id_max = std::uint64_t{1} << 53U;
+/// A greater id in an entry is ignored, so that later ones have room below 2^53.
+constexpr std::uint64_t customer_id_max = 8'500'000'000'000'000;
 /// Ids that are further ahead of the clock than this second take random steps of up to this size.
 constexpr std::uint64_t customer_id_step_max = 1'000 * customer_rows_per_ms;
 constexpr std::int64_t address_limit_seconds = 86'400;
@@ -183,7 +184,7 @@ void Customers::follow(const Entry& entry) {
     if (!entry.checkout || entry.checkout->customer == 0) return;
     const std::uint64_t id = entry.checkout->customer;
     // A recovery may have lost the row.
-    if (id < customer_id_max) counters_.last_row = std::max(counters_.last_row, id);
+    if (id <= customer_id_max) counters_.last_row = std::max(counters_.last_row, id);
     // Numbers rise. A second row with one key would spoil the digest at every replica.
     if (entry.type == entry_type::order_placed && entry.order > counters_.last_order) {
         orders_.put({entry.order, id});

@@ -139,8 +139,21 @@ TEST_CASE("a new id is above those that the journal names", "[shop][customers]")
     CHECK(recovered.add(2, buyer) > lost);
     CHECK_FALSE(recovered.data(lost));
 
-    recovered.follow(entry_type::order_placed, INT64_MAX);
-    CHECK(recovered.data(recovered.add(3, reader)) == reader);
+    const std::uint64_t greatest = 8'500'000'000'000'000;
+    recovered.follow(entry_type::order_placed, greatest + 1);
+    CHECK(recovered.add(3, reader) < greatest);
+    recovered.follow(entry_type::order_placed, greatest);
+    CHECK(recovered.add(4, reader) > greatest);
+}
+
+TEST_CASE("ids that are more than a second ahead take a step from the key", "[shop][customers]") {
+    const auto step_after = [](std::int64_t lead_ms) {
+        StoredCustomers shop;
+        const std::uint64_t first = shop.add(1, reader, base::WallTime{5'000 + lead_ms});
+        return shop.add(7'654'321, buyer, base::WallTime{5'000}) - first;
+    };
+    CHECK(step_after(1'000) == 1);
+    CHECK(step_after(1'001) == 654'322);
 }
 
 TEST_CASE("a key has one customer, also after a restart and an erasure", "[shop][customers]") {
