@@ -1,5 +1,6 @@
 """A headless Chromium for the tests of the web pages."""
 import json
+import os
 import shutil
 import socket
 import threading
@@ -10,7 +11,7 @@ from support.shop import wait_until
 
 try:
     from selenium import webdriver
-    from selenium.common.exceptions import StaleElementReferenceException, WebDriverException
+    from selenium.common.exceptions import ElementClickInterceptedException, StaleElementReferenceException, WebDriverException
     from selenium.webdriver.chrome.service import Service
     from selenium.webdriver.common.action_chains import ActionChains
     from selenium.webdriver.common.by import By
@@ -22,6 +23,14 @@ except ImportError:
 EXPECTED_FAILURES = ('Failed to load resource: the server responded with a status of', 'net::ERR_')
 # ChromeDriver reports these instead of a stale element when another document replaces the page during a command.
 PAGE_REPLACED = ('does not belong to the document', 'aborted by navigation')
+# With BROWSER_DELAY_SEED, requests, answers and Preact's effects come late at random, as on a busy machine.
+DELAYS = '''(seed => {
+    const random = () => (seed = seed * 48271 % 2147483647) / 2147483647;
+    const {fetch, setTimeout} = window, some = ms => random() < 0.5 ? 0 : ms * random();
+    const late = () => new Promise(resolve => setTimeout(resolve, some(1500)));
+    window.fetch = (...request) => random() < 0.5 ? late().then(() => fetch(...request)) : fetch(...request).finally(late);
+    window.setTimeout = (call, ms = some(200)) => setTimeout(call, ms);
+})'''
 
 
 def require_browser():
@@ -48,6 +57,9 @@ class Browser:
                                     {'width': width, 'height': height, 'deviceScaleFactor': 1, 'mobile': width < 500})
         scheme = {'name': 'prefers-color-scheme', 'value': 'dark' if dark else 'light'}
         self.driver.execute_cdp_cmd('Emulation.setEmulatedMedia', {'features': [scheme]})
+        if seed := os.environ.get('BROWSER_DELAY_SEED'):
+            source = f'{DELAYS}(({int(seed)} * 100003 + location.href.length) * 7919 % 2147483646 + 1)'
+            self.driver.execute_cdp_cmd('Page.addScriptToEvaluateOnNewDocument', {'source': source})
 
     def __enter__(self):
         return self
@@ -74,9 +86,15 @@ class Browser:
         return wait_until(lambda: next(iter(self.all(selector, text)), None), what=f'{selector} with "{text}" on {self.driver.current_url}')
 
     def click(self, selector, text=''):
-        element = self.find(selector, text)
-        self.run('arguments[0].scrollIntoView({block: "center"})', element)     # away from the header, which stays at the top
-        element.click()
+        def clicked():
+            element = self.find(selector, text)
+            try:
+                self.run('arguments[0].scrollIntoView({block: "center"})', element)     # away from the header, which stays at the top
+                element.click()
+            except (ElementClickInterceptedException, StaleElementReferenceException):      # moved or drawn again, and not clicked
+                return False
+            return True
+        wait_until(clicked, what=f'a click on {selector} with "{text}"')
 
     def type(self, selector, text):
         """Replaces the text in a field."""

@@ -176,6 +176,7 @@ class Orders(unittest.TestCase):
         office.fill(**{f'copies-{emma}': '1'})
         office.click('[name=restock]')
         office.click(CONFIRM, 'Take back 2 copies and refund €27.39')
+        office.find('.notice', 'The return is recorded.')     # the history may load before the order
         self.wait_texts('.history li > :first-child', [
             '2 copies returned · not back in stock · €27.39 refunded',
             '1 copy returned · back in stock · €10.50 refunded', 'Shipped · 00340434', 'Marked as paid', 'Ordered'])
