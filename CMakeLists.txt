@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(bookstored VERSION 0.1.0 LANGUAGES CXX
+project(bookstored VERSION 0.2.0 LANGUAGES CXX
         DESCRIPTION "The replicated stock and order service of a bookshop")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
@@ -33,16 +33,26 @@ bookstore_layer(replication NEEDS consensus rpc net storage base)
 bookstore_layer(offline     NEEDS replication consensus storage shop record base)
 bookstore_layer(legacy      NEEDS offline storage shop record base)
 bookstore_layer(outside     NEEDS cluster http net shop record base LIBRARIES Boost::json Boost::url ICU::i18n OpenSSL::Crypto CURL::libcurl)
-bookstore_layer(roles       NEEDS outside cluster replication consensus storage rpc http net import shop record base LIBRARIES Boost::json)
-bookstore_embed(roles docs/openapi.json roles::frontend::openapi_json)
-bookstore_embed_folder(roles src/web/dist/bookstored roles::frontend::web_files)
-bookstore_layer(server      NEEDS roles outside cluster storage rpc http net base LIBRARIES PkgConfig::systemd)
-bookstore_layer(ctl         NEEDS legacy offline roles outside replication consensus storage cluster rpc http net verify import shop record base LIBRARIES Boost::json)
-bookstore_embed(ctl etc/classics.csv ctl::demo::classics_csv)
-bookstore_embed_folder(ctl src/web/dist/bookstorectl ctl::demo::page_files)
+bookstore_layer(protocol    NEEDS replication consensus cluster rpc http net shop record base LIBRARIES Boost::json ICU::i18n)
+
+set(below_roles protocol outside cluster replication consensus storage rpc http net import shop record base)
+bookstore_layer(roles/group    NEEDS ${below_roles})
+bookstore_layer(roles/link     NEEDS roles/group ${below_roles})
+bookstore_layer(roles/catalog  NEEDS roles/link roles/group ${below_roles})
+bookstore_layer(roles/compat   NEEDS roles/link roles/group ${below_roles})
+bookstore_layer(roles/order    NEEDS roles/compat roles/link roles/group ${below_roles})
+bookstore_layer(roles/frontend NEEDS roles/link roles/group ${below_roles})
+bookstore_embed(roles_frontend docs/openapi.json roles::frontend::openapi_json)
+bookstore_embed_folder(roles_frontend src/web/dist/bookstored roles::frontend::web_files)
+bookstore_layer(server NEEDS roles/frontend roles/order roles/catalog roles/group ${below_roles} LIBRARIES PkgConfig::systemd)
+
+bookstore_layer(ctl NEEDS legacy offline ${below_roles})
+bookstore_layer(lab NEEDS ctl verify ${below_roles})
+bookstore_embed(lab etc/classics.csv ctl::demo::classics_csv)
+bookstore_embed_folder(lab src/web/dist/bookstorectl ctl::demo::page_files)
 
 bookstore_executable(bookstored   LAYER server)
-bookstore_executable(bookstorectl LAYER ctl)
+bookstore_executable(bookstorectl LAYER lab)
 
 include(CTest)
 if(BUILD_TESTING)

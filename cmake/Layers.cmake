@@ -1,7 +1,7 @@
 # bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...])
 #
 # A layer is the folder pair include/bookstore/<name> and src/<name>, built as the static library
-# bookstore_<name>. NEEDS are the layers whose headers it may include. Each call also appends a line
+# bookstore_<name>, with _ for a /. NEEDS are the layers whose headers it may include. Each call also appends a line
 # "<name>: <needs>" to layers.txt in the build folder, which tests/checks/check-layers reads.
 
 set(BOOKSTORE_LAYERS_FILE ${CMAKE_BINARY_DIR}/layers.txt)
@@ -14,7 +14,8 @@ function(bookstore_layer name)
 
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/${name}/*.cpp)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS include/bookstore/${name}/*.hpp)
-  set(target bookstore_${name})
+  string(REPLACE / _ target bookstore_${name})
+  list(TRANSFORM ARG_NEEDS REPLACE / _)
   list(TRANSFORM ARG_NEEDS PREPEND bookstore_ OUTPUT_VARIABLE needed)
   add_library(${target} STATIC ${sources})
   target_sources(${target} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR}/include FILES ${headers})

@@ -20,19 +20,12 @@ if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
   if(NOT CMAKE_CXX_FLAGS MATCHES _FORTIFY_SOURCE) # a distribution may ask for a higher level
     add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
   endif()
-  # With _FORTIFY_SOURCE, glibc marks more results as needed than the dev preset sees.
-  add_compile_options(-Wno-error=unused-result)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     add_compile_options(-fcf-protection)
   elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
     add_compile_options(-mbranch-protection=standard)
   endif()
   add_link_options(LINKER:-z,relro,-z,now)
-endif()
-
-option(BOOKSTORE_MUTANTS "Compile in the deliberate defects that simulators switch on (base/mutant.hpp)" OFF)
-if(BOOKSTORE_MUTANTS)
-  add_compile_definitions(BOOKSTORE_MUTANTS)
 endif()
 
 # A clean build is faster this way, a build after a small change is slower.
@@ -55,13 +48,19 @@ set(FALSE_WHEN_OPTIMISED
 add_library(bookstore_options INTERFACE)
 target_compile_options(bookstore_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor
-  -Woverloaded-virtual -Wcast-qual -Wformat=2 -Wnull-dereference -Werror
+  -Woverloaded-virtual -Wcast-qual -Wformat=2 -Wnull-dereference
   # GCC 12 reports uninitialised and dangling members inside Asio's coroutine frames (GCC bug 105562 and kin).
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-null-dereference>
   $<$<CXX_COMPILER_ID:GNU>:${FALSE_WHEN_OPTIMISED}>)
 
+# Off for users and packages: a newer compiler or library may warn about correct code.
+option(BOOKSTORE_WERROR "Treat warnings as errors" OFF)
+if(BOOKSTORE_WERROR)
+  target_compile_options(bookstore_options INTERFACE -Werror)
+endif()
+
 if(BOOKSTORE_UNITY)
-  # Joining files causes these warnings. The dev preset compiles each file by itself, and keeps them.
+  # Joining files causes these warnings.
   target_compile_options(bookstore_options INTERFACE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 
@@ -78,8 +77,4 @@ endif()
 if(BOOKSTORE_SANITIZE)
   add_compile_options(-fsanitize=${BOOKSTORE_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${BOOKSTORE_SANITIZE})
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # GCC's sanitizer instrumentation raises false alarms on library code; the plain builds keep warnings errors.
-    target_compile_options(bookstore_options INTERFACE -Wno-error)
-  endif()
 endif()

@@ -1,18 +1,24 @@
-# bookstore_tests(<name> FOLDER <dir> NEEDS <layer>... [SOURCES <helper>...] [LIBRARIES <target>...] [LABEL l] [TIMEOUT s])
+# bookstore_tests(<name> FOLDER <dir> NEEDS <layer>... [SOURCES <helper>...] [LIBRARIES <target>...] [LABEL l])
 #
 # Every *_test.cpp below FOLDER becomes part of the Catch2 program <name>, which CTest runs as one test.
+# The files are compiled as one, so each has a namespace of its own name.
 # The configuration fails when a *_test.cpp belongs to no program.
 
-# With sanitizers, optimising the tests' own code costs more time than it saves. The layers stay optimised.
-if(BOOKSTORE_SANITIZE)
-  set(test_options -O0 $<$<BOOL:${BOOKSTORE_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
+# Optimising or hardening the tests' own code would cost more time than it saves.
+add_library(test_options INTERFACE)
+target_include_directories(test_options INTERFACE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
+target_compile_options(test_options INTERFACE -O0 $<$<NOT:$<BOOL:${BOOKSTORE_SANITIZE}>>:-g0> -U_FORTIFY_SOURCE
+                       -fno-stack-protector $<$<BOOL:${BOOKSTORE_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
+target_link_libraries(test_options INTERFACE bookstore_options)
+find_program(MOLD mold)
+if(MOLD)
+  add_link_options(-fuse-ld=mold)
 endif()
 
 find_package(Catch2 REQUIRED)
 if(Catch2_VERSION VERSION_LESS 3)
   add_library(catch_main STATIC unit/main.cpp)
-  target_link_libraries(catch_main PUBLIC Catch2::Catch2 PRIVATE bookstore_options)
-  target_compile_options(catch_main PRIVATE ${test_options})
+  target_link_libraries(catch_main PUBLIC Catch2::Catch2 PRIVATE test_options)
 else()
   add_library(catch_main INTERFACE)
   target_include_directories(catch_main INTERFACE support/catch3)
@@ -22,7 +28,7 @@ endif()
 set_property(GLOBAL PROPERTY BOOKSTORE_TEST_FILES "")
 
 function(bookstore_tests name)
-  cmake_parse_arguments(ARG "" "FOLDER;LABEL;TIMEOUT" "NEEDS;SOURCES;LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG "" "FOLDER;LABEL" "NEEDS;SOURCES;LIBRARIES" ${ARGN})
   file(REAL_PATH ${ARG_FOLDER} folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*_test.cpp)
   set_property(GLOBAL APPEND PROPERTY BOOKSTORE_TEST_FILES ${sources})
@@ -31,27 +37,26 @@ function(bookstore_tests name)
   endif()
   list(TRANSFORM ARG_NEEDS PREPEND bookstore_ OUTPUT_VARIABLE needed)
   add_executable(${name} ${sources} ${ARG_SOURCES})
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
-  target_link_libraries(${name} PRIVATE catch_main ${needed} ${ARG_LIBRARIES} bookstore_options)
-  target_compile_options(${name} PRIVATE ${test_options})
+  target_link_libraries(${name} PRIVATE catch_main ${needed} ${ARG_LIBRARIES} test_options)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
   add_test(NAME ${name} COMMAND ${name})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 1200)
-  endif()
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT ${ARG_TIMEOUT})
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200)
 endfunction()
 
 add_custom_target(unit_tests) # what scripts/test -L unit builds
-foreach(layer base record shop import verify consensus storage net http rpc cluster replication offline outside roles server ctl)
-  file(GLOB_RECURSE found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${layer}/*_test.cpp)
-  if(found)
-    bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${layer} LABEL unit)
-    add_dependencies(unit_tests unit_${layer})
-    if(layer STREQUAL "net") # the layers' precompiled header may have another optimisation level
-      target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/asio_pch.hpp)
-    elseif(layer MATCHES "^(http|rpc|cluster|replication|outside|roles|ctl)$") # their headers include Asio
-      target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
-    endif()
+set(roles_tests_need server)
+set(ctl_tests_need lab)
+set(asio_layers net http rpc cluster replication offline outside protocol roles ctl lab)
+foreach(layer base record shop import verify consensus storage ${asio_layers})
+  if(NOT ${layer}_tests_need)
+    set(${layer}_tests_need ${layer})
+  endif()
+  bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${${layer}_tests_need} LABEL unit)
+  add_dependencies(unit_tests unit_${layer})
+  if(layer STREQUAL "net") # the layers' precompiled header has another optimisation level
+    target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/asio_pch.hpp <catch2/catch.hpp>)
+  elseif(layer IN_LIST asio_layers)
+    target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
   endif()
 endforeach()
 # Only for this file: with an absolute path in its flags, ccache cannot share its object between checkouts.
@@ -77,8 +82,7 @@ set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BI
 
 # For tests/tools/update-openapi.
 add_executable(print_schemas tools/print_schemas.cpp)
-target_include_directories(print_schemas PRIVATE ${CMAKE_SOURCE_DIR}/src)
-target_link_libraries(print_schemas PRIVATE bookstore_shop Boost::json bookstore_options)
+target_link_libraries(print_schemas PRIVATE bookstore_shop Boost::json test_options)
 set_target_properties(print_schemas PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_custom_target(openapi COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/update-openapi $<TARGET_FILE:print_schemas>)
 add_test(NAME openapi_schemas COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/update-openapi $<TARGET_FILE:print_schemas> --check)

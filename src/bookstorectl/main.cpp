@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include <bookstore/base/output.hpp>
-#include <bookstore/ctl/run.hpp>
+#include <bookstore/lab/commands.hpp>
 
 int main(int argc, char** argv) {
     bookstore::base::StandardOutput out;
@@ -11,5 +11,6 @@ int main(int argc, char** argv) {
     for (char** entry = environ; *entry != nullptr; ++entry)
         environment.emplace_back(*entry);
     const bookstore::ctl::Terminal terminal{out, std::cerr, ::isatty(STDOUT_FILENO) == 1};
-    return bookstore::ctl::run(argc, argv, environment, BOOKSTORED_VERSION, terminal);
+    return bookstore::ctl::run(bookstore::ctl::all_commands(), argc, argv, environment, BOOKSTORED_VERSION,
+                               terminal);
 }

@@ -13,7 +13,7 @@
 
 #include <bookstore/base/output.hpp>
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/server/node.hpp>
 #include <bookstore/server/process.hpp>
 
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// The commands of bookstorectl and their context. Each command has a file of its own; the table
-/// of all is in run.cpp.
+/// The commands of bookstorectl and their context. Each command has a file of its own; the tables
+/// are in run.cpp and lab/commands.cpp.
 #include <cstddef>
 #include <exception>
 #include <functional>
@@ -112,20 +112,10 @@ struct Command {
     boost::asio::awaitable<int> (*run)(Context& context);
 };
 
-struct CommandGroup {
-    std::string_view title; ///< in the help, behind "Commands "
-    std::vector<const Command*> commands;
-};
-
-/// All commands, in the order of the help.
-std::span<const CommandGroup> command_groups();
-/// Throws UsageError.
-const Command& find_command(const std::string& name);
-
 // Each in its own file.
 extern const Command search_command, lookup_command, buy_command, order_command, restock_command,
-    price_command, status_command, simulate_command, audit_command, check_history_command, torture_command,
-    member_command, bench_command, verify_command, import_command, recover_command, backup_command,
-    restore_command, init_command, demo_command, doctor_command, upgrade_command, journal_command;
+    price_command, status_command, audit_command, member_command, verify_command, import_command,
+    recover_command, backup_command, restore_command, init_command, host_command, doctor_command,
+    upgrade_command, journal_command;
 
 } // namespace bookstore::ctl

@@ -79,11 +79,22 @@ void append_options(std::string& out, std::span<const CommandOption> options) {
         append_entry(out, usage_of(option), option.help, column);
 }
 
-std::string general_help() {
+const Command& find_command(const Commands& commands, const std::string& name) {
+    std::string names;
+    for (const CommandGroup& group : commands) {
+        for (const Command* command : group.commands) {
+            if (command->name == name) return *command;
+            names += std::string(command->name) + ", ";
+        }
+    }
+    throw UsageError("'" + name + "': not a command; allowed are " + names + "help");
+}
+
+std::string general_help(const Commands& commands) {
     std::string out = "Usage: bookstorectl [OPTION]... COMMAND [ARGUMENT]...\n"
                       "The client of the bookshop, and its administrator's tool.\n";
     constexpr std::size_t column = 34;
-    for (const CommandGroup& group : command_groups()) {
+    for (const CommandGroup& group : commands) {
         out += "\nCommands " + std::string(group.title) + "\n";
         for (const Command* command : group.commands)
             append_entry(out, std::string(command->name) + " " + std::string(command->synopsis),
@@ -116,11 +127,11 @@ void add_option(po::options_description& known, const CommandOption& option) {
         known.add_options()(name.c_str(), po::value<std::vector<std::string>>());
 }
 
-std::vector<po::option> split_command_line(int argc, const char* const* argv) {
+std::vector<po::option> split_command_line(const Commands& commands, int argc, const char* const* argv) {
     po::options_description known;
     for (const CommandOption& option : general_options)
         add_option(known, option);
-    for (const CommandGroup& group : command_groups())
+    for (const CommandGroup& group : commands)
         for (const Command* command : group.commands)
             for (const CommandOption& option : command->options)
                 add_option(known, option);
@@ -278,10 +289,11 @@ void apply_general_options(Options& options, const Command& command,
 
 } // namespace
 
-Options parse_options(int argc, const char* const* argv, const std::vector<std::string>& environment,
-                      std::string_view version, const std::filesystem::path& host_config) {
+Options parse_options(const Commands& commands, int argc, const char* const* argv,
+                      const std::vector<std::string>& environment, std::string_view version,
+                      const std::filesystem::path& host_config) {
     Options options;
-    for (const po::option& option : split_command_line(argc, argv)) {
+    for (const po::option& option : split_command_line(commands, argc, argv)) {
         const std::string value = option.value.empty() ? "" : option.value.front();
         if (option.position_key != -1)
             options.arguments.push_back(value);
@@ -296,10 +308,11 @@ Options parse_options(int argc, const char* const* argv, const std::vector<std::
         options.command = options.arguments.front();
         options.arguments.erase(options.arguments.begin());
     }
-    const Command* command = options.command.empty() ? nullptr : &find_command(options.command);
-    if (options.has("help")) throw Answered{command == nullptr ? general_help() : help_for(*command)};
+    const Command* command = options.command.empty() ? nullptr : &find_command(commands, options.command);
+    if (options.has("help")) throw Answered{command == nullptr ? general_help(commands) : help_for(*command)};
     if (options.has("version")) throw Answered{"bookstorectl " + std::string(version) + "\n"};
     if (command == nullptr) throw UsageError("no command is given; see bookstorectl --help");
+    options.definition = command;
     try {
         apply_general_options(options, *command, environment, host_config);
     } catch (const cluster::ConfigError& e) {

@@ -14,6 +14,7 @@
 
 #include <bookstore/base/time.hpp>
 #include <bookstore/cluster/config.hpp>
+#include <bookstore/ctl/run.hpp>
 #include <bookstore/net/endpoint.hpp>
 #include <bookstore/net/tls.hpp>
 #include <bookstore/shop/book.hpp>
@@ -35,6 +36,7 @@ enum class Output { table, json };
 
 struct Options {
     std::string command;
+    const Command* definition = nullptr; ///< of `command`
     std::vector<std::string> arguments;
     std::map<std::string, std::string, std::less<>> settings; ///< the command's own options, as given
     std::vector<std::string> warnings;                        ///< about obsolete options
@@ -58,8 +60,8 @@ struct Options {
 
 /// Endpoints come from --endpoints, else --config, else BOOKSTORECTL_ENDPOINTS, else `host_config` if it can
 /// be read, else they are 127.0.0.1:3213. `environment`: NAME=value strings. Throws UsageError and Answered.
-Options parse_options(int argc, const char* const* argv, const std::vector<std::string>& environment,
-                      std::string_view version,
+Options parse_options(const Commands& commands, int argc, const char* const* argv,
+                      const std::vector<std::string>& environment, std::string_view version,
                       const std::filesystem::path& host_config = "/etc/bookstored/bookstored.conf");
 
 // Values of options and arguments. All throw UsageError, which names `option` or `what`.

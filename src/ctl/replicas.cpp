@@ -1,6 +1,6 @@
 #include "ctl/replicas.hpp"
 
-#include <bookstore/roles/heartbeat.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/shop_api.hpp"
 

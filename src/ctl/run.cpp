@@ -1,7 +1,6 @@
 #include <bookstore/ctl/run.hpp>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 #include <exception>
 #include <utility>
@@ -18,10 +17,8 @@
 
 namespace bookstore::ctl {
 
-extern const Command host_command, stripe_stand_in_command;
-
-std::span<const CommandGroup> command_groups() {
-    static const std::array groups{
+Commands shop_commands() {
+    return {
         CommandGroup{"to find and buy books",
                      {&search_command, &lookup_command, &buy_command, &order_command}},
         CommandGroup{"to work on orders",
@@ -37,22 +34,7 @@ std::span<const CommandGroup> command_groups() {
         CommandGroup{
             "to protect its data",
             {&backup_command, &verify_command, &restore_command, &recover_command, &upgrade_command}},
-        CommandGroup{"to try and test it",
-                     {&demo_command, &simulate_command, &bench_command, &torture_command,
-                      &check_history_command, &stripe_stand_in_command}},
     };
-    return groups;
-}
-
-const Command& find_command(const std::string& name) {
-    std::string names;
-    for (const CommandGroup& group : command_groups()) {
-        for (const Command* command : group.commands) {
-            if (command->name == name) return *command;
-            names += std::string(command->name) + ", ";
-        }
-    }
-    throw UsageError("'" + name + "': not a command; allowed are " + names + "help");
 }
 
 namespace {
@@ -96,14 +78,14 @@ int execute(const Options& options, const Terminal& terminal, bool colours) {
                     interruption, terminal.out, terminal.err, Style(colours), terminal.interactive};
     for (const std::string& warning : options.warnings)
         context.warn(warning);
-    const Command& command = find_command(options.command);
     int status = 1;
     std::exception_ptr failure;
-    boost::asio::co_spawn(loop, command.run(context), [&](std::exception_ptr thrown, int returned) {
-        failure = thrown;
-        status = returned;
-        loop.stop(); // idle connections would keep it running
-    });
+    boost::asio::co_spawn(loop, options.definition->run(context),
+                          [&](std::exception_ptr thrown, int returned) {
+                              failure = thrown;
+                              status = returned;
+                              loop.stop(); // idle connections would keep it running
+                          });
     loop.run();
     if (failure) std::rethrow_exception(failure);
     return status;
@@ -111,8 +93,8 @@ int execute(const Options& options, const Terminal& terminal, bool colours) {
 
 } // namespace
 
-int run(int argc, const char* const* argv, const std::vector<std::string>& environment,
-        std::string_view version, const Terminal& terminal) {
+int run(const Commands& commands, int argc, const char* const* argv,
+        const std::vector<std::string>& environment, std::string_view version, const Terminal& terminal) {
     const auto fail = [&](const std::exception& reason, int status) {
         terminal.out.flush(); // so that the output comes before the error
         terminal.err << "bookstorectl: " << printable_lines(reason.what()) << std::endl;
@@ -121,7 +103,7 @@ int run(int argc, const char* const* argv, const std::vector<std::string>& envir
     int status = 0;
     const char* note = "";
     try {
-        const Options options = parse_options(argc, argv, environment, version);
+        const Options options = parse_options(commands, argc, argv, environment, version);
         status = execute(options, terminal, terminal.interactive && !wants_no_colours(environment));
         if (status == 0) note = "; the command itself was carried out"; // so that nobody buys again
     } catch (const Answered& answered) {

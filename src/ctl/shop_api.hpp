@@ -12,8 +12,8 @@
 #include <boost/json/parse.hpp>
 
 #include <bookstore/ctl/shop_client.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/json.hpp>
 #include <bookstore/shop/journal.hpp>
 
 #include "ctl/command.hpp"

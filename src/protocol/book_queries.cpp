@@ -1,6 +1,6 @@
 // The parameters of requests that read the catalogue: the first part of http_api.hpp.
 
-#include <bookstore/roles/http_api.hpp>
+#include <bookstore/protocol/http_api.hpp>
 
 #include <algorithm>
 #include <array>
@@ -9,9 +9,9 @@
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/http/problem.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
-#include "roles/page_position.hpp"
+#include <bookstore/protocol/page_position.hpp>
 
 namespace bookstore::roles {
 

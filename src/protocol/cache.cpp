@@ -1,4 +1,4 @@
-#include <bookstore/roles/cache.hpp>
+#include <bookstore/protocol/cache.hpp>
 
 #include <algorithm>
 #include <array>

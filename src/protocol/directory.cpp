@@ -1,4 +1,4 @@
-#include <bookstore/roles/directory.hpp>
+#include <bookstore/protocol/directory.hpp>
 
 #include <algorithm>
 #include <utility>

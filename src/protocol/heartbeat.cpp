@@ -1,4 +1,4 @@
-#include <bookstore/roles/heartbeat.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 
 #include <algorithm>
 
@@ -6,8 +6,8 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 
+#include <bookstore/base/feature_level.hpp>
 #include <bookstore/base/text.hpp>
-#include <bookstore/roles/node.hpp>
 
 namespace bookstore::roles {
 namespace {
@@ -38,6 +38,10 @@ cluster::Condition condition_in(const bj::value& heartbeat) {
 }
 
 } // namespace
+
+std::uint64_t supported_feature_level(const cluster::Config& config) {
+    return std::min(base::feature_level, config.feature_level_max);
+}
 
 http::Response heartbeat_response(const cluster::Config& config, const replication::Status& status,
                                   bool ready, const std::vector<std::string>& stuck) {

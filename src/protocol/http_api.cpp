@@ -1,4 +1,4 @@
-#include <bookstore/roles/http_api.hpp>
+#include <bookstore/protocol/http_api.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -6,8 +6,8 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/json.hpp>
 
 namespace bookstore::roles {
 

@@ -1,4 +1,4 @@
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
 namespace bookstore::roles::json {
 

@@ -1,4 +1,4 @@
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "roles/sales_figures.hpp"
+#include <bookstore/protocol/sales_figures.hpp>
 
 #include <algorithm>
 #include <numeric>

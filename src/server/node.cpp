@@ -1,16 +1,17 @@
-#include <bookstore/roles/node.hpp>
+#include <bookstore/server/node.hpp>
 
 #include <filesystem>
 #include <stdexcept>
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/replication/replica.hpp>
 
 #include "roles/catalog/catalog_loader.hpp"
-#include "roles/group_member.hpp"
-#include "roles/process_gauges.hpp"
-#include "roles/tie_breakers.hpp"
+#include "roles/group/group_member.hpp"
+#include "roles/group/tie_breakers.hpp"
+#include "server/process_gauges.hpp"
 
 namespace bookstore::roles {
 
@@ -106,8 +107,8 @@ std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const 
     if (context.config.role == Role::catalog) nodes.push_back(make_catalog_node(context, disks.open));
     if (context.config.role == Role::order) nodes.push_back(make_order_node(context, disks.open));
     if (context.config.role == Role::frontend) {
-        for (const Role group : {Role::catalog, Role::order})
-            nodes.push_back(make_tie_breaker_host(context, group, disks));
+        nodes.push_back(make_tie_breaker_host(context, Role::catalog, &make_catalog_node, disks));
+        nodes.push_back(make_tie_breaker_host(context, Role::order, &make_order_node, disks));
         nodes.push_back(make_frontend_node(context, std::move(probe)));
     }
     nodes.insert(nodes.begin(), make_process_gauges(context, *nodes.back()));

@@ -7,7 +7,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include <bookstore/http/client.hpp>
-#include <bookstore/roles/directory.hpp>
+#include <bookstore/protocol/directory.hpp>
 
 namespace bookstore::server {
 

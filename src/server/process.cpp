@@ -31,10 +31,10 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/tls.hpp>
 #include <bookstore/outside/network.hpp>
-#include <bookstore/roles/heartbeat.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
+#include <bookstore/server/node.hpp>
 #include <bookstore/storage/file.hpp>
 
 #include "server/certificates.hpp"

@@ -1,4 +1,4 @@
-#include "roles/process_gauges.hpp"
+#include "server/process_gauges.hpp"
 
 #include <algorithm>
 #include <filesystem>

@@ -3,7 +3,7 @@
 /// Metrics about a whole process: whether it is ready, and damage that its start has found.
 #include <memory>
 
-#include <bookstore/roles/node.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles {
 

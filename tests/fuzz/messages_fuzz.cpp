@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include <bookstore/consensus/message.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/replication/identity.hpp>
 #include <bookstore/replication/packed_strings.hpp>
-#include <bookstore/roles/protocol.hpp>
 
 #include "fuzz/target.hpp"
 #include "replication/bootstrap.hpp"

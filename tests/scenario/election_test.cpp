@@ -3,6 +3,8 @@
 
 #include "scenario/group.hpp"
 
+namespace election_test {
+
 using namespace bookstore::scenario;
 
 TEST_CASE("three nodes elect one leader and know it", "[election]") {
@@ -344,3 +346,5 @@ TEST_CASE("a node that campaigns after a transfer still votes once per term", "[
     REQUIRE(group.on_wire<VoteReply>(2, 3).size() == 1);
     CHECK_FALSE(group.on_wire<VoteReply>(2, 3)[0].granted);
 }
+
+} // namespace election_test

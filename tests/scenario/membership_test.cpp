@@ -3,6 +3,8 @@
 
 #include "scenario/group.hpp"
 
+namespace membership_test {
+
 using namespace bookstore::scenario;
 
 namespace {
@@ -411,3 +413,5 @@ TEST_CASE("after a restart even a single voter waits for a possible lease", "[ch
     CHECK(group.raft(1).role() == Role::follower);
     CHECK(group.raft(1).next_deadline() >= group.now + election_timeout);
 }
+
+} // namespace membership_test

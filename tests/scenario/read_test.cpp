@@ -3,6 +3,8 @@
 
 #include "scenario/group.hpp"
 
+namespace read_test {
+
 using namespace bookstore::scenario;
 
 TEST_CASE("a leader with a lease answers reads at once", "[read][lease]") {
@@ -130,3 +132,5 @@ TEST_CASE("a lease needs a majority of voters", "[read][lease]") {
     group.advance(election_timeout);
     CHECK(group.raft(1).lease_until() <= group.now);
 }
+
+} // namespace read_test

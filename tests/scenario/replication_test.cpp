@@ -5,6 +5,8 @@
 
 #include "scenario/group.hpp"
 
+namespace replication_test {
+
 using namespace bookstore::scenario;
 
 namespace {
@@ -548,3 +550,5 @@ TEST_CASE("compaction stops at the applied index", "[snapshot][compaction]") {
     CHECK(group.raft(1).first_index() == applied + 1);
     CHECK(group.raft(1).log_bytes() == 5);
 }
+
+} // namespace replication_test

@@ -18,7 +18,6 @@
 
 #include <unistd.h>
 
-#include <bookstore/base/mutant.hpp>
 #include <bookstore/base/random.hpp>
 #include <bookstore/base/time.hpp>
 
@@ -162,21 +161,5 @@ inline void print_seed_on_abort() {
         ::_exit(written > 0 ? 1 : 3);
     });
 }
-
-#ifdef BOOKSTORE_MUTANTS
-/// False when there is no such defect.
-inline bool activate_mutant(std::string_view name) {
-    const auto found = std::ranges::find(base::mutants, name, &base::Mutant::name);
-    base::active_mutant = static_cast<std::size_t>(found - base::mutants.begin());
-    return found != base::mutants.end();
-}
-
-[[noreturn]] inline void list_mutants(std::string_view simulator) {
-    for (const auto& mutant : base::mutants)
-        if (mutant.simulator == simulator) std::cout << mutant.name << '\n';
-    std::cout.flush();
-    std::exit(0);
-}
-#endif
 
 } // namespace bookstore::sim

@@ -3,7 +3,7 @@
 /// \file
 /// The messages between roles for checkouts and orders. They need shop::checkout_level.
 
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
 namespace bookstore::roles {
 
@@ -18,7 +18,7 @@ inline constexpr rpc::Method find_stray_payments{0x1009};
 inline constexpr rpc::Method read_order{0x2003};
 // frontend → any order replica: shop::OrderCommand with StoreCustomer → shop::OrderOutcome
 inline constexpr rpc::Method store_customer{0x2004};
-// 0x2010 to 0x201f are in src/roles/order/order_queries.hpp, 0x2020 to 0x202f in customer_service.hpp.
+// 0x2010 to 0x201f are in order_queries.hpp, 0x2020 to 0x202f in customer_edits.hpp.
 } // namespace method
 
 /// One reservation by `id` or by `key`. With neither: the open ones that have a session, by id.

@@ -1,9 +1,9 @@
 #pragma once
 
 /// \file
-/// A frontend's call to correct or erase personal data. services.hpp declares the service that answers it.
+/// A frontend's call to correct or erase personal data.
 
-#include <bookstore/roles/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
 
 namespace bookstore::roles {
 

@@ -15,6 +15,9 @@
 
 namespace bookstore::roles {
 
+/// The highest feature level that a process may use: the program's, or less by the configuration.
+std::uint64_t supported_feature_level(const cluster::Config& config);
+
 /// {"status":"up","role":"catalog","id":0,"program":"0.1.0","feature_level":2,"ready":true,"leader":true,
 /// "version":12,"digest":"…"}, and for replicas also "verified":{"state":TIME,"log":TIME},"shortage":"",
 /// "damage":"","without_voter":[SLOT],"term":3,"takeover_ms":340,"disk_free":BYTES,"group_feature_level":1,

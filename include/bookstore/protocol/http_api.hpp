@@ -14,7 +14,7 @@
 #include <bookstore/base/scheduler.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/router.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::roles {

@@ -6,9 +6,9 @@
 /// A call reads a bounded number of rows, and ends early when half of its time is over. Its answer says where
 /// the next call continues, which may go to another replica.
 
-#include <bookstore/roles/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
 
-#include "roles/sales_figures.hpp"
+#include <bookstore/protocol/sales_figures.hpp>
 
 namespace bookstore::roles {
 

@@ -12,7 +12,7 @@
 #include <boost/algorithm/hex.hpp>
 
 #include <bookstore/base/text.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
 namespace bookstore::roles {
 

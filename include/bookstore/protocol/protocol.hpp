@@ -15,8 +15,8 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/time.hpp>
+#include <bookstore/protocol/cache.hpp>
 #include <bookstore/record/codec.hpp>
-#include <bookstore/roles/cache.hpp>
 #include <bookstore/rpc/transport.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/shop/order.hpp>

@@ -4,7 +4,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/roles/heartbeat.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/admin/audit_check.hpp"
 #include "ctl/admin/audit_payments.hpp"

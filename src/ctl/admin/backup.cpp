@@ -16,7 +16,7 @@
 
 #include <bookstore/base/output.hpp>
 #include <bookstore/offline/backup_file.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/storage/file.hpp>
 
 #include "ctl/replicas.hpp"

@@ -10,7 +10,7 @@
 #include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/time.hpp>
-#include <bookstore/roles/heartbeat.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/shop/commands.hpp>
 
 #include "ctl/output.hpp"

@@ -18,8 +18,8 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/net/certificates.hpp>
-#include <bookstore/roles/directory.hpp>
-#include <bookstore/roles/heartbeat.hpp>
+#include <bookstore/protocol/directory.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/admin/init.hpp"
 #include "ctl/replicas.hpp"

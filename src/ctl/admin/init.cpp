@@ -12,7 +12,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/net/certificates.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
 #include "ctl/command.hpp"
 

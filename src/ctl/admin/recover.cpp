@@ -5,7 +5,7 @@
 
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/offline/recover.hpp>
-#include <bookstore/roles/directory.hpp>
+#include <bookstore/protocol/directory.hpp>
 
 #include "ctl/command.hpp"
 

@@ -13,7 +13,8 @@
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/restore.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/protocol/directory.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/storage/file.hpp>
 
 #include "ctl/replicas.hpp"

@@ -4,7 +4,7 @@
 
 #include <boost/algorithm/string/join.hpp>
 
-#include <bookstore/roles/heartbeat.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/shop_api.hpp"
 

@@ -6,7 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/legacy/upgrade.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
 #include "ctl/command.hpp"
 

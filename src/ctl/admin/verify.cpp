@@ -8,7 +8,7 @@
 
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/verify.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
 #include "ctl/replicas.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Shared by the commands for orders, payments and sales. Text from the shop is made safe for a terminal.
-#include <bookstore/roles/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
 
 #include "ctl/shop_api.hpp"
 

@@ -226,7 +226,7 @@ awaitable<int> change_stock(Context& context, StockMember member) {
     if (file) co_return co_await change_stock_by_file(context, *file, member);
     if (options.arguments.size() < 2)
         throw UsageError(options.command + ": an argument is missing; usage: bookstorectl " +
-                         options.command + " " + std::string(find_command(options.command).synopsis));
+                         options.command + " " + std::string(options.definition->synopsis));
     for (const std::string name : {"columns", "defaults", "encoding"})
         if (options.has(name)) throw UsageError("--" + name + ": allowed only with --file");
     co_return co_await change_stock_of_book(context, member);

@@ -12,8 +12,8 @@
 #include <bookstore/base/limits.hpp>
 #include <bookstore/net/loop.hpp>
 
-#include "ctl/bench/workload.hpp"
 #include "ctl/shop_api.hpp"
+#include "lab/bench/workload.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -403,7 +403,7 @@ constexpr CommandOption bench_options[] = {
 
 } // namespace
 
-const Command bench_command{
+extern const Command bench_command{
     .name = "bench",
     .synopsis = "[--mix=NAME] ...",
     .summary = "Measures latencies and throughput.",

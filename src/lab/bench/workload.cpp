@@ -1,4 +1,4 @@
-#include "ctl/bench/workload.hpp"
+#include "lab/bench/workload.hpp"
 
 #include <algorithm>
 #include <bit>

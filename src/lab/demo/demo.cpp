@@ -20,13 +20,13 @@
 #include <bookstore/http/server.hpp>
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/roles/http_api.hpp>
+#include <bookstore/protocol/http_api.hpp>
 
-#include "ctl/demo/demo_cluster.hpp"
-#include "ctl/demo/demo_commands.hpp"
-#include "ctl/demo/demo_customers.hpp"
-#include "ctl/demo/demo_timeline.hpp"
 #include "ctl/shop_api.hpp"
+#include "lab/demo/demo_cluster.hpp"
+#include "lab/demo/demo_commands.hpp"
+#include "lab/demo/demo_customers.hpp"
+#include "lab/demo/demo_timeline.hpp"
 #include "net/asio.hpp"
 
 namespace bookstore::ctl {
@@ -519,7 +519,7 @@ constexpr CommandOption demo_options[] = {
 } // namespace
 } // namespace demo
 
-const Command demo_command{
+extern const Command demo_command{
     .name = "demo",
     .synopsis = "[COMMAND [NAME...]]",
     .summary = "Shows a live cluster on this host that people can break.",

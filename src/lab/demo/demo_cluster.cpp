@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_cluster.hpp"
+#include "lab/demo/demo_cluster.hpp"
 
 #include <algorithm>
 #include <array>

@@ -19,9 +19,9 @@
 #include <bookstore/cluster/config.hpp>
 
 #include "ctl/command.hpp"
-#include "ctl/demo/demo_network.hpp"
-#include "ctl/demo/demo_state.hpp"
-#include "ctl/demo/stand_in_server.hpp"
+#include "lab/demo/demo_network.hpp"
+#include "lab/demo/demo_state.hpp"
+#include "lab/demo/stand_in_server.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_commands.hpp"
+#include "lab/demo/demo_commands.hpp"
 
 #include <algorithm>
 #include <utility>

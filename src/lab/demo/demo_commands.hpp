@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "ctl/demo/demo_cluster.hpp"
-#include "ctl/demo/demo_customers.hpp"
-#include "ctl/demo/demo_requests.hpp"
+#include "lab/demo/demo_cluster.hpp"
+#include "lab/demo/demo_customers.hpp"
+#include "lab/demo/demo_requests.hpp"
 
 namespace bookstore::ctl::demo {
 

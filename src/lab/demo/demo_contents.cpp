@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_contents.hpp"
+#include "lab/demo/demo_contents.hpp"
 
 #include <algorithm>
 #include <span>
@@ -9,9 +9,9 @@
 #include <boost/json/parse.hpp>
 
 #include <bookstore/base/text.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/replication/identity.hpp>
 #include <bookstore/replication/protocol.hpp>
-#include <bookstore/roles/protocol.hpp>
 
 #include "ctl/output.hpp"
 

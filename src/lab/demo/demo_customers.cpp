@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_customers.hpp"
+#include "lab/demo/demo_customers.hpp"
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 
 #include <bookstore/http/server.hpp>
 
-#include "ctl/demo/demo_cluster.hpp"
+#include "lab/demo/demo_cluster.hpp"
 
 namespace bookstore::ctl::demo {
 

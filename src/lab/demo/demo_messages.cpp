@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_messages.hpp"
+#include "lab/demo/demo_messages.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -6,11 +6,11 @@
 
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/consensus/message.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/replication/protocol.hpp>
-#include <bookstore/roles/protocol.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
-#include "ctl/demo/demo_contents.hpp"
+#include "lab/demo/demo_contents.hpp"
 
 namespace bookstore::ctl::demo {
 namespace {

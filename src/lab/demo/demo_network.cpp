@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_network.hpp"
+#include "lab/demo/demo_network.hpp"
 
 #include <algorithm>
 #include <list>

@@ -12,7 +12,7 @@
 #include <bookstore/base/scheduler.hpp>
 #include <bookstore/net/endpoint.hpp>
 
-#include "ctl/demo/demo_messages.hpp"
+#include "lab/demo/demo_messages.hpp"
 
 namespace bookstore::ctl::demo {
 

@@ -1,11 +1,11 @@
-#include "ctl/demo/demo_requests.hpp"
+#include "lab/demo/demo_requests.hpp"
 
 #include <utility>
 
 #include <bookstore/net/loop.hpp>
 
-#include "ctl/demo/demo_cluster.hpp"
 #include "ctl/shop_api.hpp"
+#include "lab/demo/demo_cluster.hpp"
 
 namespace bookstore::ctl::demo {
 namespace {

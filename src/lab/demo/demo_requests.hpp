@@ -9,8 +9,8 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "ctl/command.hpp"
-#include "ctl/demo/demo_customers.hpp"
-#include "ctl/demo/demo_network.hpp"
+#include "lab/demo/demo_customers.hpp"
+#include "lab/demo/demo_network.hpp"
 
 namespace bookstore::ctl::demo {
 

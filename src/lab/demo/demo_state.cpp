@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_state.hpp"
+#include "lab/demo/demo_state.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "ctl/demo/demo_timeline.hpp"
+#include "lab/demo/demo_timeline.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,4 +1,4 @@
-#include "ctl/demo/stand_in_server.hpp"
+#include "lab/demo/stand_in_server.hpp"
 
 #include <algorithm>
 
@@ -284,8 +284,7 @@ constexpr CommandOption stand_in_options[] = {
 } // namespace
 } // namespace demo
 
-extern const Command stripe_stand_in_command;
-const Command stripe_stand_in_command{
+extern const Command stripe_stand_in_command{
     .name = "stripe-stand-in",
     .synopsis = "[--events=URL]",
     .summary = "Stands in for Stripe in tests; moves no money.",

@@ -1,4 +1,4 @@
-#include "ctl/torture/check_history.hpp"
+#include "lab/torture/check_history.hpp"
 
 #include <cerrno>
 #include <cstring>
@@ -103,7 +103,7 @@ int print_report(Context& context, const verify::Report& report) {
     return report.result == verify::Result::violation ? 1 : 3;
 }
 
-const Command check_history_command{
+extern const Command check_history_command{
     .name = "check-history",
     .synopsis = "FILE [--orders=FILE]",
     .summary = "Checks whether a correct shop can have given the answers in a file.",

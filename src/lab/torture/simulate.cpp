@@ -210,7 +210,7 @@ constexpr CommandOption simulate_options[] = {
 
 } // namespace
 
-const Command simulate_command{
+extern const Command simulate_command{
     .name = "simulate",
     .synopsis = "[--count=N]",
     .summary = "Searches, looks up and buys at random.",

@@ -16,9 +16,9 @@
 
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
-#include "ctl/torture/check_history.hpp"
-#include "ctl/torture/torture_clients.hpp"
-#include "ctl/torture/torture_faults.hpp"
+#include "lab/torture/check_history.hpp"
+#include "lab/torture/torture_clients.hpp"
+#include "lab/torture/torture_faults.hpp"
 
 namespace bookstore::ctl {
 namespace torture {
@@ -410,7 +410,7 @@ constexpr CommandOption torture_options[] = {
 } // namespace
 } // namespace torture
 
-const Command torture_command{
+extern const Command torture_command{
     .name = "torture",
     .synopsis = "[--seconds=N] ...",
     .summary = "Checks a shop's promises under load and faults.",

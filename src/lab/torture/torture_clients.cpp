@@ -1,4 +1,4 @@
-#include "ctl/torture/torture_clients.hpp"
+#include "lab/torture/torture_clients.hpp"
 
 #include <algorithm>
 #include <iterator>

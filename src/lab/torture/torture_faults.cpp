@@ -1,4 +1,4 @@
-#include "ctl/torture/torture_faults.hpp"
+#include "lab/torture/torture_faults.hpp"
 
 #include <algorithm>
 #include <array>

@@ -11,7 +11,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "ctl/command.hpp"
-#include "ctl/torture/torture_clients.hpp"
+#include "lab/torture/torture_clients.hpp"
 
 namespace bookstore::ctl::torture {
 

@@ -11,7 +11,7 @@
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/storage/text_index.hpp>
 
-#include "roles/page_position.hpp"
+#include <bookstore/protocol/page_position.hpp>
 
 namespace bookstore::roles::catalog {
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
 #include "roles/catalog/book_index.hpp"
-#include "roles/page_position.hpp"
+#include <bookstore/protocol/page_position.hpp>
 
 namespace bookstore::roles::catalog {
 

@@ -5,21 +5,21 @@
 #include <variant>
 
 #include <bookstore/http/problem.hpp>
-#include <bookstore/roles/heartbeat.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/json.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/backup_routes.hpp"
 #include "roles/catalog/invalidation_barrier.hpp"
 #include "roles/catalog/journal_source.hpp"
 #include "roles/catalog/maintenance.hpp"
 #include "roles/catalog/query_service.hpp"
 #include "roles/catalog/reservation_service.hpp"
-#include "roles/change_route.hpp"
-#include "roles/group_member.hpp"
-#include "roles/member_routes.hpp"
-#include "roles/roster_keeper.hpp"
+#include "roles/group/backup_routes.hpp"
+#include "roles/group/group_member.hpp"
+#include "roles/group/member_routes.hpp"
+#include "roles/group/roster_keeper.hpp"
+#include "roles/link/change_route.hpp"
 
 namespace bookstore::roles {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/roles/cache.hpp>
+#include <bookstore/protocol/cache.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {

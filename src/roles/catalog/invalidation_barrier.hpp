@@ -13,9 +13,9 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/cluster/lease.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/replication/replica.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
 namespace bookstore::roles::catalog {

@@ -6,9 +6,9 @@
 #include <optional>
 
 #include <bookstore/net/promise.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
 
 namespace bookstore::roles::catalog {
 

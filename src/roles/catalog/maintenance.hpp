@@ -13,8 +13,8 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "roles/catalog/catalog_loader.hpp"
-#include "roles/group_member.hpp"
-#include "roles/number_clock.hpp"
+#include "roles/group/group_member.hpp"
+#include "roles/group/number_clock.hpp"
 
 namespace bookstore::roles::catalog {
 

@@ -6,8 +6,8 @@
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
 
 #include "roles/catalog/book_search.hpp"
 

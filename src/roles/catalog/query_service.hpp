@@ -9,10 +9,10 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/request_scheduler.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
 #include "roles/catalog/book_index.hpp"
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
 
 namespace bookstore::roles::catalog {
 

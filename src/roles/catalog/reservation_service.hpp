@@ -4,9 +4,9 @@
 /// The catalog's leader answers reads of reservations, quotes and stray payments, and ends the reservations
 /// and unpaid orders whose time is over.
 
-#include <bookstore/roles/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
 
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
 
 namespace bookstore::roles::catalog {
 

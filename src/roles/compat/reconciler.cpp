@@ -1,4 +1,4 @@
-#include "roles/order/reconciler.hpp"
+#include "roles/compat/reconciler.hpp"
 
 #include <algorithm>
 #include <utility>

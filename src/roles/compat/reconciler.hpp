@@ -11,10 +11,10 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/cluster/leader_client.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
-#include "roles/group_member.hpp"
-#include "roles/number_clock.hpp"
+#include "roles/group/group_member.hpp"
+#include "roles/group/number_clock.hpp"
 
 namespace bookstore::roles::order {
 

@@ -6,7 +6,7 @@
 
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/roles/http_api.hpp>
+#include <bookstore/protocol/http_api.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -7,24 +7,24 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/roles/heartbeat.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/json.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/change_route.hpp"
-#include "roles/frontend/book_files.hpp"
-#include "roles/frontend/checkout_routes.hpp"
+#include "roles/frontend/books/book_files.hpp"
+#include "roles/frontend/books/leased_cache.hpp"
+#include "roles/frontend/books/read_handler.hpp"
 #include "roles/frontend/event_feed.hpp"
-#include "roles/frontend/journal_handler.hpp"
-#include "roles/frontend/leased_cache.hpp"
-#include "roles/frontend/purchase_handler.hpp"
-#include "roles/frontend/read_handler.hpp"
+#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/orders/journal_handler.hpp"
+#include "roles/frontend/orders/purchase_handler.hpp"
+#include "roles/frontend/pages/web_pages.hpp"
 #include "roles/frontend/replica_selector.hpp"
+#include "roles/frontend/settings/tariff.hpp"
 #include "roles/frontend/status.hpp"
-#include "roles/frontend/tariff.hpp"
-#include "roles/frontend/web_pages.hpp"
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
+#include "roles/link/change_route.hpp"
 
 namespace bookstore::roles {
 

@@ -11,7 +11,7 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/cluster/retry.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -13,11 +13,11 @@
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/endpoint.hpp>
-#include <bookstore/roles/cache.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/cache.hpp>
+#include <bookstore/protocol/json.hpp>
 
+#include "roles/frontend/books/leased_cache.hpp"
 #include "roles/frontend/event_feed.hpp"
-#include "roles/frontend/leased_cache.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

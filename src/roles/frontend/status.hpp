@@ -10,9 +10,9 @@
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/http/message.hpp>
-#include <bookstore/roles/cache.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/cache.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -1,4 +1,4 @@
-#include "roles/backup_routes.hpp"
+#include "roles/group/backup_routes.hpp"
 
 #include <chrono>
 #include <string>

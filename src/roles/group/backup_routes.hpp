@@ -5,7 +5,7 @@
 
 #include <bookstore/http/router.hpp>
 
-#include "roles/backup_source.hpp"
+#include "roles/group/backup_source.hpp"
 
 namespace bookstore::roles {
 

@@ -1,4 +1,4 @@
-#include "roles/backup_source.hpp"
+#include "roles/group/backup_source.hpp"
 
 #include <atomic>
 #include <cerrno>

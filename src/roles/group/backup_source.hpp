@@ -14,7 +14,7 @@
 
 #include <bookstore/base/worker.hpp>
 #include <bookstore/replication/replica.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/roles/group/node.hpp>
 #include <bookstore/storage/snapshot_store.hpp>
 
 namespace prometheus {

@@ -1,7 +1,8 @@
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
 
 #include <algorithm>
 
+#include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/replication/protocol.hpp>
 
 namespace bookstore::roles {
@@ -20,10 +21,6 @@ bool listens_for_shop(const net::Endpoint& self, const std::vector<replication::
 }
 
 } // namespace
-
-std::uint64_t supported_feature_level(const cluster::Config& config) {
-    return std::min(shop::feature_level, config.feature_level_max);
-}
 
 replication::ReplicaOptions replica_options(const NodeContext& context, cluster::Role group,
                                             std::uint16_t methods) {

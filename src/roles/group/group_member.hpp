@@ -8,7 +8,7 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/cluster/leader_client.hpp>
 #include <bookstore/replication/replica.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
 

@@ -1,4 +1,4 @@
-#include "roles/member_routes.hpp"
+#include "roles/group/member_routes.hpp"
 
 #include <algorithm>
 
@@ -7,8 +7,8 @@
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/http/problem.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/json.hpp>
 
 namespace bookstore::roles {
 namespace {

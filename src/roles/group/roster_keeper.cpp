@@ -1,4 +1,4 @@
-#include "roles/roster_keeper.hpp"
+#include "roles/group/roster_keeper.hpp"
 
 #include <algorithm>
 #include <utility>

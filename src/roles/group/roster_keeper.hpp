@@ -11,9 +11,9 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/replication/replica.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/roster_plan.hpp"
+#include "roles/group/roster_plan.hpp"
 
 namespace bookstore::roles {
 

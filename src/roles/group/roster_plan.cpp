@@ -1,4 +1,4 @@
-#include "roles/roster_plan.hpp"
+#include "roles/group/roster_plan.hpp"
 
 #include <algorithm>
 #include <array>

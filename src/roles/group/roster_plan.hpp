@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include <bookstore/protocol/directory.hpp>
 #include <bookstore/replication/replica.hpp>
-#include <bookstore/roles/directory.hpp>
 
 namespace bookstore::roles {
 

@@ -1,4 +1,4 @@
-#include "roles/tie_breakers.hpp"
+#include "roles/group/tie_breakers.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -54,12 +54,13 @@ private:
 
 class TieBreakerHost final : public Node {
 public:
-    TieBreakerHost(const NodeContext& context, cluster::Role group, Disks disks)
+    TieBreakerHost(const NodeContext& context, cluster::Role group, MakeGroupNode make, Disks disks)
         : transport_(context.transport),
           context_{context.config, context.executor, context.scheduler, context.random,   context.metrics,
                    transport_,     context.fatal,    context.outside,   context.directory},
           role_(group),
           group_(to_string(group)),
+          make_(make),
           disks_(std::move(disks)) {}
 
     std::vector<http::Route> routes() override { return {}; }
@@ -97,8 +98,7 @@ private:
     }
 
     void start_node() {
-        const auto make = role_ == cluster::Role::catalog ? &make_catalog_node : &make_order_node;
-        running_ = nodes_.emplace_back(make(context_, disks_.open)).get();
+        running_ = nodes_.emplace_back(make_(context_, disks_.open)).get();
         context_.metrics.set_hidden({"group", group_}, false);
         running_->start();
     }
@@ -147,6 +147,7 @@ private:
     NodeContext context_;
     cluster::Role role_;
     std::string group_;
+    MakeGroupNode make_;
     Disks disks_;
     /// Former ones stay, without their data: their tasks may still refer to them.
     std::vector<std::unique_ptr<GroupNode>> nodes_;
@@ -158,8 +159,9 @@ private:
 
 } // namespace
 
-std::unique_ptr<Node> make_tie_breaker_host(const NodeContext& context, cluster::Role group, Disks disks) {
-    return std::make_unique<TieBreakerHost>(context, group, std::move(disks));
+std::unique_ptr<Node> make_tie_breaker_host(const NodeContext& context, cluster::Role group,
+                                            MakeGroupNode make, Disks disks) {
+    return std::make_unique<TieBreakerHost>(context, group, make, std::move(disks));
 }
 
 } // namespace bookstore::roles

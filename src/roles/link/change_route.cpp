@@ -1,4 +1,4 @@
-#include "roles/change_route.hpp"
+#include "roles/link/change_route.hpp"
 
 #include <bookstore/net/loop.hpp>
 

@@ -8,11 +8,11 @@
 
 #include <bookstore/cluster/retry.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/replication/replica.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/json.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles {
 

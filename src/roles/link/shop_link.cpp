@@ -1,9 +1,9 @@
-#include "roles/shop_link.hpp"
+#include "roles/link/shop_link.hpp"
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/record/json_reader.hpp>
 
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
 
 namespace bookstore::roles {
 namespace {

@@ -7,8 +7,8 @@
 #include <functional>
 
 #include <bookstore/cluster/leader_client.hpp>
-#include <bookstore/roles/checkout_protocol.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles {
 

@@ -1,4 +1,4 @@
-#include "roles/payments/stripe_link.hpp"
+#include "roles/link/stripe_link.hpp"
 
 #include <algorithm>
 

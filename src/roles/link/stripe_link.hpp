@@ -6,7 +6,7 @@
 
 #include <bookstore/outside/stripe_client.hpp>
 
-#include "roles/shop_link.hpp"
+#include "roles/link/shop_link.hpp"
 
 namespace bookstore::roles::payments {
 

@@ -1,4 +1,4 @@
-#include "roles/order/customer_service.hpp"
+#include <bookstore/protocol/customer_edits.hpp>
 
 #include <algorithm>
 

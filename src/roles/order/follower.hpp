@@ -7,7 +7,7 @@
 
 #include <bookstore/base/log.hpp>
 
-#include "roles/order/reconciler.hpp"
+#include "roles/compat/reconciler.hpp"
 
 namespace bookstore::roles::order {
 

@@ -3,9 +3,9 @@
 /// \file
 /// Reads of the journal at an order replica, and the wait that makes every read there linearizable.
 
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
 
 namespace bookstore::roles::order {
 

@@ -6,19 +6,19 @@
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
-#include <bookstore/roles/heartbeat.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/json.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/backup_routes.hpp"
-#include "roles/group_member.hpp"
-#include "roles/member_routes.hpp"
+#include "roles/group/backup_routes.hpp"
+#include "roles/group/group_member.hpp"
+#include "roles/group/member_routes.hpp"
+#include "roles/group/roster_keeper.hpp"
 #include "roles/order/follower.hpp"
 #include "roles/order/order_reader.hpp"
 #include "roles/order/order_service.hpp"
 #include "roles/order/services.hpp"
-#include "roles/roster_keeper.hpp"
 
 namespace bookstore::roles {
 namespace {

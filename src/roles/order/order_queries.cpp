@@ -1,4 +1,4 @@
-#include "roles/order/order_queries.hpp"
+#include <bookstore/protocol/order_queries.hpp>
 
 #include <algorithm>
 

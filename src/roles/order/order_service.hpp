@@ -15,7 +15,7 @@
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/leader_client.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/commands.hpp>
 
 #include "roles/order/journal_reader.hpp"

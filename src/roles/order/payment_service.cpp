@@ -10,7 +10,7 @@
 #include <bookstore/net/loop.hpp>
 
 #include "roles/order/journal_follower.hpp"
-#include "roles/payments/sweep.hpp"
+#include "roles/order/sweep.hpp"
 
 namespace bookstore::roles::order {
 namespace {

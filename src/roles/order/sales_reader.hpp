@@ -7,9 +7,9 @@
 /// journal gives later payments, cancellations, returns and refunds. Both are searched by time, so a report
 /// reads none of the history before its first day.
 
-#include "roles/order/order_queries.hpp"
 #include "roles/order/order_reader.hpp"
 #include "roles/order/services.hpp"
+#include <bookstore/protocol/order_queries.hpp>
 
 namespace bookstore::roles::order {
 

@@ -1,4 +1,4 @@
-#include "roles/payments/sweep.hpp"
+#include "roles/order/sweep.hpp"
 
 #include <algorithm>
 

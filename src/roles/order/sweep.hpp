@@ -6,7 +6,7 @@
 
 #include <set>
 
-#include "roles/payments/stripe_link.hpp"
+#include "roles/link/stripe_link.hpp"
 
 namespace bookstore::roles::payments {
 

@@ -1,4 +1,4 @@
-/** Everything that has happened so far, as the demo program reports it: src/ctl/demo/demo_timeline.hpp. */
+/** Everything that has happened so far, as the demo program reports it: src/lab/demo/demo_timeline.hpp. */
 import {pause, request} from '../common/request';
 import {signal} from '../common/signal';
 
@@ -61,7 +61,7 @@ export interface Happening {
     text: string;
 }
 
-/** src/ctl/demo/demo_contents.cpp says which message has which members. */
+/** src/lab/demo/demo_contents.cpp says which message has which members. */
 export interface Contents {
     is: string;
     group?: Group;

@@ -2,6 +2,7 @@
 add_library(raft_simulation OBJECT checker.cpp disk.cpp faults.cpp node.cpp simulation.cpp)
 target_include_directories(raft_simulation PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(raft_simulation PUBLIC bookstore_base PRIVATE bookstore_options)
+set_target_properties(raft_simulation PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
 
 bookstore_tests(sim_raft FOLDER . NEEDS consensus LIBRARIES raft_simulation LABEL sim)
 
@@ -9,8 +10,6 @@ add_executable(raft_simulator main.cpp)
 target_include_directories(raft_simulator PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(raft_simulator PRIVATE raft_simulation bookstore_consensus bookstore_options)
 
-if(BOOKSTORE_MUTANTS)
-  add_test(NAME sim_raft_mutants
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../hunt-mutants $<TARGET_FILE:raft_simulator> --seeds 5000 --virtual-seconds 1)
-  set_tests_properties(sim_raft_mutants PROPERTIES LABELS sim TIMEOUT 3600)
-endif()
+add_test(NAME sim_raft_mutants
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../hunt-mutants $<TARGET_FILE:raft_simulator> --seeds 5000 --virtual-seconds 1)
+set_tests_properties(sim_raft_mutants PROPERTIES LABELS sim TIMEOUT 3600)

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "sim/mutants.hpp"
 #include "sim/raft/simulation.hpp"
 
 namespace {
@@ -23,28 +24,22 @@ struct Arguments {
 
 constexpr auto usage =
     "usage: raft_simulator [--seeds N] [--first-seed S] [--nodes 1..9] [--virtual-seconds V] [--profile NAME]"
-#ifdef BOOKSTORE_MUTANTS
     " [--mutant NAME | --list-mutants]"
-#endif
     "\n";
 
 std::optional<Arguments> parse(int argc, char** argv) {
     Arguments arguments;
     for (int i = 1; i < argc; ++i) {
         const std::string_view option = argv[i];
-#ifdef BOOKSTORE_MUTANTS
         if (option == "--list-mutants") sim::list_mutants("raft");
-#endif
         if (++i == argc) return std::nullopt;
         const std::string_view text = argv[i];
         const auto value = sim::parse_number(text);
         if (option == "--profile" && (arguments.profile = sim::find_profile(text)) != nullptr) continue;
-#ifdef BOOKSTORE_MUTANTS
         if (option == "--mutant" && sim::activate_mutant(text)) {
             arguments.mutant = text;
             continue;
         }
-#endif
         if (!value) return std::nullopt;
         if (option == "--seeds")
             arguments.seeds = *value;

@@ -3,17 +3,16 @@ file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "main\\.cpp|_test\\.cpp")
 add_library(shop_simulation OBJECT ${sources})
 target_include_directories(shop_simulation PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
-target_link_libraries(shop_simulation PUBLIC bookstore_verify bookstore_roles PRIVATE bookstore_options)
+target_link_libraries(shop_simulation PUBLIC bookstore_verify bookstore_server PRIVATE bookstore_options)
 target_precompile_headers(shop_simulation REUSE_FROM bookstore_net)
+set_target_properties(shop_simulation PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
 
-bookstore_tests(sim_shop FOLDER . NEEDS verify roles LIBRARIES shop_simulation LABEL sim)
+bookstore_tests(sim_shop FOLDER . NEEDS verify server LIBRARIES shop_simulation LABEL sim)
 
 add_executable(shop_simulator main.cpp)
 target_include_directories(shop_simulator PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
-target_link_libraries(shop_simulator PRIVATE shop_simulation bookstore_roles bookstore_options)
+target_link_libraries(shop_simulator PRIVATE shop_simulation bookstore_server bookstore_options)
 
-if(BOOKSTORE_MUTANTS)
-  add_test(NAME sim_shop_mutants
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../hunt-mutants $<TARGET_FILE:shop_simulator> --seeds 1000)
-  set_tests_properties(sim_shop_mutants PROPERTIES LABELS sim TIMEOUT 3600)
-endif()
+add_test(NAME sim_shop_mutants
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../hunt-mutants $<TARGET_FILE:shop_simulator> --seeds 1000)
+set_tests_properties(sim_shop_mutants PROPERTIES LABELS sim TIMEOUT 3600)

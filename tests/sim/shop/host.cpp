@@ -4,8 +4,8 @@
 #include <exception>
 
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/replication/identity.hpp>
-#include <bookstore/roles/heartbeat.hpp>
 
 #include "bookstore/roles/node.hpp"
 

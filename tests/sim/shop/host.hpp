@@ -14,7 +14,7 @@
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/base/worker.hpp>
 #include <bookstore/cluster/health.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/server/node.hpp>
 
 #include "sim/shop/stripe.hpp"
 #include "support/memory_log.hpp"

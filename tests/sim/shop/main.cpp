@@ -8,6 +8,7 @@
 
 #include <bookstore/base/log.hpp>
 
+#include "sim/mutants.hpp"
 #include "sim/shop/simulation.hpp"
 #include "sim/simulator.hpp"
 
@@ -27,9 +28,7 @@ struct Arguments {
 
 constexpr auto usage = "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
                        "[--payments] [--resizing] [--trace]"
-#ifdef BOOKSTORE_MUTANTS
                        " [--mutant NAME | --list-mutants]"
-#endif
                        "\n";
 
 std::optional<Arguments> parse(int argc, char** argv) {
@@ -42,18 +41,14 @@ std::optional<Arguments> parse(int argc, char** argv) {
                                       : arguments.resizing) = true;
             continue;
         }
-#ifdef BOOKSTORE_MUTANTS
         if (option == "--list-mutants") sim::list_mutants("shop");
-#endif
         if (++i == argc) return std::nullopt;
         const std::string_view text = argv[i];
-#ifdef BOOKSTORE_MUTANTS
         if (option == "--mutant") {
             if (!sim::activate_mutant(text)) return std::nullopt;
             arguments.mutant = text;
             continue;
         }
-#endif
         const auto value = sim::parse_number(text);
         if (!value) return std::nullopt;
         if (option == "--seeds")

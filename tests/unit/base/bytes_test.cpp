@@ -4,6 +4,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace bytes_test {
+
 using namespace bookstore::base;
 
 TEST_CASE("ByteReader reads what ByteWriter wrote", "[base][bytes]") {
@@ -134,3 +136,5 @@ TEST_CASE("the length of a list is checked against the size of its elements", "[
         CHECK(in.failed());
     }
 }
+
+} // namespace bytes_test

@@ -9,6 +9,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace error_test {
+
 using namespace bookstore::base;
 
 TEST_CASE("every error has its own message", "[base][error]") {
@@ -62,3 +64,5 @@ TEST_CASE("a failed invariant aborts and prints its place", "[base][error]") {
     said.resize(static_cast<std::size_t>(bytes));
     CHECK_THAT(said, Catch::Contains("invariant failed: 1 + 1 == 3") && Catch::Contains("error_test.cpp:"));
 }
+
+} // namespace error_test

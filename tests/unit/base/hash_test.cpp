@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace hash_test {
+
 using namespace bookstore::base;
 
 TEST_CASE("hash64 is XXH3", "[base][hash]") {
@@ -28,3 +30,5 @@ TEST_CASE("the hash of a table is seeded", "[base][hash]") {
     CHECK(hash("a key") != hash("another"));
     CHECK(hash("a key") != hash64("a key"));
 }
+
+} // namespace hash_test

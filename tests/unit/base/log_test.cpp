@@ -7,6 +7,8 @@
 
 #include "support/captured_stderr.hpp"
 
+namespace log_test {
+
 using namespace bookstore::base;
 using bookstore::test::CapturedStderr;
 
@@ -92,3 +94,5 @@ TEST_CASE("a rate limit lets one line per period pass and counts the suppressed 
     CHECK(limit.pass(start + seconds(5)) == 1);
     CHECK(limit.pass(start + seconds(6)) == 0);
 }
+
+} // namespace log_test

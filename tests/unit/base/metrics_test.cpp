@@ -6,6 +6,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace metrics_test {
+
 using namespace bookstore::base;
 using Catch::Contains;
 
@@ -42,3 +44,5 @@ TEST_CASE("one name cannot be two kinds of metric", "[base][metrics]") {
     metrics.counter("a_name", "A counter.");
     CHECK_THROWS_AS(metrics.gauge("a_name", "A gauge."), std::invalid_argument);
 }
+
+} // namespace metrics_test

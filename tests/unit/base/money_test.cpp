@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace bookstore::base {
+namespace bookstore::base::money_test {
 namespace {
 
 TEST_CASE("decimals follow ISO 4217, also where browsers differ", "[base][money]") {
@@ -42,4 +42,4 @@ TEST_CASE("an amount that could be misread is refused", "[base][money]") {
 }
 
 } // namespace
-} // namespace bookstore::base
+} // namespace bookstore::base::money_test

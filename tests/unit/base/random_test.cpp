@@ -6,6 +6,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace random_test {
+
 using namespace bookstore::base;
 
 TEST_CASE("a seed gives SplitMix64's sequence", "[base][random]") {
@@ -76,3 +78,5 @@ TEST_CASE("numbers of a kernel-seeded generator do not reveal its UUIDs", "[base
 TEST_CASE("each seed from the kernel is different", "[base][random]") {
     CHECK(random_seed() != random_seed());
 }
+
+} // namespace random_test

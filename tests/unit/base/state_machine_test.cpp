@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace state_machine_test {
+
 using namespace bookstore::base;
 using namespace std::string_literals;
 
@@ -86,3 +88,5 @@ TEST_CASE("the hash of a row depends on its table and on the values, their types
     CHECK(hasher(0, std::int64_t{1}, std::string_view("2")) == row_hash(0, rows[6]));
     CHECK(hasher(0, std::int64_t{1}, std::string_view("2")) == row_hash(0, rows[6]));
 }
+
+} // namespace state_machine_test

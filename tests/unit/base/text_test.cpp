@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace text_test {
+
 using bookstore::base::escape_markup;
 using bookstore::base::fold;
 using bookstore::base::normalise;
@@ -56,3 +58,5 @@ TEST_CASE("a number is read only when the whole text is one", "[base][text]") {
     for (const char* text : {"", "-1", "+1", " 1", "1 ", "1a", "18446744073709551616"})
         CHECK_FALSE(parse_unsigned(text));
 }
+
+} // namespace text_test

@@ -4,6 +4,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace time_test {
+
 using namespace bookstore::base;
 
 TEST_CASE("wall time is shown as ISO 8601 in UTC", "[base][time]") {
@@ -23,3 +25,5 @@ TEST_CASE("years outside 0 to 9999 are clamped", "[base][time]") {
     CHECK(to_iso8601(WallTime{Limits::max()}) == "9999-12-31T23:59:59.999Z");
     CHECK(to_iso8601(WallTime{Limits::min()}) == "0000-01-01T00:00:00.000Z");
 }
+
+} // namespace time_test

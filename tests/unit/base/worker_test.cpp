@@ -15,6 +15,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace worker_test {
+
 using namespace bookstore::base;
 
 namespace {
@@ -158,3 +160,5 @@ TEST_CASE("a background worker has a lower priority", "[base][worker]") {
     CHECK(normal == nice_value());
     CHECK(background == 10);
 }
+
+} // namespace worker_test

@@ -4,7 +4,7 @@
 
 #include "unit/cluster/config_fixture.hpp"
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::checkout_keys_test {
 namespace {
 
 using Strings = std::vector<std::string>;
@@ -190,4 +190,4 @@ TEST_CASE("a reload does not pretend to apply a new key or secret of the checkou
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::checkout_keys_test

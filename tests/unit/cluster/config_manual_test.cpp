@@ -7,7 +7,7 @@
 
 #include "unit/cluster/config_fixture.hpp"
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::config_manual_test {
 namespace {
 
 const std::filesystem::path top = PROJECT_FOLDER;
@@ -112,4 +112,4 @@ TEST_CASE("the layout that is shipped is good", "[cluster][config]") {
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::config_manual_test

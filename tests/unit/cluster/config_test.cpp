@@ -7,7 +7,7 @@
 #include "cluster/config_sources.hpp"
 #include "unit/cluster/config_fixture.hpp"
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::config_test {
 namespace {
 
 using base::milliseconds;
@@ -522,4 +522,4 @@ TEST_CASE("an unusable secret file is named with its option", "[cluster][config]
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::config_test

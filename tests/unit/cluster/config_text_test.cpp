@@ -7,7 +7,7 @@
 
 #include "unit/cluster/config_fixture.hpp"
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::config_text_test {
 namespace {
 
 using Catch::Contains;
@@ -198,4 +198,4 @@ secret-file = )" + secret.name() +
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::config_text_test

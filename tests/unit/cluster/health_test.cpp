@@ -7,7 +7,7 @@
 
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::health_test {
 namespace {
 
 using base::Errc;
@@ -219,4 +219,4 @@ TEST_CASE_METHOD(Fixture, "after stop() there are no heartbeats and no reports",
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::health_test

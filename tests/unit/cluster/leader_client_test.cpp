@@ -6,7 +6,7 @@
 
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::leader_client_test {
 namespace {
 
 using base::Errc;
@@ -261,4 +261,4 @@ TEST_CASE_METHOD(Fixture, "nothing is sent after the deadline", "[cluster][leade
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::leader_client_test

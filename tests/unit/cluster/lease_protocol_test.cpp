@@ -9,7 +9,7 @@
 #include <bookstore/base/random.hpp>
 #include <bookstore/cluster/lease.hpp>
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::lease_protocol_test {
 namespace {
 
 using base::Duration;
@@ -278,4 +278,4 @@ TEST_CASE("no read is stale, whatever the network and the clocks do", "[cluster]
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::lease_protocol_test

@@ -2,7 +2,7 @@
 
 #include <bookstore/cluster/lease.hpp>
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::lease_test {
 namespace {
 
 using base::milliseconds;
@@ -280,4 +280,4 @@ TEST_CASE_METHOD(Fixture, "a new term starts without registrations", "[cluster][
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::lease_test

@@ -2,7 +2,7 @@
 
 #include <bookstore/cluster/retry.hpp>
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::retry_test {
 namespace {
 
 using base::Errc;
@@ -90,4 +90,4 @@ TEST_CASE("a later refusal never hides an unknown outcome", "[cluster][retry]") 
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::retry_test

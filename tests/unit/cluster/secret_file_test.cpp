@@ -4,7 +4,7 @@
 
 #include "unit/cluster/config_fixture.hpp"
 
-namespace bookstore::cluster {
+namespace bookstore::cluster::secret_file_test {
 namespace {
 
 const std::string first = "0123456789abcdef", second = "ABCDEFGHIJ-._~+/=", third = "third-token-third";
@@ -94,4 +94,4 @@ TEST_CASE("a secret is the only token of its file", "[cluster][config]") {
 }
 
 } // namespace
-} // namespace bookstore::cluster
+} // namespace bookstore::cluster::secret_file_test

@@ -3,6 +3,8 @@
 #include "consensus/log.hpp"
 #include "unit/consensus/entries.hpp"
 
+namespace log_test {
+
 using namespace bookstore;
 using namespace bookstore::consensus;
 
@@ -158,3 +160,5 @@ TEST_CASE("hard state and log have their own sequences", "[persist]") {
     CHECK(disk.is_durable(disk.hard_state_sequence()));
     CHECK_FALSE(disk.is_durable(disk.log_sequence()));
 }
+
+} // namespace log_test

@@ -4,6 +4,8 @@
 
 #include "unit/consensus/entries.hpp"
 
+namespace message_test {
+
 using namespace bookstore;
 using namespace bookstore::consensus;
 using namespace std::chrono_literals;
@@ -104,3 +106,5 @@ TEST_CASE("a configuration can be encoded and decoded, and damage is detected", 
     CHECK(decode_configuration(bytes + 'x').error() == base::Errc::corrupt);
     CHECK(decode_configuration("\xff\xff\xff\xff\x0f").error() == base::Errc::corrupt);
 }
+
+} // namespace message_test

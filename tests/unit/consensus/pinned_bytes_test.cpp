@@ -3,7 +3,7 @@
 
 #include <bookstore/consensus/message.hpp>
 
-namespace bookstore::consensus {
+namespace bookstore::consensus::pinned_bytes_test {
 namespace {
 
 TEST_CASE("Raft messages keep their bytes", "[consensus][pinned]") {
@@ -48,4 +48,4 @@ TEST_CASE("configurations keep their bytes", "[consensus][pinned]") {
 }
 
 } // namespace
-} // namespace bookstore::consensus
+} // namespace bookstore::consensus::pinned_bytes_test

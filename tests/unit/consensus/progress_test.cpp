@@ -2,6 +2,8 @@
 
 #include "consensus/progress.hpp"
 
+namespace progress_test {
+
 using namespace bookstore;
 using namespace bookstore::consensus;
 using namespace std::chrono_literals;
@@ -92,3 +94,5 @@ TEST_CASE("any two majorities share a member", "[quorum]") {
     for (std::size_t voters = 1; voters <= 9; ++voters)
         CHECK(2 * majority_of(voters) > voters);
 }
+
+} // namespace progress_test

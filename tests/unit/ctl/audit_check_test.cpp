@@ -2,7 +2,7 @@
 
 #include "ctl/admin/audit_check.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::audit_check_test {
 namespace {
 
 ReplicaFacts catalog(int id, const std::string& digest, std::int64_t stock = 4, std::int64_t sold = 1) {
@@ -121,4 +121,4 @@ TEST_CASE("long lists of disagreements are cut short", "[ctl][audit]") {
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::audit_check_test

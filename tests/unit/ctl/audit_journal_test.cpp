@@ -4,7 +4,7 @@
 
 #include "ctl/admin/audit_check.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::audit_journal_test {
 namespace {
 
 using Entries = std::vector<shop::Entry>;
@@ -151,4 +151,4 @@ TEST_CASE("the audit of a long journal keeps few entries and few texts", "[ctl][
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::audit_journal_test

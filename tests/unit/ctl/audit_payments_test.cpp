@@ -2,7 +2,7 @@
 
 #include "ctl/admin/audit_payments.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::audit_payments_test {
 namespace {
 
 namespace stripe = outside::stripe;
@@ -73,4 +73,4 @@ TEST_CASE("audit names each kind of difference from Stripe", "[ctl][audit]") {
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::audit_payments_test

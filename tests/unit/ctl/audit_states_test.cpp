@@ -2,7 +2,7 @@
 
 #include "ctl/admin/audit_check.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::audit_states_test {
 namespace {
 
 using Faults = std::vector<std::string>;
@@ -152,4 +152,4 @@ TEST_CASE("the reserved copies of a book are those of its open reservations", "[
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::audit_states_test

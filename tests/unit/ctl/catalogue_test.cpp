@@ -7,7 +7,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::catalogue_test {
 namespace {
 
 using Catch::Contains;
@@ -221,4 +221,4 @@ TEST_CASE("export merges the pages of listed and unlisted books, and reads each 
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::catalogue_test

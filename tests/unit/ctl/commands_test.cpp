@@ -8,7 +8,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::commands_test {
 namespace {
 
 /// Answers every request alike.
@@ -168,8 +168,8 @@ TEST_CASE("a failure to write the output is reported", "[ctl][commands]") {
         arguments.insert(arguments.begin(), {"bookstorectl", endpoints.c_str()});
         std::ofstream full("/dev/full");
         std::ostringstream err;
-        const int status =
-            run(static_cast<int>(arguments.size()), arguments.data(), {}, "1", {full, err, false});
+        const int status = run(all_commands(), static_cast<int>(arguments.size()), arguments.data(), {}, "1",
+                               {full, err, false});
         CHECK_FALSE(err.str().empty());
         return status;
     };
@@ -280,4 +280,4 @@ TEST_CASE("doctor compares the clocks of all processes, and recognises a proxy",
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::commands_test

@@ -4,7 +4,7 @@
 
 #include "ctl/admin/doctor_checks.hpp"
 
-namespace bookstore::ctl::doctor {
+namespace bookstore::ctl::doctor::doctor_checks_test {
 namespace {
 
 constexpr double now = 1'800'000'000; // 2027-01-15
@@ -307,4 +307,4 @@ TEST_CASE("metrics are read with escapes and all kinds of numbers", "[ctl][docto
 }
 
 } // namespace
-} // namespace bookstore::ctl::doctor
+} // namespace bookstore::ctl::doctor::doctor_checks_test

@@ -4,7 +4,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::failover_test {
 namespace {
 
 using base::Errc;
@@ -125,4 +125,4 @@ TEST_CASE("a purchase that timed out says how to repeat it", "[ctl][failover]") 
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::failover_test

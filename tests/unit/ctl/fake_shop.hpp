@@ -13,9 +13,9 @@
 
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/base/random.hpp>
-#include <bookstore/ctl/run.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/server.hpp>
+#include <bookstore/lab/commands.hpp>
 #include <bookstore/net/loop.hpp>
 
 namespace bookstore::ctl {
@@ -130,8 +130,8 @@ inline Ran bookstorectl(const std::vector<std::string>& arguments,
     for (const std::string& argument : arguments)
         argv.push_back(argument.c_str());
     std::ostringstream out, err;
-    const int status =
-        run(static_cast<int>(argv.size()), argv.data(), environment, "1.2.3", {out, err, false});
+    const int status = run(all_commands(), static_cast<int>(argv.size()), argv.data(), environment, "1.2.3",
+                           {out, err, false});
     return {status, out.str(), err.str()};
 }
 

@@ -6,11 +6,13 @@
 
 #include <boost/json/parse.hpp>
 
-#include <bookstore/roles/http_api.hpp>
+#include <bookstore/protocol/http_api.hpp>
 
 #include "ctl/shop/book_file.hpp"
 #include "ctl/shop/books.hpp"
 #include "unit/ctl/fake_shop.hpp"
+
+namespace import_test {
 
 using namespace bookstore;
 using Catch::Contains;
@@ -310,3 +312,5 @@ TEST_CASE("the refusal of an equal title says what tells two books apart", "[ctl
 }
 
 } // namespace
+
+} // namespace import_test

@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::init_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -160,4 +160,4 @@ TEST_CASE("only init --empty leaves out the sample books", "[ctl][init]") {
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::init_test

@@ -2,7 +2,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::journal_test {
 namespace {
 
 std::string entry_json(int number, const std::string& members = R"("type":"stock.changed","stock":[])") {
@@ -122,4 +122,4 @@ TEST_CASE("the journal shows checkouts, shipments, returns and payments", "[ctl]
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::journal_test

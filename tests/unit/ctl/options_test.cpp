@@ -10,7 +10,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::options_test {
 namespace {
 
 Options parse(const std::vector<std::string>& arguments, const std::vector<std::string>& environment = {},
@@ -18,7 +18,8 @@ Options parse(const std::vector<std::string>& arguments, const std::vector<std::
     std::vector<const char*> argv{"bookstorectl"};
     for (const std::string& argument : arguments)
         argv.push_back(argument.c_str());
-    return parse_options(static_cast<int>(argv.size()), argv.data(), environment, "1.2.3", host_config);
+    return parse_options(all_commands(), static_cast<int>(argv.size()), argv.data(), environment, "1.2.3",
+                         host_config);
 }
 
 std::string complaint(const std::vector<std::string>& arguments,
@@ -196,4 +197,4 @@ TEST_CASE("whole numbers, with a sign if need be", "[ctl][options]") {
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::options_test

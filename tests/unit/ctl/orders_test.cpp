@@ -3,7 +3,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::orders_test {
 namespace {
 
 using Arguments = std::vector<std::string>;
@@ -223,4 +223,4 @@ TEST_CASE("payments without an order are listed over all pages, refunded and set
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::orders_test

@@ -2,7 +2,7 @@
 
 #include "ctl/output.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::output_test {
 namespace {
 
 const Style plain(false), coloured(true);
@@ -97,4 +97,4 @@ TEST_CASE("amounts have two decimals and are grouped", "[ctl][table]") {
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::output_test

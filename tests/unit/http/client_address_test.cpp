@@ -4,7 +4,7 @@
 
 #include "unit/http/server_fixture.hpp"
 
-namespace bookstore::http::test {
+namespace bookstore::http::test::client_address_test {
 namespace {
 
 /// Its routes answer with Request::client.
@@ -62,4 +62,4 @@ TEST_CASE("the last address in the trusted header is the client", "[http][client
 }
 
 } // namespace
-} // namespace bookstore::http::test
+} // namespace bookstore::http::test::client_address_test

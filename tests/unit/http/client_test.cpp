@@ -2,6 +2,8 @@
 
 #include "unit/http/server_fixture.hpp"
 
+namespace client_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using base::Errc;
@@ -281,3 +283,5 @@ TEST_CASE("kept connections are limited in number and age", "[http][client]") {
     };
     shop.run(scenario);
 }
+
+} // namespace client_test

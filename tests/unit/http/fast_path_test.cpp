@@ -7,6 +7,8 @@
 
 #include "unit/http/server_fixture.hpp"
 
+namespace fast_path_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using boost::asio::awaitable;
@@ -291,3 +293,5 @@ TEST_CASE("a server may be destroyed while a handler owes a response", "[http][f
     };
     shop.run(scenario);
 }
+
+} // namespace fast_path_test

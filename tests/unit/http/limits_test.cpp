@@ -3,6 +3,8 @@
 
 #include "unit/http/server_fixture.hpp"
 
+namespace limits_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using base::milliseconds;
@@ -585,3 +587,5 @@ TEST_CASE("a request damaged at random never harms the server", "[http][hostile]
     };
     shop.run(scenario, base::seconds(60));
 }
+
+} // namespace limits_test

@@ -3,6 +3,8 @@
 
 #include "unit/http/server_fixture.hpp"
 
+namespace long_poll_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using base::milliseconds;
@@ -160,3 +162,5 @@ TEST_CASE("requests behind a long poll are answered after it", "[http][long poll
     };
     shop.run(scenario);
 }
+
+} // namespace long_poll_test

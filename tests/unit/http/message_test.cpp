@@ -2,6 +2,8 @@
 
 #include "http/wire.hpp"
 
+namespace message_test {
+
 using namespace bookstore;
 using namespace bookstore::http;
 
@@ -100,3 +102,5 @@ TEST_CASE("tiers are written as milliseconds with three decimals", "[http][timin
           "frontend;dur=1.412, catalog;dur=0.004");
     CHECK(http::to_server_timing({{"order", std::chrono::nanoseconds(1'600)}}) == "order;dur=0.002");
 }
+
+} // namespace message_test

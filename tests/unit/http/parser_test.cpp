@@ -4,6 +4,8 @@
 
 #include "http/parser.hpp"
 
+namespace parser_test {
+
 using namespace bookstore;
 using namespace bookstore::http;
 
@@ -309,3 +311,5 @@ TEST_CASE("percent-encoded text decodes to itself", "[http][target]") {
     CHECK(decoded == every);
     CHECK(percent_encode("a-._~ ä/") == "a-._~%20%C3%A4%2F");
 }
+
+} // namespace parser_test

@@ -2,6 +2,8 @@
 
 #include <bookstore/http/problem.hpp>
 
+namespace problem_test {
+
 using namespace bookstore;
 using base::Errc;
 using http::problem;
@@ -63,3 +65,5 @@ TEST_CASE("the default detail of a failure is its message", "[http][problem]") {
     const boost::system::error_code failure = Errc::not_found;
     CHECK(problem_from(failure).body.find(failure.message()) != std::string::npos);
 }
+
+} // namespace problem_test

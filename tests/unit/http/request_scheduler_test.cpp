@@ -4,6 +4,8 @@
 
 #include "unit/http/server_fixture.hpp"
 
+namespace request_scheduler_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using boost::asio::awaitable;
@@ -161,3 +163,5 @@ TEST_CASE("a request that has queued for too long is refused, and its connection
     };
     shop.run(scenario);
 }
+
+} // namespace request_scheduler_test

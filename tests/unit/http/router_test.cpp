@@ -2,6 +2,8 @@
 
 #include "unit/net/loop_fixture.hpp"
 
+namespace router_test {
+
 using namespace bookstore;
 using namespace bookstore::net::test;
 using boost::asio::awaitable;
@@ -184,3 +186,5 @@ TEST_CASE("a listener for the public has only the open routes, and ignores crede
     CHECK(body(outside, "/resync") == "404");
     CHECK(body(outside, "/v1/books/7") == "book 7");
 }
+
+} // namespace router_test

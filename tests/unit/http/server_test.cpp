@@ -7,6 +7,8 @@
 
 #include "unit/http/server_fixture.hpp"
 
+namespace server_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using boost::asio::awaitable;
@@ -324,3 +326,5 @@ TEST_CASE("a server may be destroyed with active sessions", "[http][drain]") {
     };
     fixture.run(scenario);
 }
+
+} // namespace server_test

@@ -1,6 +1,8 @@
 // One connection: HTTP/1.1, upgrades, CORS.
 #include "unit/http/server_fixture.hpp"
 
+namespace session_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using boost::asio::awaitable;
@@ -431,3 +433,5 @@ TEST_CASE("a preflight request is answered for any path", "[http][cors]") {
     };
     shop.run(scenario);
 }
+
+} // namespace session_test

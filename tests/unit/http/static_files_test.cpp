@@ -4,6 +4,8 @@
 
 #include <bookstore/http/static_files.hpp>
 
+namespace static_files_test {
+
 using namespace bookstore::http;
 
 namespace {
@@ -62,3 +64,5 @@ TEST_CASE("clients keep files and ask again for pages", "[http][static]") {
     CHECK(page.respond(again).status == 304);
     CHECK(HtmlPage("other", {}).respond(again).status == 200);
 }
+
+} // namespace static_files_test

@@ -5,6 +5,8 @@
 #include "support/certificates.hpp"
 #include "unit/http/server_fixture.hpp"
 
+namespace tls_test {
+
 using namespace bookstore;
 using namespace bookstore::http::test;
 using boost::asio::awaitable;
@@ -123,3 +125,5 @@ TEST_CASE("a handshake has the time of a header; after it a connection may be id
     };
     shop.run(scenario);
 }
+
+} // namespace tls_test

@@ -7,7 +7,7 @@
 
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::http {
+namespace bookstore::http::token_guard_test {
 namespace {
 
 /// A router for the public with one route for the staff and one for everybody.
@@ -139,4 +139,4 @@ TEST_CASE("strangers cannot lock out a browser that has signed in before", "[htt
 }
 
 } // namespace
-} // namespace bookstore::http
+} // namespace bookstore::http::token_guard_test

@@ -6,7 +6,7 @@
 #include "unit/http/raw_client.hpp"
 #include "unit/net/loop_fixture.hpp"
 
-namespace bookstore::http::test {
+namespace bookstore::http::test::upload_test {
 namespace {
 
 using boost::asio::awaitable;
@@ -108,4 +108,4 @@ TEST_CASE("uploads share a limit of memory, which never refuses the only one", "
 }
 
 } // namespace
-} // namespace bookstore::http::test
+} // namespace bookstore::http::test::upload_test

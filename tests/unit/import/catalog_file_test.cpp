@@ -6,7 +6,7 @@
 
 #include "reading.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::catalog_file_test {
 namespace {
 
 using namespace std::string_literals;
@@ -427,4 +427,4 @@ TEST_CASE("unreadable files are errors, empty files are not", "[shop][catalog_fi
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::catalog_file_test

@@ -2,7 +2,7 @@
 
 #include "reading.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::onix_test {
 namespace {
 
 using Catch::Contains;
@@ -200,4 +200,4 @@ TEST_CASE("XML that is malformed or beyond a limit is refused", "[import][onix]"
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::onix_test

@@ -5,7 +5,7 @@
 
 #include "reading.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::tables_test {
 namespace {
 
 using Catch::Contains;
@@ -268,4 +268,4 @@ TEST_CASE("an export keeps a spreadsheet from converting texts", "[import]") {
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::tables_test

@@ -6,7 +6,7 @@
 
 #include "reading.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::workbook_test {
 namespace {
 
 using Catch::Contains;
@@ -177,4 +177,4 @@ TEST_CASE("workbooks beyond a limit are refused", "[import][xlsx]") {
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::workbook_test

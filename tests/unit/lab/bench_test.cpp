@@ -6,8 +6,10 @@
 
 #include <boost/json/parse.hpp>
 
-#include "ctl/bench/workload.hpp"
+#include "lab/bench/workload.hpp"
 #include "unit/ctl/fake_shop.hpp"
+
+namespace bench_test {
 
 using namespace bookstore;
 using namespace bookstore::ctl;
@@ -131,3 +133,5 @@ TEST_CASE("an open loop sends at its rate", "[ctl][bench]") {
     CHECK(all.at("unsent").to_number<int>() == 0);
     CHECK(all.at("loop").as_string() == "open");
 }
+
+} // namespace bench_test

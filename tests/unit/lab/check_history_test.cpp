@@ -2,7 +2,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::check_history_test {
 namespace {
 
 const std::string added = R"({"call":0,"return":1,"op":"add","item":1,"stock":5,"cost":100,"outcome":"done"})"
@@ -66,4 +66,4 @@ TEST_CASE("a missing or invalid file is bad usage", "[ctl][history]") {
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::check_history_test

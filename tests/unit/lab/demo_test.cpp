@@ -9,14 +9,16 @@
 
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/consensus/message.hpp>
+#include <bookstore/protocol/directory.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/replication/protocol.hpp>
-#include <bookstore/roles/directory.hpp>
-#include <bookstore/roles/protocol.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
-#include "ctl/demo/demo_cluster.hpp"
-#include "ctl/demo/demo_messages.hpp"
-#include "ctl/demo/demo_timeline.hpp"
+#include "lab/demo/demo_cluster.hpp"
+#include "lab/demo/demo_messages.hpp"
+#include "lab/demo/demo_timeline.hpp"
+
+namespace demo_test {
 
 using namespace bookstore;
 using namespace bookstore::ctl;
@@ -260,3 +262,5 @@ TEST_CASE("a recording is read again, also when its end was cut off") {
     CHECK_THROWS_AS(Timeline(file), UsageError);
     CHECK_THROWS_AS(Timeline({}, "/nowhere/recording"), UsageError);
 }
+
+} // namespace demo_test

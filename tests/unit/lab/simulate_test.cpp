@@ -5,7 +5,7 @@
 
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl {
+namespace bookstore::ctl::simulate_test {
 namespace {
 
 http::Response serve(const http::Request& request) {
@@ -90,4 +90,4 @@ TEST_CASE("out of stock is no failure, and a refused credential ends the restock
 }
 
 } // namespace
-} // namespace bookstore::ctl
+} // namespace bookstore::ctl::simulate_test

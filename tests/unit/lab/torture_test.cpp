@@ -10,10 +10,10 @@
 
 #include <bookstore/ctl/shop_client.hpp>
 
-#include "ctl/torture/torture_faults.hpp"
+#include "lab/torture/torture_faults.hpp"
 #include "unit/ctl/fake_shop.hpp"
 
-namespace bookstore::ctl::torture {
+namespace bookstore::ctl::torture::torture_test {
 namespace {
 
 using Down = std::set<ProcessId>;
@@ -169,4 +169,4 @@ TEST_CASE("stale reads are found, and drawn in the report", "[ctl][torture]") {
 }
 
 } // namespace
-} // namespace bookstore::ctl::torture
+} // namespace bookstore::ctl::torture::torture_test

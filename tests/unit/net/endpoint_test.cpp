@@ -2,6 +2,8 @@
 
 #include <bookstore/net/endpoint.hpp>
 
+namespace endpoint_test {
+
 using namespace bookstore;
 using net::Endpoint;
 using net::parse_endpoint;
@@ -55,3 +57,5 @@ TEST_CASE("a host name means every local address, without resolving it", "[net][
     CHECK(addresses("192.0.2.1") == "192.0.2.1:1 ");
     CHECK(addresses("2001:db8::1") == "[2001:db8::1]:1 ");
 }
+
+} // namespace endpoint_test

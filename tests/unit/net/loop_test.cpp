@@ -16,6 +16,8 @@
 
 #include "unit/net/loop_fixture.hpp"
 
+namespace loop_test {
+
 using namespace bookstore;
 using namespace bookstore::net::test;
 using base::milliseconds;
@@ -282,3 +284,5 @@ TEST_CASE("a promise's waiter is resumed at the end of the loop's task, and not 
     fixture.loop.run();
     CHECK(fixture.seen == Seen{"set", "7", "ready"});
 }
+
+} // namespace loop_test

@@ -8,6 +8,8 @@
 #include "unit/net/loop_fixture.hpp"
 #include "unit/net/name_table.hpp"
 
+namespace resolver_test {
+
 using namespace bookstore;
 using namespace bookstore::net::test;
 using asio::awaitable;
@@ -179,3 +181,5 @@ TEST_CASE("the loop ends without waiting for a look-up", "[net][resolver]") {
     fixture.reset();
     table.set("host", "127.0.0.2"); // the answer has no loop to go to
 }
+
+} // namespace resolver_test

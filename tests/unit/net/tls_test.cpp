@@ -4,6 +4,8 @@
 
 #include "support/certificates.hpp"
 
+namespace tls_test {
+
 using namespace bookstore;
 using test::Certificates;
 
@@ -76,3 +78,5 @@ TEST_CASE("an authority is kept when hosts are added", "[net][tls]") {
     for (const std::string wrong : {"", "..", "a/b", "a:1", "[::1]", "a,DNS:b"})
         CHECK_THROWS_AS(net::write_certificates(certificates.folder, {wrong}), std::invalid_argument);
 }
+
+} // namespace tls_test

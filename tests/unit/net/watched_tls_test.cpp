@@ -4,7 +4,7 @@
 
 #include "support/certificates.hpp"
 
-namespace bookstore::net {
+namespace bookstore::net::watched_tls_test {
 namespace {
 
 constexpr int host_days = 825;
@@ -69,4 +69,4 @@ TEST_CASE_METHOD(Watched, "the dates of the certificate and of its authority cou
 }
 
 } // namespace
-} // namespace bookstore::net
+} // namespace bookstore::net::watched_tls_test

@@ -19,7 +19,7 @@
 #include "unit/storage/faulty_disk.hpp"
 #include "unit/storage/files_fixture.hpp"
 
-namespace bookstore::offline {
+namespace bookstore::offline::backup_test {
 namespace {
 
 using Catch::Contains;
@@ -374,4 +374,4 @@ TEST_CASE("a restore that is killed has either finished or can be repeated", "[o
     CHECK(not_happened);
 }
 
-} // namespace bookstore::offline
+} // namespace bookstore::offline::backup_test

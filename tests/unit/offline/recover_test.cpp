@@ -13,7 +13,7 @@
 #include "unit/offline/shop_folder.hpp"
 #include "unit/storage/files_fixture.hpp"
 
-namespace bookstore::offline {
+namespace bookstore::offline::recover_test {
 namespace {
 
 using Catch::Contains;
@@ -181,4 +181,4 @@ TEST_CASE("a recovery that is killed has happened completely or not at all", "[o
     CHECK(not_happened);
 }
 
-} // namespace bookstore::offline
+} // namespace bookstore::offline::recover_test

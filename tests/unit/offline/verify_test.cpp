@@ -8,7 +8,7 @@
 #include "unit/offline/shop_folder.hpp"
 #include "unit/storage/files_fixture.hpp"
 
-namespace bookstore::offline {
+namespace bookstore::offline::verify_test {
 namespace {
 
 using Catch::Contains;
@@ -150,4 +150,4 @@ TEST_CASE("verify refuses directories in use and directories without a group", "
     CHECK_THROWS_WITH(verify_directory(folder.path() / "catalog"), Contains("used by process"));
 }
 
-} // namespace bookstore::offline
+} // namespace bookstore::offline::verify_test

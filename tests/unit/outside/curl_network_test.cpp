@@ -2,7 +2,7 @@
 
 #include "unit/http/server_fixture.hpp"
 
-namespace bookstore::outside {
+namespace bookstore::outside::curl_network_test {
 namespace {
 
 using boost::asio::awaitable;
@@ -123,4 +123,4 @@ TEST_CASE("mail is plain text only on loopback", "[outside][curl]") {
 }
 
 } // namespace
-} // namespace bookstore::outside
+} // namespace bookstore::outside::curl_network_test

@@ -5,7 +5,7 @@
 
 #include "outside/encodings.hpp"
 
-namespace bookstore::outside {
+namespace bookstore::outside::notifications_test {
 namespace {
 
 using Catch::Contains;
@@ -232,4 +232,4 @@ TEST_CASE("an endpoint's name has nothing secret of its URL", "[outside][webhook
 }
 
 } // namespace
-} // namespace bookstore::outside
+} // namespace bookstore::outside::notifications_test

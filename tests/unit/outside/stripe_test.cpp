@@ -5,7 +5,7 @@
 
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::outside::stripe {
+namespace bookstore::outside::stripe::stripe_test {
 namespace {
 
 using base::Errc;
@@ -280,4 +280,4 @@ TEST_CASE("only Stripe's own refusal is final, and its message is not kept", "[o
 }
 
 } // namespace
-} // namespace bookstore::outside::stripe
+} // namespace bookstore::outside::stripe::stripe_test

@@ -5,11 +5,11 @@
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/random.hpp>
-#include <bookstore/roles/cache.hpp>
+#include <bookstore/protocol/cache.hpp>
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::cache_coherence_test {
 namespace {
 
 using namespace shop;
@@ -244,4 +244,4 @@ TEST_CASE("every protocol mistake causes stale reads", "[shop][cache][property]"
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::cache_coherence_test

@@ -1,4 +1,4 @@
-#include <bookstore/roles/cache.hpp>
+#include <bookstore/protocol/cache.hpp>
 
 #include <algorithm>
 #include <map>
@@ -9,7 +9,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::cache_test {
 namespace {
 
 using namespace shop;
@@ -480,4 +480,4 @@ TEST_CASE("a sale behind an unapplied change of topic raises the fence of every 
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::cache_test

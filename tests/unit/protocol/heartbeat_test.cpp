@@ -1,6 +1,8 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/roles/heartbeat.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+
+namespace heartbeat_test {
 
 using namespace bookstore;
 using namespace bookstore::roles;
@@ -60,3 +62,5 @@ TEST_CASE("invalid heartbeats are refused", "[roles][heartbeat]") {
         CHECK(report.error() == base::Errc::protocol_error);
     }
 }
+
+} // namespace heartbeat_test

@@ -2,13 +2,13 @@
 
 #include <bookstore/http/message.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
 
 #include "support/catch_result.hpp"
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::http_api_test {
 
 namespace {
 
@@ -208,4 +208,4 @@ TEST_CASE("times are sent in microseconds, at most a day", "[roles][timing]") {
     CHECK_FALSE(none.times.order.has_value());
 }
 
-} // namespace bookstore::roles
+} // namespace bookstore::roles::http_api_test

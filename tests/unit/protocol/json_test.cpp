@@ -3,9 +3,11 @@
 #include <string>
 
 #include <bookstore/base/limits.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/protocol/protocol.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/json.hpp>
-#include <bookstore/roles/protocol.hpp>
+
+namespace json_test {
 
 using namespace bookstore;
 using namespace bookstore::roles;
@@ -199,3 +201,5 @@ TEST_CASE("a positive number is digits alone", "[roles][json]") {
     for (const char* text : {"", "0", "-1", "+1", " 1", "1 ", "1.0", "1e3", "0x1", "9223372036854775808"})
         CHECK_FALSE(json::parse_positive(text));
 }
+
+} // namespace json_test

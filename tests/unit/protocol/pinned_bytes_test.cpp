@@ -1,9 +1,9 @@
 // The bytes of every message of ce5ceac between the roles.
 #include "support/pinned_bytes.hpp"
 
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
-namespace bookstore::roles {
+namespace bookstore::roles::pinned_bytes_test {
 namespace {
 
 using shop::ItemId;
@@ -134,4 +134,4 @@ TEST_CASE("the messages about sales and orders keep their bytes", "[roles][pinne
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::pinned_bytes_test

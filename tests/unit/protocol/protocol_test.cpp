@@ -1,9 +1,11 @@
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/random.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
 
 #include "support/catch_result.hpp"
+
+namespace protocol_test {
 
 using namespace bookstore;
 using namespace bookstore::roles;
@@ -264,3 +266,5 @@ TEST_CASE("a query depends on the books in its answer and on new ones", "[roles]
     query.topic = "ds";
     CHECK(query.tags() == std::vector<roles::Tag>{roles::new_books_tag()});
 }
+
+} // namespace protocol_test

@@ -5,7 +5,7 @@
 
 #include "support/catch_result.hpp"
 
-namespace bookstore::record {
+namespace bookstore::record::record_test {
 namespace {
 
 // Two releases of one record.
@@ -177,4 +177,4 @@ TEST_CASE("archived rows can be selected until they are stored", "[record][table
 }
 
 } // namespace
-} // namespace bookstore::record
+} // namespace bookstore::record::record_test

@@ -3,6 +3,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace applier_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 
@@ -142,3 +144,5 @@ TEST_CASE("compaction keeps the required bytes of log, and not much more") {
     retention.clear();
     CHECK(retention.compactable() == 0);
 }
+
+} // namespace applier_test

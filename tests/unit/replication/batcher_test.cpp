@@ -8,6 +8,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace batcher_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using replication::Batcher;
@@ -371,3 +373,5 @@ TEST_CASE("joined lists contain all strings") {
     CHECK(joined->bytes() == 3);
     CHECK(replication::PackedStrings::read(replication::PackedStrings::join({}))->empty());
 }
+
+} // namespace batcher_test

@@ -8,6 +8,8 @@
 #include "support/memory_state.hpp"
 #include "support/virtual_scheduler.hpp"
 
+namespace blocked_state_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 
@@ -112,3 +114,5 @@ TEST_CASE("a failure that is no blockage is final") {
     replica.scheduler.run_for(base::seconds(10));
     CHECK(replica.disk.transactions == 0);
 }
+
+} // namespace blocked_state_test

@@ -3,6 +3,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace bootstrap_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using Catch::Contains;
@@ -537,3 +539,5 @@ TEST_CASE("a node id contains its slot and is unique") {
         CHECK(node != make_node_id(slot, random));
     }
 }
+
+} // namespace bootstrap_test

@@ -5,6 +5,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace chaos_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using replication::Phase;
@@ -214,3 +216,5 @@ TEST_CASE("under random faults no acknowledged command is lost, and replicas agr
     }
     CHECK(losses > seeds / 2);
 }
+
+} // namespace chaos_test

@@ -2,6 +2,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace contents_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using Catch::Contains;
@@ -291,3 +293,5 @@ TEST_CASE("without a majority a replica serves after a time-out, and a metric sh
                    "contents_undecided{group=\"counters\"} 0") != std::string::npos;
     }));
 }
+
+} // namespace contents_test

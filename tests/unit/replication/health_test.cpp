@@ -3,6 +3,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace health_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using base::milliseconds;
@@ -287,3 +289,5 @@ TEST_CASE("the reserve is at most a twentieth of the disk") {
     REQUIRE(group.run_until_short(0));
     CHECK(group.add(0, "a").error() == base::Errc::overloaded);
 }
+
+} // namespace health_test

@@ -2,6 +2,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace life_cycle_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using Catch::Contains;
@@ -309,3 +311,5 @@ TEST_CASE("a stopping replica does not take over leadership") {
     group.scheduler.run_for(base::milliseconds(200));
     CHECK(group.replica(other).status().role == consensus::Role::follower);
 }
+
+} // namespace life_cycle_test

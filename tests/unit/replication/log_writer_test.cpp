@@ -3,6 +3,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace log_writer_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using base::milliseconds;
@@ -171,3 +173,5 @@ TEST_CASE("latencies older than a minute are ignored") {
     disk.write(milliseconds(5'000));
     CHECK_FALSE(disk.slow()); // it counts as the first write
 }
+
+} // namespace log_writer_test

@@ -5,6 +5,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace membership_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using Catch::Contains;
@@ -336,3 +338,5 @@ TEST_CASE("a new member stays one when its log is compacted up to a change from 
     group.start(2);
     CHECK(group.run_until_serving(2));
 }
+
+} // namespace membership_test

@@ -4,6 +4,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace new_cluster_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using Catch::Contains;
@@ -237,3 +239,5 @@ TEST_CASE("a state without a log, as from a backup, becomes a cluster that other
     CHECK(group.machine(2).value("a") == 1);
     CHECK(group.add(*group.leader(), "a"));
 }
+
+} // namespace new_cluster_test

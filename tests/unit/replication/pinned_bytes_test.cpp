@@ -8,7 +8,7 @@
 #include "replication/peers.hpp"
 #include "replication/snapshot_receiver.hpp"
 
-namespace bookstore::replication {
+namespace bookstore::replication::pinned_bytes_test {
 namespace {
 
 constexpr consensus::NodeId pinned_a{0x1100}, pinned_b{0x2201}, pinned_c{0x3302};
@@ -99,4 +99,4 @@ TEST_CASE("the messages that carry a snapshot keep their bytes", "[replication][
 }
 
 } // namespace
-} // namespace bookstore::replication
+} // namespace bookstore::replication::pinned_bytes_test

@@ -2,6 +2,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace pre_propose_hook_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 
@@ -166,3 +168,5 @@ TEST_CASE("the hook is told when another replica may have shown wrong contents")
     CHECK(story.hook().differed == 2); // when the difference was found, and when the replica was quarantined
     CHECK(story.hooks[other].differed == 0);
 }
+
+} // namespace pre_propose_hook_test

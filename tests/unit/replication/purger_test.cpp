@@ -4,6 +4,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace purger_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 
@@ -77,3 +79,5 @@ TEST_CASE("a purge keeps the entries that the state could not store") {
     CHECK(group.replica(0).phase() == replication::Phase::failed);
     CHECK(log_has(group[0], "secret"));
 }
+
+} // namespace purger_test

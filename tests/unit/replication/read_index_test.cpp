@@ -3,6 +3,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace read_index_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using replication::Phase;
@@ -128,3 +130,5 @@ TEST_CASE("timers expire in order, once, unless removed") {
     scheduler.run_for(base::milliseconds(100));
     CHECK(expired == "a!c");
 }
+
+} // namespace read_index_test

@@ -6,7 +6,7 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
-namespace bookstore::test {
+namespace bookstore::test::rivals_test {
 namespace {
 
 using Catch::Contains;
@@ -282,4 +282,4 @@ TEST_CASE("recovered replicas that led apart stop when they meet, and remember i
 }
 
 } // namespace
-} // namespace bookstore::test
+} // namespace bookstore::test::rivals_test

@@ -5,6 +5,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace scrub_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using Catch::Contains;
@@ -267,3 +269,5 @@ TEST_CASE("if all states are damaged the replicas continue from memory") {
     CHECK(group.read(*group.leader()));
     CHECK_THAT(group.replica(*group.leader()).status().damage, Contains("as soon as the leader allows it"));
 }
+
+} // namespace scrub_test

@@ -3,6 +3,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace snapshot_receiver_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using namespace bookstore::replication;
@@ -408,3 +410,5 @@ TEST_CASE("a label identifies a snapshot in any term") {
         CHECK(label_of(other) != label);
     }
 }
+
+} // namespace snapshot_receiver_test

@@ -4,6 +4,8 @@
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 
+namespace snapshot_test {
+
 using namespace bookstore;
 using namespace bookstore::test;
 using replication::Phase;
@@ -437,3 +439,5 @@ TEST_CASE("a long installation survives a crash at any moment") {
     CHECK(installed > 0);
     CHECK(filling > 0);
 }
+
+} // namespace snapshot_test

@@ -5,6 +5,8 @@
 
 #include "support/captured_stderr.hpp"
 
+namespace trace_test {
+
 using namespace bookstore;
 
 namespace {
@@ -86,3 +88,5 @@ TEST_CASE("the trace has the reason for a refused vote") {
         CHECK_THAT(voter.receive(0, 3, request_with_log(pre, 10, 2), 1'003),
                    Catch::Contains("candidate=0 reason=voted"));
 }
+
+} // namespace trace_test

@@ -10,10 +10,10 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/group_member.hpp"
+#include "roles/group/group_member.hpp"
 #include "support/memory_log.hpp"
 #include "support/memory_snapshots.hpp"
 #include "support/memory_state.hpp"

@@ -6,7 +6,7 @@
 #include "shop/rows.hpp"
 #include "support/catch_result.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::shop_test {
 namespace {
 
 using base::Errc;
@@ -286,4 +286,4 @@ TEST_CASE("a node that stops refuses new purchases and transfers leadership", "[
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::shop_test

@@ -5,6 +5,8 @@
 #include "unit/http/raw_client.hpp"
 #include "unit/rpc/transport_fixture.hpp"
 
+namespace fault_test {
+
 using namespace bookstore;
 using namespace bookstore::rpc::test;
 using base::Errc;
@@ -296,3 +298,5 @@ TEST_CASE("a transport may be destroyed while others call it", "[rpc][fault]") {
     };
     fixture.run(scenario);
 }
+
+} // namespace fault_test

@@ -8,6 +8,8 @@
 #include <bookstore/base/random.hpp>
 #include <bookstore/rpc/frame.hpp>
 
+namespace frame_test {
+
 using namespace bookstore;
 using namespace bookstore::rpc;
 using base::Errc;
@@ -158,3 +160,5 @@ TEST_CASE("random bytes never form a frame", "[rpc][frame]") {
     }
     CHECK(refused > 1'000);
 }
+
+} // namespace frame_test

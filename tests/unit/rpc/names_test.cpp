@@ -4,6 +4,8 @@
 #include "unit/net/name_table.hpp"
 #include "unit/rpc/transport_fixture.hpp"
 
+namespace names_test {
+
 using namespace bookstore;
 using namespace bookstore::rpc::test;
 using boost::asio::awaitable;
@@ -36,3 +38,5 @@ TEST_CASE("connections leave an address that their name has lost, although it an
     };
     fixture.run(scenario);
 }
+
+} // namespace names_test

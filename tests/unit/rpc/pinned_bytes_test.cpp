@@ -4,7 +4,7 @@
 #include <bookstore/rpc/frame.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
-namespace bookstore::rpc {
+namespace bookstore::rpc::pinned_bytes_test {
 namespace {
 
 TEST_CASE("frames keep their bytes", "[rpc][pinned]") {
@@ -35,4 +35,4 @@ TEST_CASE("errors keep the numbers that answers carry", "[rpc][pinned]") {
 }
 
 } // namespace
-} // namespace bookstore::rpc
+} // namespace bookstore::rpc::pinned_bytes_test

@@ -2,6 +2,8 @@
 #include "support/certificates.hpp"
 #include "unit/rpc/transport_fixture.hpp"
 
+namespace tls_test {
+
 using namespace bookstore;
 using namespace bookstore::rpc::test;
 using base::Errc;
@@ -87,3 +89,5 @@ TEST_CASE("certificates are renewed without ending a stream", "[rpc][tls]") {
     };
     fixture.run(scenario);
 }
+
+} // namespace tls_test

@@ -2,6 +2,8 @@
 
 #include "unit/rpc/transport_fixture.hpp"
 
+namespace transport_test {
+
 using namespace bookstore;
 using namespace bookstore::rpc::test;
 using base::Errc;
@@ -285,3 +287,5 @@ TEST_CASE("processes with different configurations ignore each other", "[rpc]") 
     };
     fixture.run(scenario);
 }
+
+} // namespace transport_test

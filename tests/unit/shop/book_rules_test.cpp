@@ -6,7 +6,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::book_rules_test {
 namespace {
 
 constexpr const char* isbn_a = "9780131103627";
@@ -276,4 +276,4 @@ TEST_CASE_METHOD(BookRules, "a default variant and a foreign id change no other 
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::book_rules_test

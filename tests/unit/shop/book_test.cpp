@@ -4,7 +4,7 @@
 
 #include <bookstore/base/limits.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::shop::book_test {
 namespace {
 
 Book titled(std::string title) {
@@ -67,4 +67,4 @@ TEST_CASE("the default catalogue is that of the original system", "[shop][book]"
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::book_test

@@ -9,7 +9,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::catalog_rows_test {
 namespace {
 
 constexpr std::uint8_t books = 0;
@@ -450,4 +450,4 @@ TEST_CASE("damaged commands have the same effect on all replicas", "[shop][catal
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::catalog_rows_test

@@ -11,7 +11,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::catalog_state_test {
 namespace {
 
 using test::noon;
@@ -308,4 +308,4 @@ TEST_CASE("the memory for keyed changes is limited", "[shop][catalog][keys]") {
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::catalog_state_test

@@ -9,7 +9,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::commands_test {
 namespace {
 
 constexpr auto int_min = std::numeric_limits<std::int64_t>::min();
@@ -151,4 +151,4 @@ TEST_CASE("a length that exceeds the input is refused before memory is allocated
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::commands_test

@@ -7,7 +7,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::customers_test {
 namespace {
 
 using test::noon;
@@ -289,4 +289,4 @@ TEST_CASE("a restore takes the use of data from the entries that it keeps", "[sh
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::customers_test

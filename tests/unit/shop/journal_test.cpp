@@ -8,7 +8,7 @@
 #include "shop/catalog.hpp"
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::journal_test {
 namespace {
 
 using Texts = std::vector<std::string>;
@@ -357,4 +357,4 @@ TEST_CASE("every outcome can be remembered for a key", "[shop][keys]") {
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::journal_test

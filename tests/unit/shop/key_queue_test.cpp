@@ -7,7 +7,7 @@
 
 #include <bookstore/base/random.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::shop::key_queue_test {
 namespace {
 
 struct Record {
@@ -81,4 +81,4 @@ TEST_CASE("the index of a key queue grows in small steps", "[shop][keys]") {
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::key_queue_test

@@ -2,7 +2,7 @@
 
 #include "unit/shop/checkout_fixture.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::order_rules_test {
 namespace {
 
 using namespace test;
@@ -204,4 +204,4 @@ TEST_CASE("a recovered catalog takes over the business of the order group", "[sh
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::order_rules_test

@@ -8,7 +8,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::order_state_test {
 namespace {
 
 constexpr std::uint8_t orders = OrderState::orders_table;
@@ -155,4 +155,4 @@ TEST_CASE("order replicas that apply the same commands agree, reloaded or not", 
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::order_state_test

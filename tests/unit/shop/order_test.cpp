@@ -4,7 +4,7 @@
 
 #include <bookstore/base/limits.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::shop::order_test {
 namespace {
 
 namespace limits = base::limits;
@@ -75,4 +75,4 @@ TEST_CASE("the total of the largest order fits 64 bits", "[shop][order]") {
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::order_test

@@ -6,7 +6,7 @@
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/commands.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::shop::pinned_bytes_test {
 namespace {
 
 using bookstore::test::check_pinned;
@@ -252,4 +252,4 @@ TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::pinned_bytes_test

@@ -6,7 +6,7 @@
 
 #include <bookstore/base/random.hpp>
 
-namespace bookstore::shop {
+namespace bookstore::shop::pricing_test {
 namespace {
 
 using Amounts = std::vector<std::int64_t>;
@@ -58,4 +58,4 @@ TEST_CASE("apportioned parts add up, and each is within 1 of its share", "[shop]
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::pricing_test

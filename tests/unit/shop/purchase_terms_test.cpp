@@ -5,7 +5,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::purchase_terms_test {
 namespace {
 
 const Line two_copies{ItemId{2}, 2}; // at 200 each
@@ -126,4 +126,4 @@ TEST_CASE_METHOD(OpenShop, "two sales under both forms of a key keep their order
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::purchase_terms_test

@@ -2,7 +2,7 @@
 
 #include "unit/shop/checkout_fixture.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::reservation_rules_test {
 namespace {
 
 using namespace test;
@@ -245,4 +245,4 @@ TEST_CASE_METHOD(CheckoutShop, "a count includes the copies that still stand on 
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::reservation_rules_test

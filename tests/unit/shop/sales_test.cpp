@@ -4,7 +4,7 @@
 
 #include "unit/shop/fixtures.hpp"
 
-namespace bookstore::shop {
+namespace bookstore::shop::sales_test {
 namespace {
 
 using test::forget_all;
@@ -289,4 +289,4 @@ TEST_CASE("the memory for sold keys is limited, and no key is forgotten for a ne
 }
 
 } // namespace
-} // namespace bookstore::shop
+} // namespace bookstore::shop::sales_test

@@ -10,6 +10,8 @@
 #include "unit/storage/log_fixture.hpp"
 #include "unit/storage/state_fixture.hpp"
 
+namespace erasure_test {
+
 using namespace bookstore;
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
@@ -213,3 +215,5 @@ TEST_CASE("corrupt copies are removed when they are old enough", "[storage][eras
     snapshots->drop_corrupt_copies({});
     CHECK(names_in(folder.path()) == Ids{4});
 }
+
+} // namespace erasure_test

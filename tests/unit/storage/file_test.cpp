@@ -13,6 +13,8 @@
 #include "storage/env.hpp"
 #include "unit/storage/files_fixture.hpp"
 
+namespace file_test {
+
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
 using Catch::Contains;
@@ -224,3 +226,5 @@ TEST_CASE("a temporary file is removed, unless it is renamed or kept") {
     CHECK(std::filesystem::file_size(folder.path() / "renamed") == bytes);
     CHECK(std::filesystem::file_size(folder.path() / "kept") == bytes);
 }
+
+} // namespace file_test

@@ -9,6 +9,8 @@
 
 #include "unit/storage/log_fixture.hpp"
 
+namespace log_crash_test {
+
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
 using Catch::Contains;
@@ -409,3 +411,5 @@ TEST_CASE("a segment whose name cannot be made durable is removed", "[storage][l
     CHECK_THROWS_WITH(create_segment(folder.path(), 1, small_segment, env), Contains("sync: "));
     CHECK(std::filesystem::is_empty(folder.path()));
 }
+
+} // namespace log_crash_test

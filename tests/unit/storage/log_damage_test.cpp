@@ -6,6 +6,8 @@
 
 #include "unit/storage/log_fixture.hpp"
 
+namespace log_damage_test {
+
 using namespace bookstore;
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
@@ -354,3 +356,5 @@ TEST_CASE("a scrub names the damaged record", "[storage][log][scrub]") {
                 Contains("where record 5 belongs, there is record 5 (entries 4 to 4), which does "
                          "not match its checksum"));
 }
+
+} // namespace log_damage_test

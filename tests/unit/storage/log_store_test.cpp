@@ -10,6 +10,8 @@
 #include "support/memory_log.hpp"
 #include "unit/storage/log_fixture.hpp"
 
+namespace log_store_test {
+
 using namespace bookstore;
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
@@ -222,3 +224,5 @@ TEST_CASE("a power cut between any two system calls leaves the log before or aft
     }
     CHECK(cuts > 400);
 }
+
+} // namespace log_store_test

@@ -13,6 +13,8 @@
 #include "unit/storage/files_fixture.hpp"
 #include "unit/storage/state_fixture.hpp"
 
+namespace snapshot_store_test {
+
 using namespace bookstore;
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
@@ -441,3 +443,5 @@ TEST_CASE("a copy of the state that is given up or does not fit leaves no file",
     REQUIRE(summary);
     CHECK(summary->bytes == std::filesystem::file_size(file));
 }
+
+} // namespace snapshot_store_test

@@ -11,6 +11,8 @@
 #include "unit/storage/files_fixture.hpp"
 #include "unit/storage/state_fixture.hpp"
 
+namespace state_damage_test {
+
 using namespace bookstore;
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
@@ -296,3 +298,5 @@ TEST_CASE("a scrub does not let the write-ahead log grow without limit", "[stora
     CHECK(wal_bytes() == 0);
     CHECK_NOTHROW(state.scrub());
 }
+
+} // namespace state_damage_test

@@ -9,7 +9,7 @@
 
 #include "unit/storage/files_fixture.hpp"
 
-namespace bookstore::storage {
+namespace bookstore::storage::state_growth_test {
 namespace {
 
 using enum base::ColumnType;
@@ -109,4 +109,4 @@ TEST_CASE_METHOD(GrowingState, "rows are erased up to a key", "[storage][growth]
 }
 
 } // namespace
-} // namespace bookstore::storage
+} // namespace bookstore::storage::state_growth_test

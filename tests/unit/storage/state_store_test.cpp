@@ -17,6 +17,8 @@
 #include "unit/storage/files_fixture.hpp"
 #include "unit/storage/state_fixture.hpp"
 
+namespace state_store_test {
+
 using namespace bookstore;
 using namespace bookstore::storage;
 using namespace bookstore::storage::test;
@@ -564,3 +566,5 @@ TEST_CASE("different tables under the same version are refused", "[storage][sche
         Contains("table book has columns (\"id\" INTEGER, \"title\" TEXT) where this program needs") &&
             Contains("\"stock\" INTEGER"));
 }
+
+} // namespace state_store_test

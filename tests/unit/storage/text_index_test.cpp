@@ -9,6 +9,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace text_index_test {
+
 using namespace bookstore::storage;
 
 namespace {
@@ -413,3 +415,5 @@ TEST_CASE("a correction reads a sample of the texts, and leaves very long words"
     CHECK(index.corrected("b" + std::string(39, 'a')).size() == 1);
     CHECK(index.corrected("b" + std::string(40, 'a')).empty());
 }
+
+} // namespace text_index_test

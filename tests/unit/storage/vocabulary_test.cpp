@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace bookstore::storage {
+namespace bookstore::storage::vocabulary_test {
 namespace {
 
 std::string in_a_line(const std::vector<Vocabulary::Word>& words) {
@@ -69,4 +69,4 @@ TEST_CASE("skipping hopeless beginnings loses no similar word", "[storage][vocab
 }
 
 } // namespace
-} // namespace bookstore::storage
+} // namespace bookstore::storage::vocabulary_test

@@ -4,7 +4,7 @@
 
 #include "unit/verify/histories.hpp"
 
-namespace bookstore::verify {
+namespace bookstore::verify::draw_test {
 namespace {
 
 bool has(const std::string& text, std::string_view part) {
@@ -54,4 +54,4 @@ TEST_CASE("without a counter-example the result is written", "[verify][timeline]
 }
 
 } // namespace
-} // namespace bookstore::verify
+} // namespace bookstore::verify::draw_test

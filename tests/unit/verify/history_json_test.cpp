@@ -6,7 +6,7 @@
 
 #include "unit/verify/histories.hpp"
 
-namespace bookstore::verify {
+namespace bookstore::verify::history_json_test {
 namespace {
 
 History parse(const std::string& text) {
@@ -113,4 +113,4 @@ TEST_CASE("invalid input is refused with its line number", "[verify][json]") {
 }
 
 } // namespace
-} // namespace bookstore::verify
+} // namespace bookstore::verify::history_json_test

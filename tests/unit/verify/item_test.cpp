@@ -2,7 +2,7 @@
 
 #include "unit/verify/histories.hpp"
 
-namespace bookstore::verify {
+namespace bookstore::verify::item_test {
 namespace {
 
 void accept(const History& history) {
@@ -233,4 +233,4 @@ TEST_CASE("comparisons of configurations count towards the limit of a search", "
 }
 
 } // namespace
-} // namespace bookstore::verify
+} // namespace bookstore::verify::item_test

@@ -2,7 +2,7 @@
 
 #include "unit/verify/histories.hpp"
 
-namespace bookstore::verify {
+namespace bookstore::verify::order_test {
 namespace {
 
 Operation found(Window window, std::uint64_t order, std::string key) {
@@ -117,4 +117,4 @@ TEST_CASE("a refusal may be as old as an attempt that was never answered", "[ver
 }
 
 } // namespace
-} // namespace bookstore::verify
+} // namespace bookstore::verify::order_test

@@ -4,7 +4,7 @@
 
 #include "unit/verify/histories.hpp"
 
-namespace bookstore::verify {
+namespace bookstore::verify::random_test {
 namespace {
 
 /// The definition of linearizability, word for word: tries every order of the operations on one item that
@@ -166,4 +166,4 @@ TEST_CASE("a long history of a popular item is decided", "[verify][random]") {
 }
 
 } // namespace
-} // namespace bookstore::verify
+} // namespace bookstore::verify::random_test

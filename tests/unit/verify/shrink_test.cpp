@@ -3,7 +3,7 @@
 #include "unit/verify/histories.hpp"
 #include "verify/search.hpp"
 
-namespace bookstore::verify {
+namespace bookstore::verify::shrink_test {
 namespace {
 
 const CounterExample& example_in(const Report& report) {
@@ -92,4 +92,4 @@ TEST_CASE("a shrunk history is still a violation, and never larger", "[verify][s
 }
 
 } // namespace
-} // namespace bookstore::verify
+} // namespace bookstore::verify::shrink_test

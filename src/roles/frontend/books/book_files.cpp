@@ -1,4 +1,4 @@
-#include "roles/frontend/book_files.hpp"
+#include "roles/frontend/books/book_files.hpp"
 
 #include <map>
 #include <stdexcept>

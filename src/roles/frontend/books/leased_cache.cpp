@@ -1,4 +1,4 @@
-#include "roles/frontend/leased_cache.hpp"
+#include "roles/frontend/books/leased_cache.hpp"
 
 #include <algorithm>
 #include <chrono>

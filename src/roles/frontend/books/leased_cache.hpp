@@ -14,9 +14,9 @@
 #include <bookstore/cluster/leader_client.hpp>
 #include <bookstore/cluster/lease.hpp>
 #include <bookstore/net/promise.hpp>
-#include <bookstore/roles/cache.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/cache.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/status.hpp"

@@ -1,4 +1,4 @@
-#include "roles/frontend/read_handler.hpp"
+#include "roles/frontend/books/read_handler.hpp"
 
 #include <optional>
 #include <variant>

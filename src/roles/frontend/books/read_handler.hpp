@@ -12,11 +12,11 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/net/promise.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/frontend/leased_cache.hpp"
+#include "roles/frontend/books/leased_cache.hpp"
 #include "roles/frontend/replica_selector.hpp"
 #include "roles/frontend/status.hpp"
 

@@ -1,4 +1,4 @@
-#include "roles/payments/cashier.hpp"
+#include "roles/frontend/orders/cashier.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -7,7 +7,7 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
 
-#include "roles/payments/stripe_link.hpp"
+#include "roles/link/stripe_link.hpp"
 
 namespace bookstore::roles::payments {
 

@@ -4,7 +4,7 @@
 /// The steps between a checkout and Stripe (docs/architecture/payments.md). Each can be repeated, by any
 /// process and at the same time.
 
-#include "roles/shop_link.hpp"
+#include "roles/link/shop_link.hpp"
 
 namespace bookstore::roles::payments {
 

@@ -3,7 +3,7 @@
 /// \file
 /// The JSON documents of reservations, checkouts and changes to orders in docs/openapi.json.
 
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
 namespace bookstore::roles::json {
 

@@ -1,6 +1,6 @@
 // Quotes and checkouts.
 
-#include "roles/frontend/checkout_routes.hpp"
+#include "roles/frontend/orders/checkout_routes.hpp"
 
 #include <numeric>
 
@@ -10,12 +10,12 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/http/client_network.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/http_api.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
-#include "roles/frontend/checkout_json.hpp"
-#include "roles/frontend/tariff.hpp"
+#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/settings/tariff.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

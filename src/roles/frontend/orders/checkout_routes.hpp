@@ -3,7 +3,7 @@
 /// \file
 /// A frontend's routes for reservations, checkouts and orders, and the helpers that they share.
 
-#include "roles/payments/cashier.hpp"
+#include "roles/frontend/orders/cashier.hpp"
 
 namespace bookstore::roles::frontend {
 

@@ -1,9 +1,9 @@
 // PATCH and DELETE /v1/orders/{number}/customer.
 #include <bookstore/http/problem.hpp>
-#include <bookstore/roles/http_api.hpp>
+#include <bookstore/protocol/http_api.hpp>
 
-#include "roles/frontend/checkout_routes.hpp"
-#include "roles/order/customer_service.hpp"
+#include "roles/frontend/orders/checkout_routes.hpp"
+#include <bookstore/protocol/customer_edits.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -1,4 +1,4 @@
-#include "roles/frontend/journal_handler.hpp"
+#include "roles/frontend/orders/journal_handler.hpp"
 
 #include <algorithm>
 #include <string>
@@ -9,8 +9,8 @@
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
 
 namespace bookstore::roles::frontend {
 

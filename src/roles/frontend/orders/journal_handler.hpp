@@ -11,8 +11,8 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/http/handler.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/replica_selector.hpp"
 

@@ -1,11 +1,11 @@
 // The staff's changes to orders and to stray payments.
 
 #include <bookstore/http/problem.hpp>
+#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/http_api.hpp>
 
-#include "roles/frontend/checkout_json.hpp"
-#include "roles/frontend/checkout_routes.hpp"
+#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/orders/checkout_routes.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

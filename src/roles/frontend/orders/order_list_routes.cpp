@@ -3,12 +3,12 @@
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/record/json.hpp>
-#include <bookstore/roles/http_api.hpp>
 
-#include "roles/frontend/checkout_routes.hpp"
-#include "roles/frontend/sales_report.hpp"
-#include "roles/order/order_queries.hpp"
+#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/orders/sales_report.hpp"
+#include <bookstore/protocol/order_queries.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -1,4 +1,4 @@
-#include "roles/frontend/purchase_batcher.hpp"
+#include "roles/frontend/orders/purchase_batcher.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -14,8 +14,8 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/base/error.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -1,4 +1,4 @@
-#include "roles/frontend/purchase_handler.hpp"
+#include "roles/frontend/orders/purchase_handler.hpp"
 
 #include <variant>
 
@@ -9,8 +9,8 @@
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
 
-#include "roles/frontend/checkout_routes.hpp"
 #include "roles/frontend/event_feed.hpp"
+#include "roles/frontend/orders/checkout_routes.hpp"
 
 namespace bookstore::roles::frontend {
 

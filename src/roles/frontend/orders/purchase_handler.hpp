@@ -8,11 +8,11 @@
 
 #include <bookstore/http/handler.hpp>
 #include <bookstore/http/message.hpp>
-#include <bookstore/roles/http_api.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/frontend/purchase_batcher.hpp"
+#include "roles/frontend/orders/purchase_batcher.hpp"
 #include "roles/frontend/replica_selector.hpp"
 #include "roles/frontend/status.hpp"
 

@@ -3,12 +3,12 @@
 #include <boost/url/pct_string_view.hpp>
 
 #include <bookstore/http/problem.hpp>
+#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/http_api.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
-#include "roles/frontend/checkout_json.hpp"
-#include "roles/frontend/checkout_routes.hpp"
+#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/orders/checkout_routes.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -1,4 +1,4 @@
-#include "roles/frontend/sales_report.hpp"
+#include "roles/frontend/orders/sales_report.hpp"
 
 #include <algorithm>
 #include <chrono>

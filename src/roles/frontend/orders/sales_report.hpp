@@ -7,7 +7,7 @@
 
 #include <bookstore/http/message.hpp>
 
-#include "roles/sales_figures.hpp"
+#include <bookstore/protocol/sales_figures.hpp>
 
 namespace bookstore::roles::frontend {
 

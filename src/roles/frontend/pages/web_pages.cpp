@@ -1,4 +1,4 @@
-#include "roles/frontend/web_pages.hpp"
+#include "roles/frontend/pages/web_pages.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -14,8 +14,8 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/static_files.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/json.hpp>
 
 namespace bookstore::roles::frontend {
 

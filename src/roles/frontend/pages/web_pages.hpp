@@ -5,9 +5,9 @@
 #include <vector>
 
 #include <bookstore/http/router.hpp>
-#include <bookstore/roles/node.hpp>
+#include <bookstore/roles/group/node.hpp>
 
-#include "roles/frontend/read_handler.hpp"
+#include "roles/frontend/books/read_handler.hpp"
 
 namespace bookstore::roles::frontend {
 

@@ -1,4 +1,4 @@
-#include "roles/frontend/tariff.hpp"
+#include "roles/frontend/settings/tariff.hpp"
 
 #include <set>
 

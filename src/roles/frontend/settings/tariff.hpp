@@ -5,7 +5,7 @@
 /// Pure.
 
 #include <bookstore/cluster/config.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
 namespace bookstore::roles::frontend {
 

@@ -5,9 +5,9 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 
-namespace bookstore::roles::catalog {
+namespace bookstore::roles::catalog::book_search_test {
 namespace {
 
 using ItemNumbers = std::vector<std::uint64_t>;
@@ -286,4 +286,4 @@ TEST_CASE("only a cursor of the same order is accepted", "[roles][search]") {
 }
 
 } // namespace
-} // namespace bookstore::roles::catalog
+} // namespace bookstore::roles::catalog::book_search_test

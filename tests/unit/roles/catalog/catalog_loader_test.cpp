@@ -11,7 +11,7 @@
 #include <bookstore/shop/book.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 
-namespace bookstore::roles::catalog {
+namespace bookstore::roles::catalog::catalog_loader_test {
 namespace {
 
 class CatalogFile {
@@ -140,4 +140,4 @@ TEST_CASE("prices of the first catalogue have the decimals of the shop's currenc
 }
 
 } // namespace
-} // namespace bookstore::roles::catalog
+} // namespace bookstore::roles::catalog::catalog_loader_test

@@ -10,7 +10,7 @@
 #include "support/virtual_network.hpp"
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::roles::catalog {
+namespace bookstore::roles::catalog::invalidation_barrier_test {
 namespace {
 
 using base::Errc;
@@ -265,4 +265,4 @@ TEST_CASE_METHOD(BarrierTest, "a batch with very many tags is announced in sever
 }
 
 } // namespace
-} // namespace bookstore::roles::catalog
+} // namespace bookstore::roles::catalog::invalidation_barrier_test

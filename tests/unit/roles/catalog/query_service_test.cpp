@@ -4,12 +4,12 @@
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/limits.hpp>
-#include <bookstore/roles/json.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/shop/book.hpp>
 
 #include "support/catch_result.hpp"
 
-namespace bookstore::roles::catalog {
+namespace bookstore::roles::catalog::query_service_test {
 namespace {
 
 using base::Errc;
@@ -281,4 +281,4 @@ TEST_CASE("/resync has no digest for a very large state", "[roles][resync]") {
 }
 
 } // namespace
-} // namespace bookstore::roles::catalog
+} // namespace bookstore::roles::catalog::query_service_test

@@ -7,7 +7,7 @@
 
 #include "support/catch_result.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::reconciler_test {
 namespace {
 
 using cluster::Role;
@@ -142,4 +142,4 @@ TEST_CASE("one answer has no more unconfirmed sales than one proposal can record
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::reconciler_test

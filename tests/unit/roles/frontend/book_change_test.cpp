@@ -4,6 +4,8 @@
 
 #include "unit/roles/frontend/shop_fixture.hpp"
 
+namespace book_change_test {
+
 using namespace bookstore;
 using namespace bookstore::roles;
 using namespace bookstore::roles::frontend::test;
@@ -186,3 +188,5 @@ TEST_CASE("If-Match names the versions that a change may be made to", "[frontend
     CHECK(shop->send(Verb::post, "/v1/books", new_book, headers).status == 412);
     CHECK(shop->transport.made(propose).size() == proposals);
 }
+
+} // namespace book_change_test

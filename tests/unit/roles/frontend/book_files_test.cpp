@@ -1,5 +1,5 @@
 // POST /v1/book-files: its limits, and its thread. tests/system/public_office_test.py checks the answers.
-#include "roles/frontend/book_files.hpp"
+#include "roles/frontend/books/book_files.hpp"
 
 #include <chrono>
 #include <map>
@@ -10,7 +10,7 @@
 
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::roles::frontend {
+namespace bookstore::roles::frontend::book_files_test {
 namespace {
 
 const std::string three_books = "title,topic,price\nEmma,novels,8.99\nKim,novels,7.99\nWalden,essays,8.49\n";
@@ -95,4 +95,4 @@ TEST_CASE("a stop answers uploads without waiting for the thread", "[roles][book
 }
 
 } // namespace
-} // namespace bookstore::roles::frontend
+} // namespace bookstore::roles::frontend::book_files_test

@@ -5,6 +5,8 @@
 #include "roles/frontend/event_feed.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
 
+namespace event_feed_test {
+
 using namespace bookstore;
 using namespace bookstore::roles;
 using namespace bookstore::roles::frontend::test;
@@ -84,3 +86,5 @@ TEST_CASE("the event feed keeps the latest events", "[frontend][events]") {
     CHECK(events.back().at("id") == shown.at("last"));
     CHECK(events.front().at("id").to_number<std::size_t>() == frontend::EventFeed::events_max + 1);
 }
+
+} // namespace event_feed_test

@@ -1,8 +1,8 @@
 // GET /v1/journal at a frontend, with order replicas that the test plays.
-#include "roles/frontend/journal_handler.hpp"
+#include "roles/frontend/orders/journal_handler.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
 
-namespace bookstore::roles::frontend::test {
+namespace bookstore::roles::frontend::test::journal_test {
 namespace {
 
 using shop::EntryNumber;
@@ -363,4 +363,4 @@ TEST_CASE("the window and its pages are bounded", "[frontend][journal]") {
     CHECK(number(page.next) == 11 + page.entries.size());
 }
 
-} // namespace bookstore::roles::frontend::test
+} // namespace bookstore::roles::frontend::test::journal_test

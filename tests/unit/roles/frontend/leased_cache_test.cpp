@@ -1,9 +1,11 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/roles/cache.hpp>
+#include <bookstore/protocol/cache.hpp>
 
-#include "roles/frontend/leased_cache.hpp"
+#include "roles/frontend/books/leased_cache.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
+
+namespace leased_cache_test {
 
 using namespace bookstore;
 using namespace bookstore::roles;
@@ -327,3 +329,5 @@ TEST_CASE("stopping lets the lease run out, and serves until then", "[frontend][
     CHECK(shop->transport.made(method::lease).size() == 1);
     CHECK(shop->get("/lookup?item=1").status == 503);
 }
+
+} // namespace leased_cache_test

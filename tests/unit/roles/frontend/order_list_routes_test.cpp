@@ -1,7 +1,7 @@
-#include "roles/order/order_queries.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
+#include <bookstore/protocol/order_queries.hpp>
 
-namespace bookstore::roles::frontend::test {
+namespace bookstore::roles::frontend::test::order_list_routes_test {
 namespace {
 
 Pending begin_report(Shop& shop) {
@@ -63,4 +63,4 @@ TEST_CASE("a report is never made of some of its pages", "[frontend][sales]") {
 }
 
 } // namespace
-} // namespace bookstore::roles::frontend::test
+} // namespace bookstore::roles::frontend::test::order_list_routes_test

@@ -3,8 +3,10 @@
 
 #include <catch2/catch.hpp>
 
-#include "roles/frontend/purchase_batcher.hpp"
+#include "roles/frontend/orders/purchase_batcher.hpp"
 #include "unit/roles/frontend/shop_fixture.hpp"
+
+namespace purchase_batcher_test {
 
 using namespace bookstore;
 using namespace bookstore::roles;
@@ -254,3 +256,5 @@ TEST_CASE_METHOD(BatcherTest, "an error of the call is the answer to every purch
         CHECK(failed(b, Errc::protocol_error));
     }
 }
+
+} // namespace purchase_batcher_test

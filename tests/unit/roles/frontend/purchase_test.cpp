@@ -1,8 +1,10 @@
 #include <catch2/catch.hpp>
 
-#include <bookstore/roles/checkout_protocol.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
 
 #include "unit/roles/frontend/shop_fixture.hpp"
+
+namespace purchase_test {
 
 using namespace bookstore;
 using namespace bookstore::roles;
@@ -361,3 +363,5 @@ TEST_CASE("a request that is not a valid purchase is refused", "[frontend][order
     CHECK(shop->send(Verb::post, "/elsewhere").status == 404);
     CHECK(shop->send(Verb::post, "/v1/orders", lines, {{"Content-Type", "application/json"}}).status == 201);
 }
+
+} // namespace purchase_test

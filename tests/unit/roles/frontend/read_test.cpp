@@ -3,6 +3,8 @@
 
 #include "unit/roles/frontend/shop_fixture.hpp"
 
+namespace read_test {
+
 using namespace bookstore;
 using namespace bookstore::roles;
 using namespace bookstore::roles::frontend::test;
@@ -525,3 +527,5 @@ TEST_CASE("the status page and the metrics count what the cache does", "[fronten
     shown("evictions", "cache_evictions", 1);
     shown("lease_losses", "lease_losses", 1);
 }
+
+} // namespace read_test

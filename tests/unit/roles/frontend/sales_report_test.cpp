@@ -1,4 +1,4 @@
-#include "roles/frontend/sales_report.hpp"
+#include "roles/frontend/orders/sales_report.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -6,7 +6,7 @@
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/journal.hpp>
 
-namespace bookstore::roles::frontend {
+namespace bookstore::roles::frontend::sales_report_test {
 namespace {
 
 namespace happened = shop::entry_type;
@@ -233,4 +233,4 @@ TEST_CASE("a report needs real days in order, and not too many", "[roles][sales]
 }
 
 } // namespace
-} // namespace bookstore::roles::frontend
+} // namespace bookstore::roles::frontend::sales_report_test

@@ -14,9 +14,9 @@
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
-#include <bookstore/roles/cache.hpp>
-#include <bookstore/roles/node.hpp>
-#include <bookstore/roles/protocol.hpp>
+#include <bookstore/protocol/cache.hpp>
+#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 #include "support/cached_response.hpp"
 #include "support/virtual_scheduler.hpp"

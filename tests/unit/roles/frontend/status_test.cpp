@@ -3,6 +3,8 @@
 
 #include "unit/roles/frontend/shop_fixture.hpp"
 
+namespace status_test {
+
 using namespace bookstore;
 using namespace bookstore::roles;
 using namespace bookstore::roles::frontend::test;
@@ -175,3 +177,5 @@ TEST_CASE("a frontend is ready with a lease and a replica of each role", "[front
     }
     CHECK_FALSE(shop->node->readiness().ready);
 }
+
+} // namespace status_test

@@ -3,12 +3,14 @@
 
 #include <bookstore/shop/catalog_state.hpp>
 
-#include "roles/backup_routes.hpp"
-#include "roles/backup_source.hpp"
+#include "roles/group/backup_routes.hpp"
+#include "roles/group/backup_source.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
 #include "support/virtual_worker.hpp"
 #include "unit/storage/files_fixture.hpp"
+
+namespace backup_source_test {
 
 using namespace bookstore;
 using namespace bookstore::test;
@@ -254,3 +256,5 @@ TEST_CASE("a backup stores the applied state at once") {
     replica.pass(base::milliseconds(200));
     CHECK(stored() >= applied->version);
 }
+
+} // namespace backup_source_test

@@ -1,6 +1,8 @@
-#include "roles/number_clock.hpp"
+#include "roles/group/number_clock.hpp"
 
 #include <catch2/catch.hpp>
+
+namespace number_clock_test {
 
 using bookstore::roles::NumberClock;
 using namespace bookstore;
@@ -50,3 +52,5 @@ TEST_CASE("a number is never old too early, and at most a hundredth too late", "
         CHECK(age <= 1'010);
     }
 }
+
+} // namespace number_clock_test

@@ -1,10 +1,10 @@
 // The steps of a roster, the directory of processes, and the bytes of both.
 #include <catch2/catch.hpp>
 
-#include "roles/roster_plan.hpp"
+#include "roles/group/roster_plan.hpp"
 #include "support/pinned_bytes.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::roster_test {
 namespace {
 
 using cluster::Role;
@@ -298,4 +298,4 @@ TEST_CASE("rosters and their messages keep their bytes", "[roles][roster][pinned
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::roster_test

@@ -1,10 +1,10 @@
-#include "roles/order/customer_service.hpp"
+#include <bookstore/protocol/customer_edits.hpp>
 
 #include "support/captured_stderr.hpp"
 #include "support/catch_result.hpp"
 #include "unit/roles/shop_cluster.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::customer_service_test {
 namespace {
 
 using base::seconds;
@@ -145,4 +145,4 @@ TEST_CASE("a clock that jumps ahead and is set right erases nothing", "[roles][c
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::customer_service_test

@@ -1,9 +1,9 @@
 #include "unit/roles/shop_cluster.hpp"
 
-#include "roles/change_route.hpp"
+#include "roles/link/change_route.hpp"
 #include "support/catch_result.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::follower_test {
 namespace {
 
 using base::Errc;
@@ -214,4 +214,4 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::follower_test

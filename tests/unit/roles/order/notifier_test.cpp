@@ -8,7 +8,7 @@
 #include "roles/order/journal_follower.hpp"
 #include "support/catch_result.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::notifier_test {
 namespace {
 
 using boost::asio::awaitable;
@@ -249,4 +249,4 @@ TEST_CASE("mails wait for their server for a week", "[roles][notifier][limits]")
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::notifier_test

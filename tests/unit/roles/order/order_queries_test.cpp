@@ -1,9 +1,9 @@
-#include "roles/order/order_queries.hpp"
+#include <bookstore/protocol/order_queries.hpp>
 
 #include "support/catch_result.hpp"
 #include "unit/roles/shop_cluster.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::roles::order_queries_test {
 namespace {
 
 using OrderAction = shop::ChangeOrder::Action;
@@ -230,4 +230,4 @@ TEST_CASE("a long report takes several pages", "[roles][orders][sales][limits]")
 }
 
 } // namespace
-} // namespace bookstore::roles
+} // namespace bookstore::roles::order_queries_test

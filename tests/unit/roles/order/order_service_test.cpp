@@ -10,7 +10,7 @@
 #include "support/catch_result.hpp"
 #include "support/virtual_scheduler.hpp"
 
-namespace bookstore::roles::order {
+namespace bookstore::roles::order::order_service_test {
 namespace {
 
 using base::Errc;
@@ -369,4 +369,4 @@ TEST_CASE_METHOD(PurchaseTest, "purchases beyond the limit are refused, and the 
 }
 
 } // namespace
-} // namespace bookstore::roles::order
+} // namespace bookstore::roles::order::order_service_test

@@ -4,11 +4,11 @@
 
 #include <bookstore/outside/stand_in.hpp>
 
+#include "roles/frontend/orders/cashier.hpp"
 #include "roles/order/journal_follower.hpp"
-#include "roles/payments/cashier.hpp"
-#include "roles/payments/sweep.hpp"
+#include "roles/order/sweep.hpp"
 
-namespace bookstore::roles::payments {
+namespace bookstore::roles::payments::payments_test {
 namespace {
 
 using base::Errc;
@@ -412,4 +412,4 @@ TEST_CASE("payments of another shop on the same account are left alone", "[roles
 }
 
 } // namespace
-} // namespace bookstore::roles::payments
+} // namespace bookstore::roles::payments::payments_test

@@ -1,0 +1,9 @@
+#pragma once
+#include <bookstore/ctl/run.hpp>
+
+namespace bookstore::ctl {
+
+/// shop_commands(), followed by the lab's commands, which try and test a shop.
+Commands all_commands();
+
+} // namespace bookstore::ctl

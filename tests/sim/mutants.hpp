@@ -1,0 +1,94 @@
+#pragma once
+/// \file
+/// The deliberate defects that MUTANT() marks in the source. Only a simulator's main file includes this.
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <iostream>
+
+#include <bookstore/base/mutant.hpp>
+
+std::string_view bookstore::base::active_mutant;
+
+namespace bookstore::sim {
+
+struct Mutant {
+    std::string_view name;
+    std::string_view simulator; ///< the one that must find it
+    std::string_view defect;
+};
+
+inline constexpr std::array mutants{
+    Mutant{"commits-former-terms", "raft", "commits an entry of a former term by counting its copies"},
+    Mutant{"acks-stale-tail", "raft", "acknowledges the whole log instead of what the request matched"},
+    Mutant{"commits-last-only", "raft", "tries to commit the last index only"},
+    Mutant{"hides-term-in-refusal", "raft", "refuses a pre-vote without sending its own term"},
+    Mutant{"appends-below-base", "raft", "takes entries below the compacted prefix for those after it"},
+    Mutant{"acks-before-sync", "raft", "acknowledges entries before they are durable"},
+    Mutant{"votes-before-sync", "raft", "answers a vote request before the vote is durable"},
+    Mutant{"forgets-contact", "raft", "grants votes right after a restart"},
+    Mutant{"dates-lease-by-answer", "raft", "counts the lease from the arrival of the answers"},
+    Mutant{"keeps-lease-in-transfer", "raft", "trusts its lease after it sent TimeoutNow"},
+    Mutant{"resumes-same-term", "raft", "continues in the same term after a failed transfer of leadership"},
+    Mutant{"reads-without-confirmation", "raft", "answers reads without confirming that it still leads"},
+    Mutant{"forgets-own-disk", "raft", "counts its own copy before it is durable"},
+    Mutant{"ignores-log-in-vote", "raft", "votes for candidates whose log is behind"},
+    Mutant{"configures-at-commit", "raft", "uses a configuration only once it is committed"},
+    Mutant{"changes-twice", "raft", "starts a change before the previous one is committed"},
+    Mutant{"changes-before-own-commit", "raft", "starts a change before an entry of its term is committed"},
+    Mutant{"keeps-truncated-configuration", "raft", "keeps a configuration whose entry was truncated"},
+    Mutant{"counts-learners", "raft", "counts copies that learners hold"},
+    Mutant{"counts-early-votes", "raft", "counts the vote of a learner that is not promoted yet"},
+    Mutant{"ignores-old-programs", "raft", "raises the feature level although a member does not support it"},
+    Mutant{"ignores-lost-entries", "raft", "lets a log that lost acknowledged entries keep its vote"},
+    Mutant{"trusts-old-refusals", "raft", "takes a refusal from before an acknowledgement for a lost log"},
+
+    Mutant{"fills-despite-fence", "shop", "a frontend caches an answer that is older than its fence"},
+    Mutant{"counts-lease-from-answer", "shop", "a lease starts at the answer instead of before the request"},
+    Mutant{"hits-without-lease", "shop", "a frontend serves from its cache without a valid lease"},
+    Mutant{"misses-without-fence", "shop", "a cache miss accepts the state of any replica, however old"},
+    Mutant{"claims-unreached-version", "shop", "a replica claims to have reached the fence, and has not"},
+    Mutant{"ignores-predecessors-leases", "shop", "a new leader ignores the leases of its predecessor"},
+    Mutant{"forgets-added-frontends", "shop", "a new leader waits only for the frontends of its first file"},
+    Mutant{"invalidates-after-proposal", "shop", "the leader proposes before it tells the frontends"},
+    Mutant{"registers-at-committed", "shop",
+           "a registration's fence is the committed, not the proposed index"},
+    Mutant{"keeps-topics", "shop", "a new topic does not invalidate the cached list of topics"},
+    Mutant{"keeps-corrected-lists", "shop", "a correction invalidates only the answers that show the book"},
+    Mutant{"ignores-isbn-in-tags", "shop", "a stock change that names an ISBN does not invalidate its book"},
+    Mutant{"retries-with-fresh-key", "shop", "a frontend repeats a purchase under another key"},
+    Mutant{"takes-copies-again", "shop", "a repeated sale takes copies once more"},
+    Mutant{"changes-again", "shop", "a repeated change of a book is made once more"},
+    Mutant{"records-twice", "shop", "an order that is recorded again gets a second number"},
+    Mutant{"forgets-keys-early", "shop", "keys of confirmed sales are forgotten at once"},
+    Mutant{"ignores-checksum", "shop", "a stored order is returned although it does not match its checksum"},
+    Mutant{"never-reconciles", "shop", "nobody records the sales whose purchase was interrupted"},
+    Mutant{"guesses-out-of-stock", "shop", "an unknown outcome is reported as out of stock"},
+    Mutant{"skips-entry", "shop", "the order group leaves out an entry of the journal"},
+    Mutant{"applies-entry-twice", "shop", "the order group takes entries that it has already"},
+    Mutant{"reads-without-waiting", "shop", "a read of orders or entries does not wait for the journal"},
+    Mutant{"forgets-digest", "shop", "a changed book stays in the digest as it was"},
+    Mutant{"ignores-expected-total", "shop", "a checkout is made although its total is not the accepted one"},
+    Mutant{"reprices-reservation", "shop", "a reservation is bought at the prices of that moment"},
+    Mutant{"releases-on-timer", "shop", "a timer alone releases copies that can still be paid"},
+    Mutant{"refunds-again", "shop", "a new leader repeats a refund without looking for the first one"},
+    Mutant{"forgets-payments", "shop", "a repeated event of a forgotten checkout is refunded"},
+    Mutant{"ignores-late-payment", "shop", "a payment for a released checkout is dropped"},
+    Mutant{"trusts-webhooks-alone", "shop", "nobody asks Stripe about a session whose event was lost"},
+};
+
+/// False when there is no such defect.
+inline bool activate_mutant(std::string_view name) {
+    const auto found = std::ranges::find(mutants, name, &Mutant::name);
+    if (found != mutants.end()) base::active_mutant = found->name;
+    return found != mutants.end();
+}
+
+[[noreturn]] inline void list_mutants(std::string_view simulator) {
+    for (const auto& mutant : mutants)
+        if (mutant.simulator == simulator) std::cout << mutant.name << '\n';
+    std::cout.flush();
+    std::exit(0);
+}
+
+} // namespace bookstore::sim
