@@ -365,7 +365,7 @@ def main() -> None:
     folder.mkdir()
     settings = shops.STEADY + releases.SETTINGS[folder.name]
     for make in (make_backup_and_killed_shop, make_stopped_shop):
-        with shops.Shop(catalogs=2, orders=3, frontends=1, books=BOOKS, settings=settings) as shop:
+        with shops.Shop(catalogs=2, orders=3, frontends=1, books=BOOKS, settings=settings, steady=False) as shop:
             make(Story(shop, folder))
 
 

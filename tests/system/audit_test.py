@@ -156,7 +156,7 @@ class Pages(unittest.TestCase):
             self.assertEqual(0, status, said)
             self.assertIn('1 orders, 2 copies on order', said['summary'])
             self.assertNotIn('journal', said['summary'])
-            self.assertEqual(503, shop['order', 0].get('/v1/journal').status)
+            self.assertEqual(503, shop['order', 0].get('/v1/journal', repeat=False).status)
 
     def test_a_catalogue_of_many_pages(self):
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 5, 'stock': 10} for i in range(1, 20_002)]

@@ -52,14 +52,14 @@ class ChaosTest(unittest.TestCase):
             raise
 
     def test_processes_killed_stopped_and_restarted(self):
-        with Shop(*LAYOUT, books=BOOKS) as shop:
+        with Shop(*LAYOUT, books=BOOKS, steady=False) as shop:
             self.run_under_faults(shop, Signals)
 
     @needs_network
     def test_hosts_cut_off_from_each_other(self):
         network = Network()
         self.addCleanup(network.close)
-        with Shop(*LAYOUT, books=BOOKS, network=network) as shop:
+        with Shop(*LAYOUT, books=BOOKS, steady=False, network=network) as shop:
             self.run_under_faults(shop, lambda s: Partitions(s, network), everything=None)
 
 

@@ -145,7 +145,7 @@ class AGroupStopped(unittest.TestCase):
     """With SIGSTOP: it still takes connections and says nothing, which is the hardest to bear."""
     def setUp(self):
         # The frontend goes on believing that the replicas are up: what holds it back is its budget and the deadlines.
-        self.shop = Shop(3, 3, 1, books=BOOKS, settings='[http]\nrequest-ms = 2000\n[health]\nfall = 100\n').__enter__()
+        self.shop = Shop(3, 3, 1, books=BOOKS, steady=False, settings='[http]\nrequest-ms = 2000\n[health]\nfall = 100\n').__enter__()
         self.addCleanup(self.shop.__exit__, None, None, None)
         self.shop.start()
         self.shop.bought((1, 1))
@@ -192,7 +192,7 @@ class AGroupStopped(unittest.TestCase):
                 self.signal(role, signal.SIGSTOP)
                 self.buy_in_vain(keys[-20:])
                 if role == 'catalog':
-                    wait_until(lambda: self.shop.get('/lookup?item=1', timeout=TIMEOUT_S).status == 503, what='a read being refused')
+                    wait_until(lambda: self.shop.get('/lookup?item=1', repeat=False).status == 503, what='a read being refused')
                 self.signal(role, signal.SIGCONT)
         self.check_one_order_each(keys)
 

@@ -119,7 +119,7 @@ class MajorityLost(unittest.TestCase):
             shop.kill('catalog', 0), shop.kill('catalog', 1)
 
             def refused():
-                answer = shop.get('/lookup?item=1')
+                answer = shop.get('/lookup?item=1', repeat=False)
                 return answer if answer.status == 503 else None
             answer = wait_until(refused, what='a read being refused')
             self.assertIn('Retry-After', answer.headers)

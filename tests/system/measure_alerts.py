@@ -54,7 +54,7 @@ def watch(harm, shop, port):
 
 
 def main():
-    shops = [Shop(catalogs=3, orders=3, frontends=1, settings=breakage.SETTINGS) for _ in WATCHED_S]
+    shops = [Shop(catalogs=3, orders=3, frontends=1, settings=breakage.SETTINGS, steady=False) for _ in WATCHED_S]
     with concurrent.futures.ThreadPoolExecutor(len(shops)) as pool:
         list(pool.map(watch, WATCHED_S, shops, free_ports(len(shops))))
 

@@ -12,7 +12,7 @@ WATCHED_S = 8
 
 
 def longest_gap_ms(slow):
-    with NamedShop() as shop:
+    with NamedShop(steady=False) as shop:
         shop.start()
         whole(shop)
         shop.patch('/v1/books/1', {'delta': 1_000_000})

@@ -20,7 +20,7 @@ def cost_in(answer):
 class NeverStale(unittest.TestCase):
 
     def shop(self, network=None):
-        shop = Shop(3, 3, 2, books=BOOKS, network=network)
+        shop = Shop(3, 3, 2, books=BOOKS, network=network, steady=False)
         shop.__enter__()
         self.addCleanup(shop.__exit__, None, None, None)
         shop.start()
@@ -40,7 +40,7 @@ class NeverStale(unittest.TestCase):
 
     def look(self, frontend, target):
         """The cost that it shows, or None for 503."""
-        answer = frontend.get(target, timeout=TIMEOUT_S)
+        answer = frontend.get(target, repeat=False)
         if answer.status == 503:
             self.assertIn('Retry-After', answer.headers)
             return None
@@ -71,7 +71,7 @@ class NeverStale(unittest.TestCase):
             reader.signal(signal.SIGSTOP)
             before, in_flight = self.cost, []
             # Asked before it was stopped, for all that the frontend can tell, and answered long after its lease.
-            threads = [threading.Thread(target=lambda t=t: in_flight.append(reader.get(t, timeout=TIMEOUT_S))) for t in READS]
+            threads = [threading.Thread(target=lambda t=t: in_flight.append(reader.get(t, repeat=False))) for t in READS]
             for t in threads:
                 t.start()
             self.write(writer)

@@ -91,7 +91,7 @@ class Operator:
 
 class UnderLoad(unittest.TestCase):
     def test_one_host_grows_to_three_and_the_first_two_retire(self):
-        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, books=BOOKS))
+        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, steady=False))
         shop.start()
         operator, history = Operator(shop), History(BOOKS)
         operator.wait_until_done()

@@ -56,7 +56,7 @@ class Upgrade(unittest.TestCase):
             for role, id_ in shop.processes:
                 whole(shop)
                 self.assertEqual([1, 1], levels())
-                self.assertEqual(503, shop.get('/v1/topics').status)
+                self.assertEqual(503, shop.get('/v1/topics', repeat=False).status)
                 self.assertEqual(0, shop[role, id_].stop())
                 shop.restart(role, id_)
             wait_until(lambda: levels() == [9, 9], what='the new feature level')
@@ -84,7 +84,7 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual('completed', read(shop, f'/v1/orders/{order}')['status'])
                 if process is shop['order', 0]:     # the order group is complete, the catalog is not
                     self.assertEqual(503, shop.post(f'/v1/orders/{order}/returns', lines).status)
-                    self.assertEqual(503, shop.get('/v1/reports/sales?from=2026-01-01&to=2026-01-01').status)
+                    self.assertEqual(503, shop.get('/v1/reports/sales?from=2026-01-01&to=2026-01-01', repeat=False).status)
                     audit = bookstorectl('audit', f'--config={shop.config}', f'--wait={TIMEOUT_S}')
                     self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
             key = {'Idempotency-Key': 'the-return'}

@@ -2,6 +2,10 @@
 import http.client
 import json
 import socket
+import time
+
+# Tests wait this long for a condition. It is far more than a slow, busy machine needs.
+TIMEOUT_S = 120
 
 
 class Answer:
@@ -39,13 +43,30 @@ def open_connection(address, timeout):
     return http.client.HTTPConnection(*split(address), timeout=timeout)
 
 
+def may_repeat(method, target, headers):
+    """Whether the request has no further effect when it is sent again. The 503 of /readyz is itself the answer."""
+    path = target.partition('?')[0]
+    if method in ('GET', 'HEAD') and path != '/buy':
+        return path != '/readyz'
+    return 'Idempotency-Key' in (headers or {}) or path == '/v1/quotes' or path.endswith('/customer')
+
+
 class Connection:
     """Kept open between requests; a broken one raises OSError and is opened anew by the next request."""
 
-    def __init__(self, address, timeout=120):
+    def __init__(self, address, timeout=TIMEOUT_S):
         self.address, self.timeout, self.connection = address, timeout, None
 
-    def request(self, method, target, body=None, headers=None):
+    def request(self, method, target, body=None, headers=None, repeat=False):
+        """`repeat`: after 503, for up to TIMEOUT_S, if may_repeat() allows it."""
+        end = time.monotonic() + TIMEOUT_S
+        while True:
+            answer = self._send(method, target, body, headers)
+            if answer.status != 503 or not repeat or not may_repeat(method, target, headers) or time.monotonic() > end:
+                return answer
+            time.sleep(0.05)
+
+    def _send(self, method, target, body, headers):
         headers = dict(headers or {})
         if body is not None and not isinstance(body, (bytes, str)):
             body = json.dumps(body)
@@ -68,10 +89,10 @@ class Connection:
         self.connection = None
 
 
-def request(address, method, target, body=None, headers=None, timeout=120):
+def request(address, method, target, body=None, headers=None, timeout=TIMEOUT_S, repeat=False):
     connection = Connection(address, timeout)
     try:
-        return connection.request(method, target, body, headers)
+        return connection.request(method, target, body, headers, repeat)
     finally:
         connection.close()
 
@@ -85,7 +106,7 @@ def accepts(address):
         return False
 
 
-def raw(address, data, until, timeout=120):
+def raw(address, data, until, timeout=TIMEOUT_S):
     """Sends bytes as they are and returns what comes back, up to `until` or the other side's end."""
     with socket.create_connection(split(address), timeout) as s:
         s.sendall(data)

@@ -10,8 +10,8 @@ NEVER_MS = 10**9
 class NamedShop(Shop):
     """Three hosts, shop-0.test to shop-2.test, each with one process of each role. All listen on 127.0.0.1."""
 
-    def __init__(self, settings='', lookup_ms=0):
-        super().__init__(catalogs=3, orders=3, frontends=3, settings=settings, credentials=True)
+    def __init__(self, settings='', lookup_ms=0, steady=True):
+        super().__init__(catalogs=3, orders=3, frontends=3, settings=settings, credentials=True, steady=steady)
         text = self.config.read_text()
         for p in self.processes.values():
             text = text.replace(p.address, f'shop-{p.id}.test:{p.port}')
@@ -36,7 +36,7 @@ class NamedShop(Shop):
     def start(self):
         for host in range(3):
             self.start_host(host)
-        self.wait_ready()
+        self.wait_settled()
 
     def on(self, host):
         return [p for p in self.processes.values() if p.id == host]

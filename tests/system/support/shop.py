@@ -2,15 +2,18 @@
 
     with Shop(catalogs=2, orders=2, frontends=1) as shop:
         shop.start()
-        shop.buy(1)
+        shop.bought((1, 1))
         shop.kill('catalog', 1)
         shop.restart('catalog', 1)
 
 Everything lives in a temporary folder; every process that was started is ended, by pid, when the block is left.
+
+A shop has STEADY_TIMINGS, and start() returns when it is settled. Its requests are repeated after 503 if they are reads or have an
+Idempotency-Key; a test that expects 503 passes `repeat=False`.
 """
-import configparser
 import json
 import os
+import re
 import secrets
 import shutil
 import signal
@@ -23,36 +26,53 @@ import uuid
 from pathlib import Path
 
 from . import http
+from .http import TIMEOUT_S
 
 TOP = Path(__file__).resolve().parents[3]
-BIN = Path(os.environ.get('SHOP_BIN', TOP / 'build' / 'dev'))
+BIN = Path(os.environ.get('SHOP_BIN', TOP / 'build' / 'release'))
 ROLES = ('catalog', 'order', 'frontend')
-# Tests wait this long for a condition. It is far more than a slow, busy machine needs.
-TIMEOUT_S = 120
-# Long time-outs, so that a busy machine causes no refusals and no false alarms.
-UNHURRIED = '[health]\nfall = 30\n[http]\nrequest-ms = 10000\n'
-# The same, and the leader does not change.
-STEADY = '[consensus]\nelection-ms = 1500\n' + UNHURRIED
+# Set by `scripts/test --all`: longer durations, more rounds and further layouts.
+TEST_ALL = os.environ.get('TEST_ALL') == '1'
+# A busy machine causes no election, no refusal and no false alarm. Frequent health checks let a shop settle soon.
+STEADY_TIMINGS = {'consensus.election-ms': '1500', 'http.request-ms': '10000',
+                  'health.interval-ms': '250', 'health.timeout-ms': '250', 'health.fall': '100'}
+# For tests that wait for many elections, and that hold whichever replica leads.
+QUICK_ELECTIONS = '[consensus]\nelection-ms = 300\n'
+STEADY = UNHURRIED = ''
+JOURNAL_LEVEL, ROSTER_LEVEL = 6, 9
 SANITIZERS_SAY = ('ERROR: AddressSanitizer', 'ERROR: LeakSanitizer', 'WARNING: ThreadSanitizer', ': runtime error: ')
 
 
 def wait_until(condition, seconds=TIMEOUT_S, what='the condition'):
     """The first true value of condition(); AssertionError when there is none in time."""
-    end = time.monotonic() + seconds
+    end, pause = time.monotonic() + seconds, 0.01
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() > end:
             raise AssertionError(f'{what} did not come true within {seconds} s')
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(1.3 * pause, 0.1)
 
 
-def environment(settings):
-    """This one with the settings in it: for a program that starts shops of its own."""
-    parser = configparser.ConfigParser()
-    parser.read_string(settings)
-    spelt = {f'BOOKSTORED_{section}_{key}'.replace('-', '_').upper(): value for section in parser.sections() for key, value in parser[section].items()}
+def _keys_of(settings):
+    """section.key -> value"""
+    sections = re.split(r'(?m)^\s*\[(\w+)\]', settings)
+    return {f'{section}.{key}': value for section, lines in zip(sections[1::2], sections[2::2])
+            for key, value in re.findall(r'(?m)^\s*([\w-]+) *= *(.*)', lines)}
+
+
+def _with_steady_timings(settings):
+    own, steady = _keys_of(settings), dict(STEADY_TIMINGS)
+    if int((steady | own)['http.request-ms']) <= 2 * int(steady['consensus.election-ms']):
+        del steady['consensus.election-ms']     # a request must outlast two elections
+    return ''.join('[{}]\n{} = {}\n'.format(*key.split('.'), value) for key, value in steady.items() if key not in own) + settings
+
+
+def environment(settings=''):
+    """This one with steady timings and the settings in it: for a program that starts shops of its own."""
+    spelt = {re.sub('[-.]', '_', f'BOOKSTORED_{key}').upper(): value for key, value in (STEADY_TIMINGS | _keys_of(settings)).items()}
     return {**os.environ, **spelt}
 
 
@@ -139,15 +159,25 @@ class Process:
             self.popen.kill()
             self.popen.wait()
 
+    def request(self, method, target, body=None, headers=None, repeat=True, **more):
+        return http.request(self.address, method, target, body, headers, repeat=repeat, **more)
+
     def get(self, target, headers=None, **more):
         """Shows the cluster's credential when there is one: what is asked may be internal."""
-        return http.request(self.address, 'GET', target, headers={**self.shop.credential, **(headers or {})}, **more)
+        return self.request('GET', target, headers={**self.shop.credential, **(headers or {})}, **more)
 
     def ready(self):
         try:
             return self.get('/readyz', timeout=2).status == 200
         except OSError:
             return False
+
+    def readiness(self):
+        """What /readyz says; empty while the process does not listen."""
+        try:
+            return self.get('/readyz').text
+        except OSError:
+            return ''
 
     def log_lines(self):
         return self.log.read_text(errors='replace').splitlines() if self.log.exists() else []
@@ -164,10 +194,11 @@ class Process:
 
 class Shop:
     """`network`: a network.Network on which every process gets a host of its own; without one all share `host`.
-    `credentials`: with both secret files, as on a network. `tls`: with certificates; `more_tls`: further keys of [tls]."""
+    `credentials`: with both secret files, as on a network. `tls`: with certificates; `more_tls`: further keys of [tls].
+    `settings` override single keys of STEADY_TIMINGS; `steady=False` leaves the programs their own timings."""
 
     def __init__(self, catalogs=2, orders=2, frontends=1, settings='', arguments=(), books=None, host='127.0.0.1', network=None,
-                 credentials=False, tls=False, more_tls=''):
+                 credentials=False, tls=False, more_tls='', steady=True):
         self.host = host
         self.secret_file = self.admin_secret_file = None
         self.credential, self.administrator = {}, {}    # headers, when there are secret files
@@ -179,7 +210,7 @@ class Shop:
                           for role in ROLES for i in range(counts[role])}
         self.config = self.folder / 'cluster.conf'
         sections = [f'[{role}]\n' + ''.join(f'replica = {p.address}\n' for p in self.of(role)) for role in ROLES]
-        self.config.write_text('\n'.join(sections) + '\n' + settings)
+        self.config.write_text('\n'.join(sections) + '\n' + (_with_steady_timings(settings) if steady else settings))
         if network or credentials:
             self._require_credentials()
         if tls:
@@ -253,7 +284,38 @@ class Shop:
     def start(self, *arguments, seconds=TIMEOUT_S):
         for p in self.processes.values():
             p.start(*arguments)
+        self.wait_settled(seconds)
+
+    def wait_settled(self, seconds=TIMEOUT_S):
+        """Until nothing is left of a start. All processes must run."""
         self.wait_ready(seconds)
+        try:
+            wait_until(lambda: not self._unsettled(), seconds)
+        except AssertionError:
+            raise AssertionError(f'the shop did not settle within {seconds} s: {self._unsettled()}') from None
+
+    def _unsettled(self):
+        """The first thing that is missing, or None."""
+        level = 0
+        for frontend in self.of('frontend'):
+            status = frontend.get('/v1/status').json()
+            replicas = status['replicas']
+            if any(r['state'] != 'up' for r in replicas):
+                return f'{frontend.name} does not see all replicas up'
+            if sorted(r['role'] for r in replicas if r['leader'] and r['role'] != 'frontend') != ['catalog', 'order']:
+                return f'{frontend.name} does not see one leader of each group'
+            level = min(r['feature_level'] for r in replicas)
+            for group in status['groups']:
+                if group['feature_level'] < level or group['degraded'] or level >= ROSTER_LEVEL and group.get('change', 'no roster'):
+                    return f'{frontend.name} sees {group}'
+        for role in ('catalog', 'order'):
+            if not self.voters(role):
+                return f'the {role} group lacks a voter'
+        if level >= JOURNAL_LEVEL:
+            for p in self.of('catalog'):
+                if not p.get('/resync?limit=1').headers.get('Bookstore-Journal', '').isdigit():
+                    return f'{p.name} has not opened the journal'
+        return None
 
     def wait_ready(self, seconds=TIMEOUT_S):
         for p in self.processes.values():
@@ -275,24 +337,19 @@ class Shop:
         return self.frontend(frontend).get(target, **more)
 
     def post(self, target, body=None, frontend=0, **more):
-        return http.request(self.frontend(frontend).address, 'POST', target, body=body, **more)
+        return self.frontend(frontend).request('POST', target, body=body, **more)
 
     def patch(self, target, body, frontend=0, **more):
-        return http.request(self.frontend(frontend).address, 'PATCH', target, body=body, **{'headers': self.administrator, **more})
+        return self.frontend(frontend).request('PATCH', target, body=body, **{'headers': self.administrator, **more})
 
-    def order(self, *lines, key=None, frontend=0):
+    def order(self, *lines, key=None, frontend=0, **more):
         """POST /v1/orders of (item, quantity) pairs."""
         headers = {'Idempotency-Key': key} if key else {}
-        return self.post('/v1/orders', {'lines': [{'item': i, 'quantity': q} for i, q in lines]}, frontend, headers=headers)
+        return self.post('/v1/orders', {'lines': [{'item': i, 'quantity': q} for i, q in lines]}, frontend, headers=headers, **more)
 
     def bought(self, *lines, key=None, frontend=0):
-        """The order of a purchase that must succeed: repeated with its key, as a client's would be, for as long as the answer is 503."""
-        key = key or str(uuid.uuid4())
-
-        def decided():
-            answer = self.order(*lines, key=key, frontend=frontend)
-            return answer if answer.status != 503 else None
-        answer = wait_until(decided, what=f'an answer to the purchase {key}')
+        """The order of a purchase that must succeed."""
+        answer = self.order(*lines, key=key or str(uuid.uuid4()), frontend=frontend)
         assert answer.status == 201, f'{answer.status} {answer.text}'
         return answer.json()
 
@@ -314,7 +371,7 @@ class Shop:
         slots = len(self.of(role)) // 2 * 2 + 1     # beside an even number of replicas a frontend has a vote
         for p in self.of(role):
             try:
-                answer = p.get('/v1/members')
+                answer = p.get('/v1/members', repeat=False)
             except OSError:
                 continue
             if answer.status == 200:

@@ -35,7 +35,7 @@ class Bookstored(Reader):
 
     def start(self):
         from support.shop import Shop
-        self.shop = Shop(1, 1, 1, books=[BOOK])
+        self.shop = Shop(1, 1, 1, books=[BOOK], steady=False)
         self.shop.__enter__()
         self.shop.start()
         self.port = self.shop.frontend().port

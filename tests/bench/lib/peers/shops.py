@@ -20,7 +20,7 @@ class Bookstored(Peer):
 
     def start(self):
         from support.shop import Shop, whole
-        self.shop = Shop(*self.layout, books=catalogue(self.items))
+        self.shop = Shop(*self.layout, books=catalogue(self.items), steady=False)
         self.shop.__enter__()
         self.shop.start()
         whole(self.shop)
