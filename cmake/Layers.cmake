@@ -1,32 +1,70 @@
-# bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...])
+# bookstore_layer(<name> [NEEDS <layer>...] [LIBRARIES <target>...] [PRECOMPILES <header>])
 #
 # A layer is the folder pair include/bookstore/<name> and src/<name>, built as the static library
 # bookstore_<name>, with _ for a /. NEEDS are the layers whose headers it may include. Each call also appends a line
 # "<name>: <needs>" to layers.txt in the build folder, which tests/checks/check-layers reads.
+# PRECOMPILES names a file in cmake/pch, which the layers above reuse.
 
 set(BOOKSTORE_LAYERS_FILE ${CMAKE_BINARY_DIR}/layers.txt)
 file(WRITE ${BOOKSTORE_LAYERS_FILE} "")
 
+# bookstore_part(<name> <layer>...)
+#
+# With BOOKSTORE_JOIN, the layers of a part are one translation unit. The templates that they share are then compiled
+# once, which saves a third of the work, but only one processor can work on a part.
+function(bookstore_part part)
+  if(BOOKSTORE_JOIN)
+    add_library(bookstore_${part} STATIC)
+  endif()
+  foreach(layer ${ARGN})
+    string(REPLACE / _ library bookstore_${layer})
+    if(BOOKSTORE_JOIN)
+      add_library(${library} ALIAS bookstore_${part})
+      set(library bookstore_${part})
+    else()
+      add_library(${library} STATIC)
+    endif()
+    set(library_of_${layer} ${library} PARENT_SCOPE)
+    # The commands wait for the shop or the disk; their readers, checkers and HTTP client are in the other parts.
+    if(part STREQUAL commands AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+      target_compile_options(${library} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
+    endif()
+  endforeach()
+endfunction()
+
 function(bookstore_layer name)
-  cmake_parse_arguments(ARG "" "" "NEEDS;LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG "" "PRECOMPILES" "NEEDS;LIBRARIES" ${ARGN})
   list(JOIN ARG_NEEDS " " needs)
   file(APPEND ${BOOKSTORE_LAYERS_FILE} "${name}: ${needs}\n")
 
+  set(target ${library_of_${name}})
+  if(NOT target)
+    message(FATAL_ERROR "the layer ${name} is in no bookstore_part()")
+  endif()
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/${name}/*.cpp)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS include/bookstore/${name}/*.hpp)
-  string(REPLACE / _ target bookstore_${name})
-  list(TRANSFORM ARG_NEEDS REPLACE / _)
-  list(TRANSFORM ARG_NEEDS PREPEND bookstore_ OUTPUT_VARIABLE needed)
-  add_library(${target} STATIC ${sources})
-  target_sources(${target} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR}/include FILES ${headers})
+  target_sources(${target} PRIVATE ${sources} PUBLIC FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR}/include FILES ${headers})
   target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR}/src)
-  target_link_libraries(${target} PUBLIC ${needed} ${ARG_LIBRARIES} PRIVATE bookstore_options)
+  foreach(layer ${ARG_NEEDS})
+    if(NOT library_of_${layer} STREQUAL target)
+      target_link_libraries(${target} PUBLIC ${library_of_${layer}})
+    endif()
+  endforeach()
+  target_link_libraries(${target} PUBLIC ${ARG_LIBRARIES} PRIVATE bookstore_options)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
-  if(name STREQUAL "net")
-    target_precompile_headers(${target} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/asio_pch.hpp)
-  elseif("net" IN_LIST ARG_NEEDS)
-    target_precompile_headers(${target} REUSE_FROM bookstore_net)
+
+  if(BOOKSTORE_JOIN)
+    return()
+  elseif(ARG_PRECOMPILES)
+    target_precompile_headers(${target} PRIVATE ${CMAKE_SOURCE_DIR}/cmake/pch/${ARG_PRECOMPILES}.hpp)
+    return()
   endif()
+  foreach(provider protocol net base)
+    if(provider IN_LIST ARG_NEEDS)
+      target_precompile_headers(${target} REUSE_FROM bookstore_${provider})
+      return()
+    endif()
+  endforeach()
 endfunction()
 
 # Puts a text file into a layer, as bookstore::<name>, an extern const std::string_view. The build follows the file's changes.
@@ -46,9 +84,9 @@ const std::string_view @CMAKE_MATCH_2@ = R"embedded(@content@)embedded";
 endfunction()
 
 function(embedded_source layer source)
-  target_sources(bookstore_${layer} PRIVATE ${source})
+  target_sources(${library_of_${layer}} PRIVATE ${source})
   # The standard promises only 64 KiB for a string literal; GCC and Clang have no limit.
-  set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
+  set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings SKIP_PRECOMPILE_HEADERS ON)
 endfunction()
 
 # A thin main: src/<name>/main.cpp over one layer, which holds everything else.

@@ -13,9 +13,8 @@ endif()
 # What is shipped has the flags of Debian 13's dpkg-buildflags with hardening=+all.
 # tests/checks/check-hardening checks them.
 if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
-  include(CheckPIESupported)
-  check_pie_supported()
-  set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+  add_compile_options($<$<NOT:$<STREQUAL:$<TARGET_PROPERTY:TYPE>,MODULE_LIBRARY>>:-fPIE>)
+  add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-pie>)
   add_compile_options(-fstack-protector-strong -fstack-clash-protection)
   if(NOT CMAKE_CXX_FLAGS MATCHES _FORTIFY_SOURCE) # a distribution may ask for a higher level
     add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
@@ -26,10 +25,14 @@ if(CMAKE_BUILD_TYPE MATCHES "^(Release|RelWithDebInfo|MinSizeRel)$")
     add_compile_options(-mbranch-protection=standard)
   endif()
   add_link_options(LINKER:-z,relro,-z,now)
+  # These passes take time, and do not make this program measurably faster (tests/bench/builds).
+  add_compile_options("$<$<CXX_COMPILER_ID:GNU>:-fno-schedule-insns2;-fno-ipa-icf;-fno-ipa-modref;-fno-gcse>"
+                      "$<$<CXX_COMPILER_ID:GNU>:-fno-rerun-cse-after-loop;-fno-devirtualize-speculatively>")
 endif()
 
 # A clean build is faster this way, a build after a small change is slower.
 option(BOOKSTORE_UNITY "Compile each layer as one translation unit" ON)
+option(BOOKSTORE_JOIN "Join the layers into three translation units (cmake/Layers.cmake)" OFF)
 
 set(BOOKSTORE_SANITIZE "" CACHE STRING "Sanitizers for every target, e.g. address,undefined or thread")
 
@@ -38,7 +41,7 @@ if(CCACHE AND NOT CMAKE_SOURCE_DIR MATCHES "[$]") # ccache takes a $ in CCACHE_B
   # Precompiled headers are hashed by content; without these a second build directory or checkout shares nothing.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
-      CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
+      CCACHE_DEPEND=1 CCACHE_COMPRESSLEVEL=-3 CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
 endif()
 
 # When it optimises, GCC 12 reports bounds inside std::string's own code (GCC bugs 105329 and 105651).
@@ -65,7 +68,9 @@ if(BOOKSTORE_UNITY)
 endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(bookstore_options INTERFACE -fcoroutines)
+  # GCC collects no garbage below this size, which saves a tenth of its time; scripts/build allows for the memory.
+  target_compile_options(bookstore_options INTERFACE -fcoroutines
+                         --param=ggc-min-heapsize=$<IF:$<BOOL:${BOOKSTORE_JOIN}>,4000000,1000000>)
 else()
   # libstdc++ 12 uses its own deprecated functions, e.g. inside std::stable_partition.
   target_compile_options(bookstore_options INTERFACE -Wno-deprecated-declarations)

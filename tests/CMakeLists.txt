@@ -53,8 +53,8 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
   endif()
   bookstore_tests(unit_${layer} FOLDER unit/${layer} NEEDS ${${layer}_tests_need} LABEL unit)
   add_dependencies(unit_tests unit_${layer})
-  if(layer STREQUAL "net") # the layers' precompiled header has another optimisation level
-    target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/asio_pch.hpp <catch2/catch.hpp>)
+  if(layer STREQUAL "net") # the layers' precompiled headers have another optimisation level
+    target_precompile_headers(unit_net PRIVATE ${CMAKE_SOURCE_DIR}/cmake/pch/asio.hpp <catch2/catch.hpp>)
   elseif(layer IN_LIST asio_layers)
     target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
   endif()

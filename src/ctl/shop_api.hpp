@@ -82,9 +82,7 @@ struct Page {
 /// An element of a catalog replica's /resync.
 struct SoldBook : Book {
     std::int64_t sold = 0;
-    static constexpr auto fields() {
-        return std::tuple_cat(Book::fields(), list(field("sold", &SoldBook::sold)));
-    }
+    static constexpr auto fields() { return Book::fields() + list(field("sold", &SoldBook::sold)); }
 };
 
 /// Without the members that the shop sets.

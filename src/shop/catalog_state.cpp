@@ -28,7 +28,7 @@ CatalogOutcome CatalogState::apply(const CatalogCommand& command) {
 }
 
 std::optional<std::uint64_t> CatalogState::feature_level_of(std::string_view command) const {
-    return record::feature_level_of<CatalogCommand>(command);
+    return level_of_catalog_command(command);
 }
 
 std::shared_ptr<void> CatalogState::clear() {

@@ -32,6 +32,10 @@ base::result<CatalogCommand> decode_catalog_command(std::string_view bytes) {
     return record::decode<CatalogCommand>(bytes);
 }
 
+std::optional<std::uint64_t> level_of_catalog_command(std::string_view bytes) {
+    return record::feature_level_of<CatalogCommand>(bytes);
+}
+
 std::string encode(const CatalogOutcome& outcome) {
     return record::encode(outcome);
 }

@@ -6,12 +6,12 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
-#include <bookstore/roles/checkout_protocol.hpp>
-#include <bookstore/roles/json.hpp>
 
-#include "roles/frontend/checkout_json.hpp"
-#include "roles/frontend/sales_report.hpp"
+#include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/orders/sales_report.hpp"
 
 namespace {
 

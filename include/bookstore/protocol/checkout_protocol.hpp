@@ -83,9 +83,9 @@ struct ShownOrder : shop::OrderView {
     /// For a receipt with several rates: the part of the total for each element of `tax`.
     std::vector<std::int64_t> gross_by_rate = {};
     static constexpr auto fields() {
-        return std::tuple_cat(OrderView::fields(),
-                              list(field("customer", &ShownOrder::person, {.optional = true}),
-                                   field("gross_by_rate", &ShownOrder::gross_by_rate, {.optional = true})));
+        return OrderView::fields() +
+               list(field("customer", &ShownOrder::person, {.optional = true}),
+                    field("gross_by_rate", &ShownOrder::gross_by_rate, {.optional = true}));
     }
 
     static ShownOrder of(shop::OrderView order, std::optional<shop::Customer> person) {

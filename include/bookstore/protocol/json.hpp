@@ -115,8 +115,8 @@ struct Shop {
 struct ForwardedUpdate : shop::Update {
     std::int64_t order = 1; ///< 1 from outside the group, 0 forwarded already
     static constexpr auto fields() {
-        return std::tuple_cat(Update::fields(), list(field("order", &ForwardedUpdate::order,
-                                                           {.min = 0, .max = 1, .optional = true})));
+        return Update::fields() +
+               list(field("order", &ForwardedUpdate::order, {.min = 0, .max = 1, .optional = true}));
     }
 };
 

@@ -22,7 +22,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -69,16 +68,40 @@ constexpr Field<Member> field(Field<Member> complete) {
     return complete;
 }
 
+/// A list of fields. std::tuple would take several times as long to compile.
+template <std::size_t Index, typename F>
+struct Slot {
+    F field;
+};
+template <typename... Slots>
+struct List : Slots... {
+    static constexpr std::size_t size = sizeof...(Slots);
+};
+template <std::size_t Index, typename F>
+constexpr F field_at(const Slot<Index, F>& slot) {
+    return slot.field;
+}
+
+template <std::size_t... I, typename... F>
+constexpr List<Slot<I, F>...> numbered(std::index_sequence<I...>, F... fields) {
+    return {Slot<I, F>{fields}...};
+}
+
 constexpr auto list(auto... fields) {
-    return std::tuple(field(fields)...);
+    return numbered(std::make_index_sequence<sizeof...(fields)>(), field(fields)...);
+}
+
+template <typename... A, typename... B>
+constexpr auto operator+(const List<A...>& first, const List<B...>& second) {
+    return list(static_cast<const A&>(first).field..., static_cast<const B&>(second).field...);
 }
 
 /// The fields from `First` on, at most `Count`.
 template <std::size_t First, std::size_t Count = SIZE_MAX>
 constexpr auto slice(auto fields) {
     return [&]<std::size_t... I>(std::index_sequence<I...>) {
-        return list(std::get<First + I>(fields)...);
-    }(std::make_index_sequence<std::min(Count, std::tuple_size_v<decltype(fields)> - First)>());
+        return list(field_at<First + I>(fields)...);
+    }(std::make_index_sequence<std::min(Count, decltype(fields)::size - First)>());
 }
 
 template <typename T>
@@ -97,13 +120,16 @@ inline constexpr bool is_optional = false;
 template <typename T>
 inline constexpr bool is_optional<std::optional<T>> = true;
 
+template <Record R>
+inline constexpr auto fields_of = R::fields();
+
 /// The field `I` of `R`, as constants.
 template <Record R, std::size_t I>
 struct FieldOf {
     static constexpr std::size_t index = I;
-    static constexpr std::string_view name = std::get<I>(R::fields()).name;
-    static constexpr Rules rules = std::get<I>(R::fields()).rules;
-    static constexpr auto member = std::get<I>(R::fields()).member;
+    static constexpr std::string_view name = field_at<I>(fields_of<R>).name;
+    static constexpr Rules rules = field_at<I>(fields_of<R>).rules;
+    static constexpr auto member = field_at<I>(fields_of<R>).member;
     using Type = std::remove_cvref_t<decltype(std::declval<R>().*member)>;
 
     static auto& of(auto& record) { return record.*member; }
@@ -121,7 +147,7 @@ struct FieldOf {
 };
 
 template <Record R>
-inline constexpr std::size_t field_count = std::tuple_size_v<decltype(R::fields())>;
+inline constexpr std::size_t field_count = fields_of<R>.size;
 
 /// Calls `visit` with the FieldOf each field, in order.
 template <Record R>

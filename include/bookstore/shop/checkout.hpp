@@ -98,9 +98,9 @@ inline constexpr std::string_view paid = "paid";
 struct OrderLine : SoldLine {
     std::optional<std::int64_t> returned = {}; ///< absent in a plain purchase without returns
     static constexpr auto fields() {
-        return std::tuple_cat(SoldLine::fields(),
-                              list(field("returned", &OrderLine::returned,
-                                         {.min = 0, .max = base::limits::quantity_max, .optional = true})));
+        return SoldLine::fields() +
+               list(field("returned", &OrderLine::returned,
+                          {.min = 0, .max = base::limits::quantity_max, .optional = true}));
     }
     bool operator==(const OrderLine&) const = default;
 };

@@ -96,7 +96,7 @@ struct AddBook {
 struct BookEdit : Book {
     std::optional<std::int64_t> delta = {}; ///< added to the stock
     static constexpr auto fields() {
-        return std::tuple_cat(list(field("delta", &BookEdit::delta, delta_rules)), Book::fields());
+        return list(field("delta", &BookEdit::delta, delta_rules)) + Book::fields();
     }
     bool operator==(const BookEdit&) const = default;
 };
@@ -157,8 +157,7 @@ struct ChangeStock {
 struct ImportedBook : Book {
     ItemId new_id{}; ///< the id if the book is new and this id is free; it does not identify the book
     static constexpr auto fields() {
-        return std::tuple_cat(list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})),
-                              Book::fields());
+        return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) + Book::fields();
     }
     bool operator==(const ImportedBook&) const = default;
 };
@@ -373,6 +372,7 @@ std::string encode(const OrderCommand& command);
 std::string encode(const OrderOutcome& outcome);
 
 base::result<CatalogCommand> decode_catalog_command(std::string_view bytes);
+std::optional<std::uint64_t> level_of_catalog_command(std::string_view bytes); ///< nothing: it is none
 base::result<CatalogOutcome> decode_catalog_outcome(std::string_view bytes);
 base::result<OrderCommand> decode_order_command(std::string_view bytes);
 base::result<OrderOutcome> decode_order_outcome(std::string_view bytes);

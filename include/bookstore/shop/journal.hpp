@@ -107,11 +107,10 @@ struct Entry : EntryDetails {
     OrderNumber order{};
 
     static constexpr auto fields() {
-        return std::tuple_cat(
-            list(field("number", &Entry::number, {.min = 1, .max = entry_number_max}),
-                 field("at", &Entry::at), field("type", &Entry::type),
-                 field("order", &Entry::order, {.min = 1, .max = order_number_max, .optional = true})),
-            EntryDetails::fields());
+        return list(field("number", &Entry::number, {.min = 1, .max = entry_number_max}),
+                    field("at", &Entry::at), field("type", &Entry::type),
+                    field("order", &Entry::order, {.min = 1, .max = order_number_max, .optional = true})) +
+               EntryDetails::fields();
     }
     bool operator==(const Entry&) const = default;
 

@@ -25,9 +25,11 @@ class VersionChanged : public std::exception {};
 /// A replica of an earlier release shows no status.
 struct AuditedOrder : shop::OrderView {
     static constexpr auto fields() {
-        auto all = OrderView::fields();
-        std::apply([](auto&... one) { ((one.rules.optional |= one.name == "status"), ...); }, all);
-        return all;
+        return []<typename... Slots>(record::List<Slots...> all) {
+            const auto relax = [](auto& one) { one.rules.optional |= one.name == "status"; };
+            (relax(static_cast<Slots&>(all).field), ...);
+            return all;
+        }(OrderView::fields());
     }
 };
 

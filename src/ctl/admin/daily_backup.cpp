@@ -9,10 +9,10 @@
 #include <exception>
 #include <filesystem>
 #include <map>
-#include <regex>
 
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <fnmatch.h>
 #include <unistd.h>
 
 #include <bookstore/outside/notifications.hpp>
@@ -124,14 +124,13 @@ void remove_abandoned_backups(const fs::path& folder) {
 void remove_old_backups(Context& context, const DailyRun& run) {
     if (!fs::exists(run.file(".shop")))
         storage::File(run.file(".elsewhere"), storage::File::Mode::create).sync();
-    const std::regex daily_name(R"(daily-(\d{4}-\d\d-\d\d)\.(shop|elsewhere))");
     std::map<std::string, std::vector<fs::path>> by_day;
     for (const auto& entry : fs::directory_iterator(run.folder)) {
-        const std::string name = entry.path().filename().string();
-        std::smatch match;
+        const std::string stem = entry.path().stem(), kind = entry.path().extension();
+        if (::fnmatch("daily-[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]", stem.c_str(), 0) != 0) continue;
         // Later days come from a wrong clock, and must not displace today's backup.
-        if (std::regex_match(name, match, daily_name) && match.str(1) <= run.day)
-            by_day[match.str(1)].push_back(entry.path());
+        if ((kind == ".shop" || kind == ".elsewhere") && stem <= "daily-" + run.day)
+            by_day[stem].push_back(entry.path());
     }
     for (; by_day.size() > run.keep; by_day.erase(by_day.begin())) {
         for (const fs::path& file : by_day.begin()->second) {

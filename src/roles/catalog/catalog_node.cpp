@@ -227,9 +227,9 @@ awaitable<http::Response> CatalogNode::update(http::Request request) {
         return forwarded ? replica_.propose(std::move(bytes), deadline)
                          : replica_.propose_anywhere(std::move(bytes), deadline);
     };
-    const ChangePath path{context_, propose, [this] { return replica_.feature_level(); },
-                          [this] { return replica_.status().shortage; }};
-    auto response = co_await propose_change(path, std::move(request), std::move(command));
+    ShopLink link(context_, propose, [this] { return replica_.feature_level(); });
+    const ChangeContext changes{link, [this] { return replica_.status().shortage; }};
+    auto response = co_await propose_change(changes, std::move(request), std::move(command));
     if (response.status != 200) co_return response;
     auto book = record::parse_json<shop::OriginalBook>(response.body, record::Source::own);
     response.body = record::to_json(json::Books{{book.value.value_or(shop::OriginalBook())}});

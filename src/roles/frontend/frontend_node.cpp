@@ -73,8 +73,8 @@ private:
     frontend::PurchaseHandler purchases_;
     frontend::JournalHandler journal_;
     frontend::BookFileHandler files_;
-    ChangePath changes_;
     ShopLink link_;
+    ChangeContext changes_;
     payments::Cashier cashier_{link_};
     frontend::RouteContext checkout_;
 };
@@ -93,16 +93,10 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       purchases_(context, selector_, metrics_, events_),
       journal_(context, selector_),
       files_(context.scheduler, context.config.currency),
-      changes_{context_,
-               std::bind_front(&propose_to, std::ref(catalog_), catalog_group_methods),
-               [this] { return selector_.shop_feature_level(); },
-               [this] { return selector_.full_disks(); },
-               [this](std::string command, base::TimePoint deadline) {
-                   return catalog_.call(method::preview_import, std::move(command), deadline,
-                                        cluster::Repeat::always);
-               },
+      link_(context, catalog_, std::bind_front(&frontend::PurchaseHandler::ask_orders, &purchases_),
+            [this] { return selector_.shop_feature_level(); }),
+      changes_{link_, [this] { return selector_.full_disks(); },
                std::bind_front(&frontend::ReadHandler::answer, &reads_)},
-      link_(context, catalog_, std::bind_front(&frontend::PurchaseHandler::ask_orders, &purchases_)),
       checkout_{link_, cashier_, [this](base::TimePoint deadline) {
                     const auto has_level = [this] {
                         return std::min(selector_.feature_level(Role::catalog),

@@ -18,7 +18,7 @@ shop::ChangeTerms& terms_of(shop::CatalogCommand& command) {
 }
 
 /// Returns the refusal when the headers of the request do not fit the command.
-std::optional<http::Response> set_terms(const ChangePath& path, http::Request& request,
+std::optional<http::Response> set_terms(const ChangeContext& context, http::Request& request,
                                         shop::CatalogCommand& command) {
     const bool conditional =
         std::holds_alternative<shop::Update>(command) || std::holds_alternative<shop::EditBook>(command);
@@ -26,15 +26,15 @@ std::optional<http::Response> set_terms(const ChangePath& path, http::Request& r
         std::erase_if(request.headers, [](const auto& header) {
             return http::find_header({header}, "If-None-Match").has_value();
         });
-    auto parsed = parse_change_terms(request, path.context.scheduler.wall_now());
+    auto parsed = parse_change_terms(request, context.link.context().scheduler.wall_now());
     if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(command) = std::get<shop::ChangeTerms>(std::move(parsed));
     if (terms.expected && !conditional)
         return http::problem(412,
                              "If-Match names versions of a book; this request changes none that exists.");
-    if (path.feature_level() >= shop::journal_level) {
-        const http::Credentials& credentials = path.context.config.credentials;
-        terms.author.at = path.context.scheduler.wall_now();
+    if (context.link.feature_level() >= shop::journal_level) {
+        const http::Credentials& credentials = context.link.context().config.credentials;
+        terms.author.at = context.link.context().scheduler.wall_now();
         if (!credentials.administrators.empty())
             terms.author.name = http::administrator(credentials, request.headers).value_or("");
     }
@@ -51,9 +51,10 @@ void use_oldest_command(shop::CatalogCommand& command) {
     command = std::move(update);
 }
 
-boost::asio::awaitable<http::Response> preview_import(const ChangePath& path, std::string command,
+boost::asio::awaitable<http::Response> preview_import(const ChangeContext& context, std::string command,
                                                       base::TimePoint deadline) {
-    const auto bytes = co_await path.preview(std::move(command), deadline);
+    const auto bytes =
+        co_await context.link.ask_catalog(method::preview_import, std::move(command), deadline);
     if (!bytes) co_return http::problem_from(bytes.error());
     const auto outcome = shop::decode_catalog_outcome(*bytes);
     co_return outcome ? change_response(*outcome, 0) : http::problem_from(outcome.error());
@@ -61,29 +62,30 @@ boost::asio::awaitable<http::Response> preview_import(const ChangePath& path, st
 
 /// An outcome has only the hash of a description. The text is in the command, or else it is read. It stays
 /// out when the read fails, or when a later change has replaced it.
-boost::asio::awaitable<void> add_description(const ChangePath& path, const shop::CatalogCommand& command,
-                                             shop::Updated& updated, base::TimePoint deadline) {
+boost::asio::awaitable<void> add_description(const ChangeContext& context,
+                                             const shop::CatalogCommand& command, shop::Updated& updated,
+                                             base::TimePoint deadline) {
     const auto take = [&](const shop::Book& book) {
         if (shop::description_hash(book.description) == updated.description_hash)
             updated.book.description = book.description;
     };
     if (const auto* add = std::get_if<shop::AddBook>(&command)) take(add->book);
     if (const auto* edit = std::get_if<shop::EditBook>(&command)) take(edit->patch.values);
-    if (!updated.book.description.empty() || !path.read) co_return;
+    if (!updated.book.description.empty() || !context.read) co_return;
     Query query;
     query.shape = Query::Shape::book;
     query.item = number(updated.book.id);
     http::Request request;
     request.target = "/v1/books/" + std::to_string(query.item);
     request.deadline = deadline;
-    const http::Response response = co_await path.read(std::move(query), std::move(request));
+    const http::Response response = co_await context.read(std::move(query), std::move(request));
     if (const auto read = record::parse_json<shop::Book>(response.body, record::Source::own); read.value)
         take(*read.value);
 }
 
 } // namespace
 
-boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Request request,
+boost::asio::awaitable<http::Response> propose_change(ChangeContext context, http::Request request,
                                                       record::Parsed<shop::CatalogCommand> command) {
     if (!command.value) co_return http::problem(400, command.problem);
     const bool imports = std::holds_alternative<shop::ImportBooks>(*command.value);
@@ -93,37 +95,33 @@ boost::asio::awaitable<http::Response> propose_change(ChangePath path, http::Req
     use_oldest_command(*command.value);
     // A new frontend learns the level from its first heartbeats. Without it, the entry would lack its author,
     // and the answer the details of the book.
-    for (base::Scheduler& clock = path.context.scheduler; path.feature_level() == 0;) {
+    for (base::Scheduler& clock = context.link.context().scheduler; context.link.feature_level() == 0;) {
         const auto next = clock.now() + level_check_interval;
         if (next >= request.deadline)
             co_return http::problem_from(base::Errc::not_ready,
                                          "No catalog replica has answered yet; nothing was changed.");
         co_await net::sleep_until(clock, next);
     }
-    if (auto refusal = set_terms(path, request, *command.value)) co_return std::move(*refusal);
+    if (auto refusal = set_terms(context, request, *command.value)) co_return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(*command.value);
     const auto repeat = terms.key.empty() ? cluster::Repeat::if_refused : cluster::Repeat::always;
     for (bool first = true;; first = false) {
         std::string bytes = shop::encode(*command.value);
-        // A leader of an earlier release would put a command into its log that it cannot decode.
-        const auto level = record::feature_level_of<shop::CatalogCommand>(bytes).value_or(1);
-        if (level > 1 && level > path.feature_level()) co_return feature_level_response(level);
-        if (dry_run == "true") co_return co_await preview_import(path, std::move(bytes), request.deadline);
+        if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
+        if (dry_run == "true") co_return co_await preview_import(context, std::move(bytes), request.deadline);
 
-        const auto applied = co_await path.propose(std::move(bytes), request.deadline, repeat);
+        auto applied = co_await context.link.decide(std::move(bytes), request.deadline, repeat);
         if (!applied) {
-            const std::string full = applied.error() == base::Errc::overloaded ? path.full_disks() : "";
+            const std::string full = applied.error() == base::Errc::overloaded ? context.full_disks() : "";
             co_return full.empty() ? change_failure(applied.error(), !terms.key.empty())
                                    : disk_full_response(full);
         }
-        auto outcome = shop::decode_catalog_outcome(applied->outcome);
-        if (!outcome) co_return http::problem_from(outcome.error());
-        if (first && prepare_second_attempt(request, *outcome, terms)) continue;
+        if (first && prepare_second_attempt(request, applied->outcome, terms)) continue;
 
-        auto* updated = std::get_if<shop::Updated>(&*outcome);
+        auto* updated = std::get_if<shop::Updated>(&applied->outcome);
         if (updated != nullptr && updated->description_hash != 0)
-            co_await add_description(path, *command.value, *updated, request.deadline);
-        auto response = change_response(*outcome, applied->version);
+            co_await add_description(context, *command.value, *updated, request.deadline);
+        auto response = change_response(applied->outcome, applied->version);
         if (updated != nullptr && std::holds_alternative<shop::AddBook>(*command.value)) {
             response.status = 201;
             response.with("Location", "/v1/books/" + std::to_string(shop::number(updated->book.id)));

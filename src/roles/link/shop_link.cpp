@@ -20,30 +20,42 @@ struct EntryDeadline {
 
 } // namespace
 
-ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, AskOrders ask_orders)
-    : context_(context), catalog_(catalog), ask_orders_(std::move(ask_orders)) {}
+ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, Ask orders, Level level)
+    : ask_catalog([&catalog](rpc::Method method, std::string request, base::TimePoint deadline) {
+          return catalog.call(method, std::move(request), deadline, cluster::Repeat::always);
+      }),
+      ask_orders(std::move(orders)),
+      feature_level(std::move(level)),
+      context_(context),
+      send_(std::bind_front(&propose_to, std::ref(catalog), catalog_group_methods)) {}
 
-ShopLink::Call<std::string> ShopLink::ask_catalog(rpc::Method method, std::string request,
-                                                  base::TimePoint deadline) {
-    return catalog_.call(method, std::move(request), deadline, cluster::Repeat::always);
+std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) const {
+    const std::uint64_t used = feature_level();
+    if (used == 0 || used >= base::feature_level) return std::nullopt;
+    const auto needed = shop::level_of_catalog_command(command);
+    return needed > used ? needed : std::nullopt;
 }
 
-ShopLink::Call<std::string> ShopLink::ask_orders(rpc::Method method, std::string request,
-                                                 base::TimePoint deadline) {
-    return ask_orders_(method, std::move(request), deadline);
+ShopLink::Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint deadline,
+                                                    cluster::Repeat repeat) {
+    // A leader of an earlier release would put a command into its log that it cannot decode.
+    if (missing_level(command)) co_return base::Errc::not_ready;
+    const auto applied = co_await send_(std::move(command), deadline, repeat);
+    if (!applied) co_return applied.error();
+    auto outcome = shop::decode_catalog_outcome(applied->outcome);
+    if (!outcome) co_return outcome.error();
+    co_return Decision{std::move(*outcome), applied->version};
 }
 
 ShopLink::Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
                                                        cluster::Repeat repeat) {
-    const auto applied =
-        co_await propose_to(catalog_, catalog_group_methods, shop::encode(command), deadline, repeat);
-    if (!applied) co_return applied.error();
-    auto outcome = shop::decode_catalog_outcome(applied->outcome);
-    if (!outcome) co_return outcome;
-    if (std::holds_alternative<shop::NotReady>(*outcome)) co_return base::Errc::not_ready;
-    if (std::holds_alternative<shop::MemoryFull>(*outcome)) co_return base::Errc::overloaded;
-    if (std::holds_alternative<shop::InvalidCommand>(*outcome)) co_return base::Errc::invalid_argument;
-    co_return outcome;
+    auto decided = co_await decide(shop::encode(command), deadline, repeat);
+    if (!decided) co_return decided.error();
+    shop::CatalogOutcome& outcome = decided->outcome;
+    if (std::holds_alternative<shop::NotReady>(outcome)) co_return base::Errc::not_ready;
+    if (std::holds_alternative<shop::MemoryFull>(outcome)) co_return base::Errc::overloaded;
+    if (std::holds_alternative<shop::InvalidCommand>(outcome)) co_return base::Errc::invalid_argument;
+    co_return std::move(outcome);
 }
 
 ShopLink::Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted,

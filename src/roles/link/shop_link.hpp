@@ -1,13 +1,14 @@
 #pragma once
 
 /// \file
-/// The calls to both groups that checkouts, payments and changes to orders need. Frontends use them, and so
-/// does the order group's leader.
+/// A process's calls to both groups. Every change that a client or Stripe asks for is proposed here, except
+/// purchases, which go in batches.
 
 #include <functional>
 
 #include <bookstore/cluster/leader_client.hpp>
 #include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles {
@@ -17,17 +18,33 @@ class ShopLink {
 public:
     template <typename T>
     using Call = boost::asio::awaitable<base::result<T>>;
-    /// Calls a method that any order replica answers, and that can be repeated.
-    using AskOrders = std::function<Call<std::string>(rpc::Method, std::string request, base::TimePoint)>;
+    /// Calls a method that can be repeated.
+    using Ask = std::function<Call<std::string>(rpc::Method, std::string request, base::TimePoint)>;
+    using Send = std::function<Call<replication::CommandResult>(std::string command, base::TimePoint,
+                                                                cluster::Repeat)>;
+    using Level = std::function<std::uint64_t()>;
 
-    ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, AskOrders ask_orders);
+    ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, Ask orders, Level level);
+    /// For a catalog replica, which only proposes.
+    ShopLink(const NodeContext& context, Send send, Level level)
+        : feature_level(std::move(level)), context_(context), send_(std::move(send)) {}
 
     const NodeContext& context() const { return context_; }
 
-    Call<std::string> ask_catalog(rpc::Method method, std::string request, base::TimePoint deadline);
-    Call<std::string> ask_orders(rpc::Method method, std::string request, base::TimePoint deadline);
+    const Ask ask_catalog;     ///< its leader
+    const Ask ask_orders;      ///< any replica
+    const Level feature_level; ///< that the shop uses; 0: unknown
 
-    /// NotReady, MemoryFull and InvalidCommand become the errors not_ready, overloaded and invalid_argument.
+    /// The feature level that the encoded `command` needs, if the shop is known to use a lower one.
+    std::optional<std::uint64_t> missing_level(std::string_view command) const;
+    struct Decision {
+        shop::CatalogOutcome outcome;
+        std::uint64_t version = 0; ///< of the catalog, with the command applied
+    };
+    /// Proposes an encoded command. not_ready while its level is missing.
+    Call<Decision> decide(std::string command, base::TimePoint deadline, cluster::Repeat repeat);
+    /// The same. NotReady, MemoryFull and InvalidCommand become the errors not_ready, overloaded and
+    /// invalid_argument.
     Call<shop::CatalogOutcome> propose(shop::CatalogCommand command, base::TimePoint deadline,
                                        cluster::Repeat repeat = cluster::Repeat::always);
 
@@ -49,8 +66,7 @@ private:
     Call<base::WallTime> expiry_of(shop::EntryNumber id, base::TimePoint deadline);
 
     NodeContext context_;
-    cluster::LeaderClient& catalog_;
-    AskOrders ask_orders_;
+    Send send_;
 };
 
 } // namespace bookstore::roles

@@ -23,11 +23,13 @@ constexpr std::size_t handed_over_max = 500;
 
 } // namespace
 
-Follower::Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
+Follower::Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
+                   Step without_journal)
     : context_(context),
       replica_(replica),
       catalog_(catalog),
-      reconciler_(context, replica, catalog),
+      numbers_{context.scheduler, replica, catalog},
+      without_journal_(std::move(without_journal)),
       pause_(follower_pause) {}
 
 void Follower::stop() {
@@ -86,7 +88,7 @@ awaitable<bool> Follower::step() {
     if (!settled) co_return false;
     if (!catalog->journal.started) {
         // A recovered log may end with sales that were never committed, and whose numbers other orders have.
-        const bool confirmed = co_await reconciler_.confirm(shop::OrderNumber{1});
+        const bool confirmed = co_await numbers_.confirm(shop::OrderNumber{1});
         if (!confirmed) co_return false;
         if (cursor_ == shop::Cursor{}) co_return co_await start_journal(std::move(*catalog));
     }
@@ -103,7 +105,7 @@ awaitable<bool> Follower::step() {
 awaitable<bool> Follower::reconcile_when_due() {
     // A catalog that is behind this group's journal must take it over before it sells.
     if (cursor_ != shop::Cursor{} || context_.scheduler.now() < next_reconciliation_) co_return false;
-    const bool more = co_await reconciler_.reconcile();
+    const bool more = co_await without_journal_();
     if (!more) next_reconciliation_ = context_.scheduler.now() + follower_interval;
     co_return more;
 }
@@ -128,7 +130,7 @@ awaitable<bool> Follower::keep_up(FetchJournalAnswer catalog) {
 }
 
 awaitable<bool> Follower::start_journal(FetchJournalAnswer catalog) {
-    if (catalog.waiting && !reconciler_.is_new_shop(catalog.last_order))
+    if (catalog.waiting && !numbers_.is_new_shop(catalog.last_order))
         co_return co_await resume(std::move(catalog)) != shop::EntryNumber{};
     replication::PackedStrings commands;
     if (catalog.waiting) commands.add(shop::encode(shop::ContinueOrders{shop::OrderNumber{1}}));
@@ -143,7 +145,7 @@ awaitable<bool> Follower::start_journal(FetchJournalAnswer catalog) {
 }
 
 awaitable<shop::EntryNumber> Follower::resume(FetchJournalAnswer catalog) {
-    const shop::OrderNumber next_order = co_await reconciler_.next_order(catalog.last_order);
+    const shop::OrderNumber next_order = co_await numbers_.next_order(catalog.last_order);
     if (!active()) co_return shop::EntryNumber{};
     // The time in microseconds is above any number in use, because entries are rarer than that. The margin
     // is for a catalog that goes on selling.
@@ -238,7 +240,7 @@ awaitable<bool> Follower::record_orders(std::vector<std::string> entries) {
         if (const auto entry = shop::decode_entry(bytes).value();
             entry.type == shop::entry_type::order_placed)
             orders.push_back(entry.placed());
-    co_return co_await reconciler_.record_missing(orders);
+    co_return co_await numbers_.record_missing(orders);
 }
 
 awaitable<bool> Follower::follow(shop::JournalPage page) {
@@ -251,7 +253,7 @@ awaitable<bool> Follower::follow(shop::JournalPage page) {
 }
 
 awaitable<bool> Follower::propose(shop::CatalogCommand command) {
-    const auto applied = co_await reconciler_.propose(shop::encode(command));
+    const auto applied = co_await numbers_.propose(shop::encode(command));
     const bool done = applied && applied->outcome == shop::encode(shop::CatalogOutcome{shop::Done{}});
     // Without a leader, the next call waits for one anyway.
     if (!done && (applied || applied.error() == base::Errc::overloaded))

@@ -7,15 +7,18 @@
 
 #include <bookstore/base/log.hpp>
 
-#include "roles/compat/reconciler.hpp"
+#include "roles/link/order_numbers.hpp"
 
 namespace bookstore::roles::order {
 
 /// Thread: the loop. Every member of the group has one; it acts while its replica leads.
 class Follower {
 public:
-    /// References outlive this, and this its executor's handlers.
-    Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog);
+    using Step = std::function<boost::asio::awaitable<bool>()>; ///< true: the next one may follow at once
+
+    /// References outlive this, and this its executor's handlers. `without_journal` runs until there is one.
+    Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
+             Step without_journal);
 
     void start() { schedule(); }
     void stop();
@@ -45,12 +48,13 @@ private:
     void report(const std::string& reason);
     /// This replica leads in the term in which the step began.
     bool active() const;
-    base::TimePoint deadline() const { return reconciler_.deadline(); }
+    base::TimePoint deadline() const { return numbers_.deadline(); }
 
     NodeContext context_;
     OrderReplica& replica_;
     cluster::LeaderClient& catalog_;
-    Reconciler reconciler_;
+    OrderNumbers numbers_;
+    Step without_journal_;
     base::Duration pause_; ///< before the next run
     base::LogLimit log_limit_{};
     std::uint64_t term_ = 0;

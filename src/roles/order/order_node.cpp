@@ -64,6 +64,7 @@ private:
     GroupDisk disk_;
     OrderReplica replica_;
     cluster::LeaderClient catalog_;
+    order::Reconciler reconciler_{{context_.scheduler, replica_, catalog_}};
     order::Follower follower_;
     std::unique_ptr<Serving> serving_;
     cluster::LeaderClient own_group_;
@@ -80,11 +81,14 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
       replica_(replica_options(context, cluster::Role::order, order_group_methods),
                environment_of(context, disk_), state_),
       catalog_(context.transport, context.scheduler, context.directory->group(cluster::Role::catalog)),
-      follower_(context, replica_, catalog_),
+      follower_(context, replica_, catalog_, [this] { return reconciler_.reconcile(); }),
       own_group_(context.transport, context.scheduler, context.directory->group(cluster::Role::order)),
-      link_(context, catalog_, [this](rpc::Method method, std::string request, base::TimePoint deadline) {
-          return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
-      }) {
+      link_(
+          context, catalog_,
+          [this](rpc::Method method, std::string request, base::TimePoint deadline) {
+              return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
+          },
+          [this] { return replica_.feature_level(); }) {
     for (const auto make : {&order::make_order_queries, &order::make_customer_service, &order::make_notifier,
                             &order::make_payment_service})
         services_.push_back(make({context_, replica_, journal_, link_}));

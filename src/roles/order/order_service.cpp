@@ -15,9 +15,6 @@ using base::Errc;
 using boost::asio::awaitable;
 using Answer = PurchaseExecutor::Answer;
 
-constexpr base::Duration pause_min = base::milliseconds(10);
-constexpr base::Duration pause_max = base::milliseconds(100);
-
 bool is_valid(const Purchase& purchase) {
     return shop::is_idempotency_key(purchase.key) && !shop::problem_with(purchase.lines);
 }
@@ -162,31 +159,14 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
     }
     if (!sold.empty()) {
         auto shared = std::make_shared<const std::vector<shop::RecordOrder>>(std::move(records));
-        co_await record(batch, std::move(sold), std::move(shared), deadline);
+        const RecordAttempt attempt = std::bind_front(&PurchaseBackends::record, &backends_, shared);
+        const bool recorded = co_await record_until(scheduler_, attempt, deadline);
+        // The copies are taken: a failure is an unknown outcome, never a refusal.
+        for (std::size_t n = 0; n < sold.size(); ++n)
+            batch.answers[sold[n]] = recorded ? Answer(bought((*shared)[n].order)) : Errc::outcome_unknown;
     }
     for (const std::size_t i : batch.admitted)
         if (batch.answers[i]) batch.answers[i]->times.catalog = sale->took;
-}
-
-/// The copies are taken: from here on a failure is an unknown outcome, never a refusal.
-awaitable<void> PurchaseExecutor::record(Batch& batch, std::vector<std::size_t> sold, Records records,
-                                         base::TimePoint deadline) {
-    for (const std::size_t i : sold)
-        batch.answers[i] = Errc::outcome_unknown;
-    for (base::Duration pause = pause_min;; pause = std::min(2 * pause, pause_max)) {
-        const base::TimePoint now = scheduler_.now();
-        if (now >= deadline) co_return;
-        // Half of the time that is left: a leader that hangs must leave time for another attempt.
-        const auto recorded = co_await backends_.record(records, now + (deadline - now) / 2);
-        if (recorded) {
-            for (std::size_t n = 0; n < sold.size(); ++n)
-                batch.answers[sold[n]] = bought((*records)[n].order);
-            co_return;
-        }
-        // This replica will not recover in time; the frontend repeats the purchase at another one.
-        if (recorded.error() == Errc::stopping || recorded.error() == Errc::storage_failed) co_return;
-        co_await net::sleep_until(scheduler_, std::min(scheduler_.now() + pause, deadline));
-    }
 }
 
 OrderService::OrderService(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
@@ -275,16 +255,7 @@ awaitable<base::result<SaleOutcomes>> OrderService::sell(std::vector<shop::Catal
 }
 
 awaitable<base::result<void>> OrderService::record(Records records, base::TimePoint deadline) {
-    replication::PackedStrings commands;
-    for (const shop::RecordOrder& record : *records)
-        commands.add(encode(shop::OrderCommand{record}));
-    const auto applied = co_await replica_.propose_all_anywhere(std::move(commands), deadline);
-    if (!applied) co_return applied.error();
-    const std::string done = encode(shop::OrderOutcome{shop::Done{}});
-    const auto count = std::count(applied->outcomes.begin(), applied->outcomes.end(), std::string_view(done));
-    if (static_cast<std::size_t>(count) != records->size()) co_return Errc::protocol_error;
-    const base::result<void> recorded;
-    co_return recorded;
+    return record_at(replica_, std::move(records), deadline);
 }
 
 } // namespace bookstore::roles::order

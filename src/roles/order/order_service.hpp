@@ -18,6 +18,7 @@
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/commands.hpp>
 
+#include "roles/compat/reconciler.hpp"
 #include "roles/order/journal_reader.hpp"
 
 namespace bookstore::roles::order {
@@ -59,9 +60,6 @@ struct SaleOutcomes {
     base::Duration took{};
 };
 
-/// `RecordOrder`s, shared between the attempts to record them.
-using Records = std::shared_ptr<const std::vector<shop::RecordOrder>>;
-
 /// The two groups, as purchases need them. sell() and record() may be repeated with the same keys.
 class PurchaseBackends {
 public:
@@ -94,8 +92,6 @@ private:
 
     void admit(Batch& batch) const;
     boost::asio::awaitable<void> sell(Batch& batch, base::TimePoint deadline);
-    boost::asio::awaitable<void> record(Batch& batch, std::vector<std::size_t> sold, Records records,
-                                        base::TimePoint deadline);
 
     base::Scheduler& scheduler_;
     PurchaseBackends& backends_;

@@ -7,8 +7,6 @@
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/replication/identity.hpp>
 
-#include "bookstore/roles/node.hpp"
-
 namespace bookstore::shopsim {
 
 // ---- Disk ----

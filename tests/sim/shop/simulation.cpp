@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <sstream>
 
+#include <boost/asio/co_spawn.hpp>
+
 #include <bookstore/shop/book.hpp>
 
 #include "sim/simulator.hpp"

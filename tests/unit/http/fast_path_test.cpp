@@ -7,12 +7,6 @@
 
 #include "unit/http/server_fixture.hpp"
 
-namespace fast_path_test {
-
-using namespace bookstore;
-using namespace bookstore::http::test;
-using boost::asio::awaitable;
-
 namespace {
 
 bool counting = false;
@@ -41,6 +35,12 @@ void operator delete(void* memory, std::size_t) noexcept {
     std::free(memory);
 }
 #endif
+
+namespace fast_path_test {
+
+using namespace bookstore;
+using namespace bookstore::http::test;
+using boost::asio::awaitable;
 
 namespace {
 

@@ -21,10 +21,9 @@ struct Part : OldPart {
     std::int64_t weight = 0;
     std::vector<std::string> colours = {};
     static constexpr auto fields() {
-        return std::tuple_cat(
-            OldPart::fields(),
-            list(field("weight", &Part::weight, {.min = 1, .max = 9, .since = 7, .optional = true}),
-                 field("colours", &Part::colours, {.max = 2, .since = 8, .optional = true})));
+        return OldPart::fields() +
+               list(field("weight", &Part::weight, {.min = 1, .max = 9, .since = 7, .optional = true}),
+                    field("colours", &Part::colours, {.max = 2, .since = 8, .optional = true}));
     }
     bool operator==(const Part&) const = default;
 };

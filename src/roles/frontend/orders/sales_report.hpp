@@ -42,10 +42,10 @@ struct ReportRow : SalesFigures {
     static constexpr auto fields() {
         using R = ReportRow;
         constexpr record::Rules optional{.optional = true};
-        return std::tuple_cat(list(field("day", &R::day, optional), field("item", &R::item, optional),
-                                   field("title", &R::title, optional), field("rate", &R::rate, optional),
-                                   field("orders", &R::orders, optional)),
-                              SalesFigures::fields(), list(field("by_rate", &R::by_rate, optional)));
+        return list(field("day", &R::day, optional), field("item", &R::item, optional),
+                    field("title", &R::title, optional), field("rate", &R::rate, optional),
+                    field("orders", &R::orders, optional)) +
+               SalesFigures::fields() + list(field("by_rate", &R::by_rate, optional));
     }
 };
 

@@ -204,8 +204,8 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
                               shop.client};
     // The change gets its author, which needs the journal's level. Then the level turns out to be lower.
     int asked = 0;
-    const ChangePath path{context, nullptr, [&] { return shop::journal_level - (++asked > 2 ? 1 : 0); },
-                          nullptr};
+    ShopLink link(context, nullptr, [&] { return shop::journal_level - (++asked > 2 ? 1 : 0); });
+    const ChangeContext path{link, nullptr};
     record::Parsed<shop::CatalogCommand> command{shop::Update{shop::ItemId{1}, 1, std::nullopt}, {}};
     const auto response = test::begin(shop.scheduler, propose_change(path, {}, command));
     REQUIRE(shop.scheduler.run_until([&] { return response->has_value(); }, base::seconds(1)));

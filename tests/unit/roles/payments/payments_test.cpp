@@ -134,7 +134,8 @@ struct PayingShop : FaultyStripe, ShopCluster {
                   catalog,
                   [this](rpc::Method method, std::string request, base::TimePoint until) {
                       return orders.call(method, std::move(request), until, cluster::Repeat::always);
-                  }};
+                  },
+                  [] { return shop::feature_level; }};
     Cashier cashier{link};
     int checkouts = 0;
 };

@@ -1,0 +1,16 @@
+// Precompiled for the protocol and the layers above it, which all depend on these headers.
+#include "asio.hpp"
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/split.hpp>
+
+#include <bookstore/base/log.hpp>
+#include <bookstore/net/promise.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/directory.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/record/json_reader.hpp>
+#include <bookstore/shop/order_state.hpp>
