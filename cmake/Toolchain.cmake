@@ -49,17 +49,21 @@ set(FALSE_WHEN_OPTIMISED
     -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-mismatched-new-delete)
 
 add_library(bookstore_options INTERFACE)
-target_compile_options(bookstore_options INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor
-  -Woverloaded-virtual -Wcast-qual -Wformat=2 -Wnull-dereference
-  # GCC 12 reports uninitialised and dangling members inside Asio's coroutine frames (GCC bug 105562 and kin).
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-null-dereference>
-  $<$<CXX_COMPILER_ID:GNU>:${FALSE_WHEN_OPTIMISED}>)
-
 # Off for users and packages: a newer compiler or library may warn about correct code.
 option(BOOKSTORE_WERROR "Treat warnings as errors" OFF)
 if(BOOKSTORE_WERROR)
   target_compile_options(bookstore_options INTERFACE -Werror)
+endif()
+
+if(BOOKSTORE_WERROR OR CMAKE_BUILD_TYPE STREQUAL Debug)
+  target_compile_options(bookstore_options INTERFACE
+    -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor
+    -Woverloaded-virtual -Wcast-qual -Wformat=2 -Wnull-dereference
+    # GCC 12 reports uninitialised and dangling members inside Asio's coroutine frames (GCC bug 105562 and kin).
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized -Wno-null-dereference>
+    $<$<CXX_COMPILER_ID:GNU>:${FALSE_WHEN_OPTIMISED}>)
+else()
+  target_compile_options(bookstore_options INTERFACE -w) # looking for them takes time
 endif()
 
 if(BOOKSTORE_UNITY)

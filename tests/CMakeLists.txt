@@ -40,7 +40,7 @@ function(bookstore_tests name)
   target_link_libraries(${name} PRIVATE catch_main ${needed} ${ARG_LIBRARIES} test_options)
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
   add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200)
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200 PROCESSORS 4)
 endfunction()
 
 add_custom_target(unit_tests) # what scripts/test -L unit builds
@@ -91,7 +91,10 @@ set_tests_properties(openapi_schemas PROPERTIES LABELS style)
 add_test(NAME layering COMMAND ${CMAKE_SOURCE_DIR}/tests/checks/check-layers ${CMAKE_BINARY_DIR}/layers.txt)
 set_tests_properties(layering PROPERTIES LABELS style)
 
+add_test(NAME links COMMAND ${CMAKE_SOURCE_DIR}/tests/checks/check-links)
+set_tests_properties(links PROPERTIES LABELS style)
+
 add_test(NAME format WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}
          COMMAND find include scripts src tests cmake -name node_modules -prune -o -name *.[ch]pp
                  -exec clang-format-19 --dry-run -Werror {} +)
-set_tests_properties(format PROPERTIES LABELS style)
+set_tests_properties(format PROPERTIES LABELS style PROCESSORS 4)

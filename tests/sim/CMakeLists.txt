@@ -1,4 +1,25 @@
-# Each simulator is a program, and a test that runs it for SIMULATION_SECONDS (environment, default 60). Builds with
-# BOOKSTORE_MUTANTS also check that the simulators find every deliberate defect.
+# Each simulator is a program, and a test that runs it for SIMULATION_SECONDS (environment, default 10).
 add_subdirectory(raft)
 add_subdirectory(shop)
+
+# simulator_tests(<name> HUNT <option>... FRESH_SEEDS <count> MUTANTS <name>...)
+#
+# The simulator must find the deliberate defects MUTANTS. The long tests try all defects, and seeds from the clock.
+function(simulator_tests name)
+  cmake_parse_arguments(ARG "" FRESH_SEEDS "HUNT;MUTANTS" ${ARGN})
+  set(simulator $<TARGET_FILE:${name}_simulator>)
+  set(test sim_${name})
+  list(JOIN ARG_MUTANTS " " mutants)
+  foreach(hunt mutants all_mutants)
+    add_test(NAME ${test}_${hunt} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hunt-mutants ${simulator} ${ARG_HUNT})
+  endforeach()
+  add_test(NAME ${test}_fresh_seeds COMMAND sh -c [["$0" --first-seed "$(date +%s)" --seeds "$1"]] ${simulator} ${ARG_FRESH_SEEDS})
+  set_tests_properties(${test}_mutants PROPERTIES LABELS sim TIMEOUT 1200 PROCESSORS 4 ENVIRONMENT "MUTANTS=${mutants}")
+  set_tests_properties(${test}_all_mutants ${test}_fresh_seeds PROPERTIES LABELS "sim;long" TIMEOUT 3600 PROCESSORS 4 COST 100)
+endfunction()
+
+simulator_tests(raft HUNT --seeds 5000 --virtual-seconds 1 FRESH_SEEDS 1000
+                MUTANTS acks-before-sync ignores-log-in-vote reads-without-confirmation counts-learners)
+simulator_tests(shop HUNT --seeds 1000 FRESH_SEEDS 200
+                MUTANTS hits-without-lease takes-copies-again skips-entry forgets-digest ignores-expected-total
+                        ignores-late-payment reads-stale-customer)

@@ -9,7 +9,3 @@ bookstore_tests(sim_raft FOLDER . NEEDS consensus LIBRARIES raft_simulation LABE
 add_executable(raft_simulator main.cpp)
 target_include_directories(raft_simulator PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(raft_simulator PRIVATE raft_simulation bookstore_consensus bookstore_options)
-
-add_test(NAME sim_raft_mutants
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../hunt-mutants $<TARGET_FILE:raft_simulator> --seeds 5000 --virtual-seconds 1)
-set_tests_properties(sim_raft_mutants PROPERTIES LABELS sim TIMEOUT 3600)

@@ -12,7 +12,3 @@ bookstore_tests(sim_shop FOLDER . NEEDS verify server LIBRARIES shop_simulation 
 add_executable(shop_simulator main.cpp)
 target_include_directories(shop_simulator PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
 target_link_libraries(shop_simulator PRIVATE shop_simulation bookstore_server test_options)
-
-add_test(NAME sim_shop_mutants
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/../hunt-mutants $<TARGET_FILE:shop_simulator> --seeds 1000)
-set_tests_properties(sim_shop_mutants PROPERTIES LABELS sim TIMEOUT 3600)
