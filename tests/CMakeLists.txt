@@ -45,8 +45,9 @@ endfunction()
 
 add_custom_target(unit_tests) # what scripts/test -L unit builds
 set(roles_tests_need server)
+set(api_tests_need server)
 set(ctl_tests_need lab)
-set(asio_layers net http rpc cluster replication offline outside protocol roles ctl lab)
+set(asio_layers net http rpc cluster replication offline outside protocol roles api ctl lab)
 foreach(layer base record shop import verify consensus storage ${asio_layers})
   if(NOT ${layer}_tests_need)
     set(${layer}_tests_need ${layer})
@@ -59,6 +60,8 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
     target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
   endif()
 endforeach()
+target_sources(unit_api PRIVATE unit/api/client.cpp unit/api/outside.cpp unit/api/shop.cpp sim/shop/loop.cpp
+                                sim/shop/network.cpp)
 # Only for this file: with an absolute path in its flags, ccache cannot share its object between checkouts.
 set_source_files_properties(unit/cluster/config_manual_test.cpp PROPERTIES
                             COMPILE_DEFINITIONS "PROJECT_FOLDER=\"${CMAKE_SOURCE_DIR}\"")

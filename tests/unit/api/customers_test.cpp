@@ -1,0 +1,50 @@
+/// \file
+/// Corrections and erasure of personal data. tests/system/erasure_test.py searches the files.
+#include <catch2/catch.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::customers_test {
+
+const std::string other_customer = R"({"name": "Right", "email": "right@mail.example",
+    "address": {"line1": "Street 2", "city": "Town", "postal_code": "12345", "country": "DE"}})";
+
+struct OneOrder {
+    Shop shop{{.orders = 2, .settings = pay_later}};
+    const Client& staff = shop.staff;
+    const Client customer = shop.guest.key(check_out(shop).expect(201).text("/key"));
+
+    std::string orders_of(const std::string& email) const {
+        return each(staff.get("/v1/orders?email=" + email).json("/orders"), "order");
+    }
+};
+
+TEST_CASE_METHOD(OneOrder, "only the staff changes a customer, and only to valid data", "[api][customers]") {
+    customer.remove("/v1/orders/1/customer").expect(401);
+    customer.patch("/v1/orders/1/customer", R"({"name": "N"})").expect(401);
+    staff.remove("/v1/orders/999/customer").expect(404);
+    staff.with("If-Match", "\"99\"").remove("/v1/orders/1/customer").expect(412);
+    staff.patch("/v1/orders/1/customer", R"({"email": "invalid"})").expect(400);
+    CHECK(staff.get("/v1/orders/1").json("/customer") == parse(cart()).at("customer"));
+}
+
+TEST_CASE_METHOD(OneOrder, "an erased customer stays erased, and the rest of the order stays",
+                 "[api][customers]") {
+    CHECK(orders_of("READER@mail.example") == "[1]");
+    Json order = staff.get("/v1/orders/1").json();
+    REQUIRE(order.as_object().erase("customer") == 1);
+    staff.remove("/v1/orders/1/customer").expect(204);
+    staff.remove("/v1/orders/1/customer").expect(204);
+    staff.patch("/v1/orders/1/customer", other_customer).expect(409);
+    customer.post("/v1/checkouts", cart()).expect(201, R"({"order": 1})");
+    CHECK(staff.get("/v1/orders/1").json() == order);
+    CHECK(orders_of("READER@mail.example") == "[]");
+}
+
+TEST_CASE_METHOD(OneOrder, "a corrected customer is found by the new address only", "[api][customers]") {
+    CHECK(staff.patch("/v1/orders/1/customer", other_customer).json("/customer") == parse(other_customer));
+    CHECK(orders_of("READER@mail.example") == "[]");
+    CHECK(orders_of("RIGHT@mail.example") == "[1]");
+}
+
+} // namespace bookstore::api::customers_test

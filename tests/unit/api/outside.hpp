@@ -1,0 +1,40 @@
+#pragma once
+/// \file
+/// The servers that a Shop calls: Stripe, the mail server and a receiver of webhooks.
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <bookstore/outside/stand_in.hpp>
+
+namespace bookstore::api {
+
+struct ReceivedMail {
+    explicit ReceivedMail(const outside::Mail& mail);
+
+    std::string to, message;       ///< as sent
+    std::string id, subject, text; ///< decoded
+};
+
+struct Outside {
+    static constexpr const char* stripe_url = "http://127.0.0.1:3290";
+
+    outside::StripeStandIn stripe{{.url = stripe_url}};
+    std::vector<outside::HttpCall> stripe_calls;
+
+    /// The reply to each mail. Nothing: the server takes the mail, and never says so.
+    std::function<std::optional<outside::Reply>(const std::string& to)> mail_server = [](const std::string&) {
+        return outside::Reply{250};
+    };
+    std::vector<ReceivedMail> mails; ///< those that the server has taken
+    std::vector<ReceivedMail> mails_to(std::string_view address) const;
+
+    int webhook_status = 204;
+    std::vector<outside::HttpCall> webhooks; ///< every attempt
+
+    outside::Reply answer(const outside::HttpCall& call, base::WallTime now);
+    std::optional<outside::Reply> answer(const outside::Mail& mail);
+};
+
+} // namespace bookstore::api

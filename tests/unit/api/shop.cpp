@@ -1,0 +1,342 @@
+#include "unit/api/shop.hpp"
+
+#include <catch2/catch.hpp>
+
+#include <bookstore/http/client_address.hpp>
+#include <bookstore/http/problem.hpp>
+#include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/server/node.hpp>
+
+#include "sim/shop/network.hpp"
+#include "support/cached_response.hpp"
+#include "support/memory_log.hpp"
+#include "support/memory_snapshots.hpp"
+#include "support/memory_state.hpp"
+#include "support/virtual_worker.hpp"
+#include "unit/cluster/config_fixture.hpp"
+
+namespace bookstore::api {
+namespace {
+
+using boost::asio::awaitable;
+
+const std::string cluster_token = "the-secret-of-the-cluster-0123456789";
+const std::string staff_token = "the-token-of-alice-0123456789abcdef";
+constexpr base::Duration latency = base::milliseconds(1); ///< of disks and of every network
+constexpr base::Duration poll_interval = base::milliseconds(50);
+constexpr base::Duration wait_max = base::seconds(120);
+
+/// Shared by all processes; outlives them.
+struct World {
+    explicit World(Outside& its_outside) : outside(its_outside) {
+        scenario.message_delay = {latency, 2 * latency};
+        scenario.dead_time = base::seconds(5);
+    }
+
+    Outside& outside;
+    sim::Schedule schedule;
+    base::Random random{1};
+    shopsim::HostClock clock{{}, 0};
+    shopsim::Scenario scenario;
+    shopsim::Network network{schedule, random, scenario};
+    shopsim::HostIds hosts;
+};
+
+struct GroupFiles {
+    test::LogDisk log;
+    test::StateDisk state;
+};
+using HostFiles = std::map<std::string, GroupFiles>; ///< by group
+
+/// One bookstored with both its listeners. Destroying it is a crash.
+class Process final : public outside::Network {
+public:
+    Process(World& world, cluster::Config config, HostFiles& files)
+        : world_(world),
+          config_(std::move(config)),
+          nodes_(roles::make_nodes(context(), disks(files),
+                                   [this](const net::Endpoint& to, base::TimePoint deadline) {
+                                       return probe(world_.hosts.at(to), deadline);
+                                   })) {
+        http::trust_client_header(config_.client_header);
+        if (config_.public_office) public_router_.limit_wrong_tokens(loop_);
+        self_->router = &router_;
+        self_->cached_responder = nodes_.back()->cached_responder();
+        world_.network.set_process(self_->host, self_);
+        loop_.deliver([this] {
+            for (const auto& node : nodes_)
+                node->start();
+        });
+    }
+    ~Process() override {
+        world_.network.set_process(self_->host, nullptr);
+        self_->fail_pending_requests();
+    }
+
+    bool ready() const { return nodes_.back()->readiness().ready; }
+
+    /// Does the work of an http::Session for one request.
+    void serve(std::string_view bytes, bool is_public, const std::function<void(http::Response)>& respond) {
+        const http::Router& router = is_public ? public_router_ : router_;
+        std::optional<http::Response> refusal;
+        const auto limit_body = [&](http::Request& head, std::optional<std::uint64_t>) {
+            const auto allowance = router.allow_body(head);
+            refusal = allowance.refusal;
+            return refusal ? std::nullopt : std::optional(allowance.bytes_max);
+        };
+        http::Request request;
+        if (const auto fast = http::parse_fast(bytes, 0); fast && fast->verb == http::Verb::get) {
+            fast->copy_to(request);
+            if (auto cached = test::cached_response(self_->cached_responder, request, loop_.now()))
+                return respond(std::move(*cached));
+        }
+        http::RequestParser parser({config_.http.header_bytes_max, config_.http.body_bytes_max}, limit_body);
+        parser.start();
+        if (parser.feed(bytes) != http::ParseState::done)
+            return respond(refusal ? *refusal
+                                   : http::problem(parser.failure_status(), parser.failure_detail()));
+        request = parser.take();
+        request.client = http::forwarded_client(request).value_or("127.0.0.1");
+        request.deadline = loop_.now() + config_.http.request_time;
+        loop_.deliver([&] { router.handle(request, http::Responder(loop_.executor(), respond)); });
+    }
+
+    awaitable<outside::Reply> call(outside::HttpCall request, base::TimePoint /*deadline*/) override {
+        co_await net::sleep_until(loop_, loop_.now() + latency);
+        co_return world_.outside.answer(request, loop_.wall_now());
+    }
+
+    awaitable<outside::Reply> send(cluster::MailSettings /*server*/, outside::Mail mail,
+                                   base::TimePoint deadline) override {
+        const auto reply = world_.outside.answer(mail);
+        const base::TimePoint end = reply ? loop_.now() + latency : deadline;
+        co_await net::sleep_until(loop_, end);
+        co_return reply.value_or(outside::Reply{.problem = "timed out"});
+    }
+
+private:
+    roles::NodeContext context() {
+        *self_ = {world_.hosts.at(config_.self()), &loop_, &transport_};
+        const auto fatal = [](const std::string& reason) {
+            FAIL_CHECK("a process ended itself: " << reason);
+        };
+        return {config_, loop_.executor(), loop_, random_, metrics_, transport_, fatal, this};
+    }
+
+    /// The members of the groups never change, so no disk is erased.
+    roles::Disks disks(HostFiles& files) {
+        const auto open = [this, &files](const std::string& group, std::span<const base::Table> tables) {
+            const auto worker = [this] { return std::make_unique<test::VirtualWorker>(loop_, latency); };
+            return roles::GroupDisk{std::make_unique<test::MemoryLog>(files[group].log),
+                                    std::make_unique<test::MemoryState>(files[group].state),
+                                    std::make_unique<test::MemorySnapshots>(files[group].state, tables),
+                                    worker(),
+                                    worker(),
+                                    worker()};
+        };
+        return {open, [&files](const std::string& group) { return files.contains(group); }, {}};
+    }
+
+    std::vector<http::Route> routes() {
+        const auto metrics = [this](const http::Request&) { return http::text_response(metrics_.expose()); };
+        std::vector<http::Route> all{{http::Verb::get, "/metrics", metrics, http::Access::internal}};
+        for (const auto& node : nodes_)
+            for (http::Route& route : node->routes())
+                all.push_back(std::move(route));
+        return all;
+    }
+
+    awaitable<base::result<cluster::Heartbeat>> probe(shopsim::HostId to, base::TimePoint deadline) {
+        http::Request request;
+        request.path = "/heartbeat";
+        request.headers.emplace_back("Authorization", "Bearer " + cluster_token);
+        const auto response = co_await shopsim::fetch(world_.network, self_, to, std::move(request),
+                                                      config_.http.request_time, deadline);
+        if (!response) co_return response.error();
+        co_return roles::parse_heartbeat(response->body);
+    }
+
+    World& world_;
+    const cluster::Config config_;
+    shopsim::Loop loop_{world_.schedule, world_.clock};
+    base::Random random_{world_.random.next()};
+    base::Metrics metrics_;
+    std::shared_ptr<shopsim::NetworkPeer> self_ = std::make_shared<shopsim::NetworkPeer>();
+    shopsim::SimTransport transport_{world_.network, world_.hosts, self_};
+    std::vector<std::unique_ptr<roles::Node>> nodes_; ///< the last one is the role's own
+    http::Router router_{routes(), config_.credentials};
+    http::Router public_router_{http::public_routes(routes(), config_.public_office), config_.credentials};
+};
+
+struct Host {
+    std::string role, id;
+    HostFiles files = {};
+    std::unique_ptr<Process> process = {};
+};
+
+} // namespace
+
+struct Shop::Impl {
+    Impl(const ShopOptions& options, Outside& outside) : world(outside), settings(options.settings) {
+        add_hosts("catalog", options.catalogs);
+        add_hosts("order", options.orders);
+        add_hosts("frontend", options.frontends);
+        const outside::StripeStandIn::Options stripe;
+        stripe_section = std::string("[stripe]\napi-url = ") + Outside::stripe_url +
+                         "\nsecret-key-file = " + file_with(stripe.secret_key) +
+                         "\nwebhook-secret-file = " + file_with(stripe.webhook_secret) + "\n";
+        if (options.credentials)
+            sections += "[cluster]\nsecret-file = " + file_with(cluster_token) +
+                        "\nadmin-secret-file = " + file_with("alice: " + staff_token) + "\n";
+        if (options.webhook)
+            sections += "[webhook]\nendpoint = http://127.0.0.1:3291/hook " +
+                        file_with("whsec_" + std::string(32, 'A')) + "\n";
+        if (!options.books.empty())
+            sections += "[process]\ncatalog-file = " + file_with(options.books) + "\n";
+    }
+
+    void add_hosts(const std::string& role, unsigned count) {
+        sections += "[" + role + "]\n";
+        for (unsigned id = 0; id < count; ++id) {
+            const net::Endpoint address{"127.0.0.1", static_cast<std::uint16_t>(4'000 + hosts.size())};
+            sections += "replica = " + to_string(address) + "\n";
+            world.hosts[address] = world.network.add_host();
+            hosts[role + "-" + std::to_string(id)] = {role, std::to_string(id)};
+        }
+    }
+
+    std::string file_with(const std::string& text) { return files.emplace_back(text + "\n").name(); }
+
+    void start(Host& host) {
+        const bool has_stripe = settings.find("stripe") != std::string::npos;
+        const cluster::TemporaryFile file(settings + "\n" + sections + (has_stripe ? stripe_section : ""));
+        auto config = cluster::read({"--config=" + file.name(), "--role=" + host.role, "--id=" + host.id});
+        health_interval = config.health.interval;
+        host.process = std::make_unique<Process>(world, std::move(config), host.files);
+    }
+
+    World world;
+    std::string settings, sections, stripe_section;
+    base::Duration health_interval{};
+    std::deque<cluster::TemporaryFile> files;
+    std::map<std::string, Host> hosts; ///< by the name of the process
+};
+
+Shop::Shop(const ShopOptions& options)
+    : staff(guest.with("Authorization", "Bearer " + staff_token)),
+      peer(guest.with("Authorization", "Bearer " + cluster_token)),
+      impl_(std::make_unique<Impl>(options, outside)) {
+    base::log::set_level(options.log_level);
+    restart_all();
+    deliver_stripe_events();
+}
+
+Shop::~Shop() {
+    base::log::set_level(base::log::Level::off);
+}
+
+// Time
+
+base::WallTime Shop::now() const {
+    return impl_->world.clock.wall(impl_->world.schedule.now());
+}
+
+void Shop::run_for(base::Duration time) {
+    sim::Schedule& schedule = impl_->world.schedule;
+    const base::TimePoint end = schedule.now() + time;
+    while (schedule.run_one(end)) {
+    }
+}
+
+void Shop::run_until(const std::function<bool()>& done, std::source_location where) {
+    const sim::Schedule& schedule = impl_->world.schedule;
+    for (const base::TimePoint end = schedule.now() + wait_max; !done(); run_for(poll_interval))
+        if (schedule.now() > end)
+            FAIL(where.file_name() << ":" << where.line() << ": the condition stays false");
+}
+
+Answer Shop::wait(const Pending& pending) {
+    sim::Schedule& schedule = impl_->world.schedule;
+    for (const base::TimePoint end = schedule.now() + wait_max; !pending->has_value();)
+        if (!schedule.run_one(end)) FAIL("a request gets no answer");
+    return **pending;
+}
+
+void Shop::settle() {
+    run_until([this] {
+        for (const auto& [name, host] : impl_->hosts)
+            if (host.process && !host.process->ready()) return false;
+        return true;
+    });
+    run_for(2 * impl_->health_interval);
+}
+
+void Shop::skip(base::Duration time) {
+    impl_->world.clock.leap(time);
+    settle();
+}
+
+// Processes
+
+std::string Shop::leader(const std::string& group) {
+    std::string found;
+    run_until([&] {
+        for (const auto& [name, host] : impl_->hosts)
+            if (host.role == group && host.process &&
+                peer.at(name).get("/heartbeat").json("/leader").as_bool())
+                found = name;
+        return !found.empty();
+    });
+    return found;
+}
+
+void Shop::kill(const std::string& process) {
+    impl_->hosts.at(process).process.reset();
+}
+
+void Shop::restart(const std::string& process) {
+    kill(process);
+    impl_->start(impl_->hosts.at(process));
+    settle();
+}
+
+void Shop::restart_all() {
+    for (auto& [name, host] : impl_->hosts)
+        host.process.reset();
+    for (auto& [name, host] : impl_->hosts)
+        impl_->start(host);
+    settle();
+}
+
+void Shop::configure(const std::string& settings) {
+    impl_->settings = settings;
+}
+
+// Requests
+
+void Shop::deliver(const Client& from, const std::string& bytes, const Pending& pending) {
+    const auto respond = [=, this](http::Response response) {
+        if (from.repeats_ && response.status == 503)
+            return impl_->world.schedule.after(poll_interval, [=, this] { deliver(from, bytes, pending); });
+        *pending = Answer{bytes.substr(0, bytes.find(" HTTP/")), std::move(response)};
+    };
+    const auto& process = impl_->hosts.at(from.process_).process;
+    if (!process) return respond(http::problem(503, from.process_ + " does not run."));
+    process->serve(bytes, from.is_public_, respond);
+}
+
+void Shop::deliver_stripe_events() {
+    for (const std::string& event : outside.stripe.take_events(now()))
+        guest.in_public()
+            .repeating()
+            .with("Stripe-Signature", outside.stripe.signature(event, now()))
+            .begin("POST", "/v1/stripe/events", event);
+    impl_->world.schedule.after(poll_interval, [this] { deliver_stripe_events(); });
+}
+
+void Shop::lose_stripe_events() {
+    outside.stripe.take_events(now());
+}
+
+} // namespace bookstore::api

@@ -1,0 +1,119 @@
+/// \file
+/// Payments, refunds and disputes with the stand-in for Stripe.
+#include <catch2/catch.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::stripe_test {
+
+struct StripeShop {
+    Shop shop{{.settings =
+                   "[shop]\ncurrency = EUR\n[checkout]\npayment = stripe\nurl = https://books.example\n"
+                   "delivery = pickup 0\nhold-seconds = 1800",
+               .books = R"({"id": 1, "title": "Émile", "topic": "t", "cost": 1200, "stock": 1000}
+                           {"id": 2, "title": "The last copy", "topic": "t", "cost": 900, "stock": 1}
+                           {"id": 3, "title": "A postcard", "topic": "t", "cost": 20, "stock": 5})"}};
+    outside::StripeStandIn& stripe = shop.outside.stripe;
+
+    static std::string card_cart(int item) {
+        return cart(copies_of(item, 1, R"({"delivery": "pickup", "payment": "stripe"})"));
+    }
+    Answer begin_checkout(int item) { return check_out(shop, card_cart(item)).expect(201); }
+    outside::StripeStandIn::Session session(const Answer& checkout) const {
+        const std::string url = checkout.text("/payment_url");
+        return stripe.find(url.substr(url.rfind('/') + 1)).value();
+    }
+    bool pay(const Answer& checkout) { return stripe.pay(session(checkout).id, shop.now()); }
+    /// Their amounts, such as "[200,1000]".
+    std::string refunds(const Answer& checkout) const {
+        boost::json::array amounts;
+        for (const auto& refund : session(checkout).refunds)
+            amounts.emplace_back(refund.amount);
+        return filled("$", amounts);
+    }
+    std::int64_t stock(int item) const {
+        return shop.guest.get(filled("/v1/books/$", item)).number("/stock");
+    }
+    /// After Stripe's events have come.
+    Answer first_order() {
+        shop.settle();
+        return shop.staff.get("/v1/orders/1");
+    }
+};
+
+TEST_CASE_METHOD(StripeShop, "a repeated checkout has one session, and its payment becomes one order",
+                 "[api][stripe]") {
+    const Answer checkout = begin_checkout(1);
+    const std::string key = checkout.text("/key");
+    CHECK(shop.guest.key(key).post("/v1/checkouts", card_cart(1)).expect(201).text("/payment_url") ==
+          checkout.text("/payment_url"));
+    REQUIRE(pay(checkout));
+    first_order().expect(
+        200, filled(R"({"payment": "paid", "total": 1200, "payment_id": $})", session(checkout).payment_id));
+    shop.staff.get("/v1/orders/2").expect(404);
+    for (const outside::HttpCall& call : shop.outside.stripe_calls)
+        CHECK_THAT(call.url + call.body, !Catch::Contains(key));
+}
+
+TEST_CASE_METHOD(StripeShop, "a checkout can be given up until it is paid", "[api][stripe]") {
+    const Answer unpaid = begin_checkout(1);
+    shop.guest.key(unpaid.text("/key")).remove(unpaid.header("Location")).expect(204);
+    CHECK(stock(1) == 1000);
+    CHECK_FALSE(pay(unpaid));
+
+    const Answer paid = begin_checkout(1);
+    REQUIRE(pay(paid));
+    shop.lose_stripe_events();
+    shop.guest.key(paid.text("/key")).remove(paid.header("Location")).expect(409);
+    CHECK(stock(1) == 999);
+    CHECK_FALSE(pay(paid));
+}
+
+TEST_CASE_METHOD(StripeShop, "two payments for the last copy become one order and one refund",
+                 "[api][stripe]") {
+    const Answer late = begin_checkout(2);
+    shop.staff.remove(late.header("Location") + "?force=true").expect(204);
+    const Answer other = begin_checkout(2);
+    REQUIRE(pay(late));
+    REQUIRE(pay(other));
+    first_order().expect(200, filled(R"({"payment_id": $})", session(other).payment_id));
+    shop.staff.get("/v1/orders/2").expect(404);
+    CHECK(refunds(late) == "[900]");
+    shop.staff.get("/v1/payments").expect(200, R"({"payments": [{"status": "refunded", "reason": "late"}]})");
+    CHECK(stock(2) == 0);
+}
+
+TEST_CASE_METHOD(StripeShop, "an amount below Stripe's minimum reserves nothing", "[api][stripe]") {
+    check_out(shop, card_cart(3)).expect(422, R"({"type": "urn:bookstored:payment-refused"})");
+    CHECK(stock(3) == 5);
+}
+
+TEST_CASE_METHOD(StripeShop, "refunds and disputes reach the other side", "[api][stripe]") {
+    const Answer checkout = begin_checkout(1);
+    const std::string id = session(checkout).id;
+    REQUIRE(pay(checkout));
+    first_order().expect(200);
+    REQUIRE(stripe.refund(id, 200, shop.now()));
+    first_order().expect(200, R"({"refunded": 200})");
+    shop.staff.post("/v1/orders/1/cancellation").expect(200);
+    first_order().expect(200, R"({"refunded": 1200})");
+    REQUIRE(refunds(checkout) == "[200,1000]");
+    REQUIRE(stripe.fail_refund(id, session(checkout).refunds[1].id, shop.now()));
+    first_order().expect(200, R"({"refunded": 200})");
+    for (const char* status : {"needs_response", "won"}) {
+        REQUIRE(stripe.dispute(id, status, shop.now()));
+        first_order().expect(200, filled(R"({"dispute": $})", status));
+    }
+}
+
+TEST_CASE_METHOD(StripeShop, "an unpaid checkout expires at Stripe, and gives its copy back",
+                 "[api][stripe]") {
+    const Answer checkout = begin_checkout(2);
+    shop.skip(std::chrono::minutes(29));
+    CHECK(stock(2) == 0);
+    shop.skip(std::chrono::minutes(1));
+    shop.run_until([&] { return stock(2) == 1; });
+    CHECK(session(checkout).status == "expired");
+}
+
+} // namespace bookstore::api::stripe_test
