@@ -1,15 +1,13 @@
-"""GET /v1/journal at a frontend: pages, filters and long polls."""
+"""Long polls of GET /v1/journal on real connections. Pages and filters are in tests/unit/api."""
 import unittest
-from typing import Any
 
-from support import http
 from support.readers import Reader, last_entry, wait_for_readers
 from support.shop import Shop, wait_until
 from support.vitals import metrics
 
 READERS_MAX = 20
 REQUEST_S = 2
-SETTINGS = f'''[health]\nfall = 30\n[frontend]\njournal-readers = {READERS_MAX}
+SETTINGS = f'''[frontend]\njournal-readers = {READERS_MAX}
 [http]\nconnections = 12\nrequest-ms = {1000 * REQUEST_S}\n'''
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 50} for i in (1, 2, 3)]
 
@@ -27,13 +25,6 @@ class Journal(unittest.TestCase):
         wait_for_readers(self.shop, 0)
         self.last = last_entry(self.shop)
 
-    def get(self, query: str) -> Any:
-        """Repeats after 503, as a client on a busy machine has to."""
-        def answered() -> Any:
-            answer = self.shop.get(f'/v1/journal?{query}', headers=self.shop.administrator)
-            return answer.status != 503 and answer
-        return wait_until(answered, what=f'an answer to {query}')
-
     def reader(self, query: str) -> Reader:
         reader = Reader(self.shop)
         self.addCleanup(reader.close)
@@ -48,45 +39,6 @@ class Journal(unittest.TestCase):
             wait_for_readers(self.shop, waiting)
         return readers
 
-    def test_entries_say_what_changed_and_who_changed_it(self) -> None:
-        order = self.shop.bought((1, 2), (2, 1))['order']
-        headers = {**self.shop.administrator, 'Idempotency-Key': 'delivery'}
-        wait_until(lambda: self.shop.patch('/v1/books/3', {'delta': 20}, headers=headers).status == 200)
-        page = self.get(f'after={self.last}').json()
-        for entry in page['entries']:
-            self.assertRegex(entry.pop('at'), r'\A\d{4}-\d\d-\d\dT[\d:.]+Z\Z')
-        placed, changed = page['entries']
-        self.assertEqual({'number': self.last + 1, 'type': 'order.placed', 'order': order, 'total': 300,
-                          'stock': [{'item': 1, 'delta': -2}, {'item': 2, 'delta': -1}]}, placed)
-        self.assertEqual((self.last + 2, 'stock.changed', 'alice', [{'item': 3, 'delta': 20}]),
-                         (changed['number'], changed['type'], changed['by'], changed['stock']))
-        self.assertEqual(self.last + 2, page['next'])
-
-    def test_pages_and_filters(self) -> None:
-        orders = [self.shop.bought((item, 1))['order'] for item in (1, 2, 1)]
-        entries, after = [], 0
-        while (page := self.get(f'after={after}&limit=2').json())['entries']:
-            self.assertLessEqual(len(page['entries']), 2)
-            entries, after = entries + page['entries'], page['next']
-        self.assertEqual(list(range(1, self.last + 4)), [entry['number'] for entry in entries])
-        self.assertEqual(after, page['next'])
-
-        self.assertEqual({'entries': [entries[-2]], 'next': after}, self.get(f'order={orders[1]}').json())
-        self.assertEqual([entries[-3], entries[-1]], self.get(f'after={self.last}&item=1').json()['entries'])
-        moves = [move for entry in self.get('item=1').json()['entries'] for move in entry['stock']]
-        self.assertEqual(self.shop.get('/v1/books/1').json()['stock'],
-                         sum(move['delta'] for move in moves if move['item'] == 1))
-
-    def test_refusals(self) -> None:
-        self.assertEqual(401, http.request(self.shop.frontend().address, 'GET', '/v1/journal').status)
-        self.assertEqual(403, self.shop.get('/v1/journal', headers=self.shop.credential).status)
-        for query in ('after=x', 'limit=1001', 'wait=61', 'item=0', 'since=1'):
-            self.assertEqual(400, self.get(query).status, query)
-        for wait in (0, 60):
-            beyond = self.get(f'after={self.last + 1}&wait={wait}')
-            self.assertEqual((410, self.last), (beyond.status, beyond.json()['last']))
-        self.assertNotIn('path=/v1/journal', self.shop.frontend().log.read_text())
-
     def test_a_wait_outlasts_the_time_of_a_request(self) -> None:
         patient, brief = self.reader('wait=60&item=2'), self.reader(f'wait={REQUEST_S + 1}&item=2')
         wait_for_readers(self.shop, 2)
@@ -100,7 +52,7 @@ class Journal(unittest.TestCase):
         readers = self.readers(READERS_MAX)
         status, problem = self.reader('wait=60').answer()
         self.assertEqual((503, 'urn:bookstored:too-many-readers'), (status, problem['type']))
-        self.assertEqual(200, self.get('').status)
+        self.assertEqual(200, self.shop.get('/v1/journal', headers=self.shop.administrator).status)
 
         readers.pop().close()
         wait_for_readers(self.shop, READERS_MAX - 1)

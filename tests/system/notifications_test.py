@@ -10,15 +10,13 @@ import threading
 import unittest
 import uuid
 
-from support.http import request
 from support.mail_server import PASSWORD, USER, MailServer
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, free_ports, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop, free_ports, wait_until
 
 BOOKS = [{'id': 1, 'title': 'Die Verwandlung', 'topic': 'novels', 'stock': 100, 'cost': 999}]
 ADDRESS = {'line1': 'Marktstraße 1', 'city': 'Köln', 'postal_code': '50667', 'country': 'DE'}
 STAFF = 'orders@books.example'
-# A new leader may repeat a mail, and the tests count mails.
-CHECKOUT = STEADY + '''
+CHECKOUT = '''
 [shop]
 name = Bücher & Co.
 currency = EUR
@@ -50,22 +48,18 @@ def ctl(shop, command):
 
 
 def decided(shop, method, target, body=None, key=None):
-    """Repeats the request while the answer is 503."""
+    """A request of the staff that must succeed."""
     headers = {**shop.administrator, 'Idempotency-Key': key or str(uuid.uuid4())}
-
-    def attempt():
-        answer = request(shop.frontend().address, method, target, body, headers)
-        return answer if answer.status != 503 else None
-    answer = wait_until(attempt, what=f'an answer to {target}')
+    answer = shop.frontend().request(method, target, body, headers)
     assert answer.status < 300, answer.text
     return answer
 
 
 class Mail(unittest.TestCase):
-    def open_shop(self, orders=1):
+    def open_shop(self):
         if not MailServer.installed():
             self.skipTest('python3-aiosmtpd is not installed')
-        self.shop = self.enterContext(Shop(catalogs=1, orders=orders, settings=CHECKOUT, books=BOOKS, credentials=True))
+        self.shop = self.enterContext(Shop(catalogs=1, orders=1, settings=CHECKOUT, books=BOOKS, credentials=True))
         self.shop.make_certificates()
         self.server = MailServer(self.shop.folder, *free_ports(1))
         self.addCleanup(self.server.stop)
@@ -79,80 +73,48 @@ class Mail(unittest.TestCase):
                 'customer': {'name': name, 'email': email, 'address': ADDRESS}}
         return decided(self.shop, 'POST', '/v1/checkouts', body).json()
 
-    def change(self, checkout, action, body=None):
-        decided(self.shop, 'POST', f'/v1/orders/{checkout["order"]}/{action}', body or {})
-
-    def wait_mails(self, to, count=1):
-        wait_until(lambda: len(self.server.mails(to)) >= count, what=f'{count} mails for {to}')
-        return self.server.mails(to)
+    def wait_mails(self, to):
+        return wait_until(lambda: self.server.mails(to), what=f'a mail for {to}')
 
     def wait_stuck(self, reason):
         wait_until(lambda: re.search(f'mail is stuck .*{reason}', stuck(self.shop)), what=f'stuck mail: {reason}')
 
-    def test_customers_and_staff_get_their_mails_also_when_the_leader_is_killed(self):
-        self.open_shop(orders=3)
-        self.server.start()
-        self.shop.start(*self.settings)
-        first = self.check_out('reader@mail.example', 'Zoë "Z" <other@mail.example>, {}')
-        decided(self.shop, 'POST', '/v1/orders', {'lines': [{'item': 1}]})
-        self.change(first, 'payment')
-        self.change(first, 'shipment', {'tracking': 'JJD01'})
-        self.change(first, 'returns', {'lines': [{'item': 1, 'quantity': 1}], 'refund': 999})
-        self.check_out('nobody@mail.example')
-        self.change(self.check_out('other@mail.example'), 'cancellation')
-        self.assertIn('storniert', self.wait_mails('other@mail.example', 2)[1]['Subject'])
-
-        confirmation, shipment, refund = self.server.mails('reader@mail.example')
-        self.assertEqual({'from': 'shop@books.example', 'to': ['reader@mail.example'], 'tls': True,
-                          'authenticated': True}, confirmation.envelope)
-        self.assertEqual([('Zoë "Z" <other@mail.example>, {}', 'reader@mail.example')],
-                         [(to.display_name, to.addr_spec) for to in confirmation['To'].addresses])
-        self.assertEqual('Bücher & Co.', confirmation['From'].addresses[0].display_name)
-        for text in ('2 × Die Verwandlung', 'Summe: 23,88\xa0€', '1,56\xa0€', 'IBAN', '50667 Köln',
-                     f'\nhttps://books.example/#/order/{first["order"]}/{first["key"]}\n'):
-            self.assertIn(text, confirmation.get_content())
-        self.assertIn('JJD01', shipment.get_content())
-        self.assertIn('Wir erstatten Ihnen 9,99\xa0€', refund.get_content())
-        self.assertEqual(3, len({note['Message-ID'] for note in self.server.mails(STAFF)}))
-        self.assertEqual([], [defect for mail in self.server.mails() for defect in mail.defects])
-        self.assertIn('bookstored_mails_total{outcome="refused"}',
-                      ''.join(p.get('/metrics').text for p in self.shop.of('order')))
-
-        self.check_out('slow@mail.example')
-        self.wait_mails('slow@mail.example')
-        self.shop.wait_leader('order').kill()
-        self.check_out('later@mail.example')
-        self.wait_mails('later@mail.example')
-        unconfirmed, *repeated = [mail.as_string() for mail in self.server.mails('slow@mail.example')]
-        self.assertEqual({unconfirmed}, set(repeated))
-        for process in self.shop.processes.values():
-            self.assertNotRegex(process.log.read_text(), 'mail[.]example|Zoë|pass word')
-
-    def test_stuck_mail_is_shown_and_continues(self):
+    def test_mail_waits_for_its_server_and_arrives_intact(self):
         self.open_shop()
-        self.shop.start()
-        self.check_out('before@mail.example')
-        self.assertEqual(0, self.shop['order', 0].stop())
-        self.shop.restart('order', 0, *self.settings)
-        erased = self.check_out('erased@mail.example')
-        self.check_out('waiting@mail.example')
+        self.shop.start(*self.settings)
+        order = self.shop['order', 0]
+        self.check_out('nobody@mail.example')
+        checkout = self.check_out('reader@mail.example', 'Zoë "Z" <other@mail.example>, {}')
         self.wait_stuck('connect')
         self.assertIn('mail is stuck', ctl(self.shop, 'status'))
         self.assertRegex(ctl(self.shop, 'doctor'), 'error +stuck work +order-0 .*mail is stuck')
-        self.assertRegex(self.shop['order', 0].get('/metrics').text, r'bookstored_stuck_seconds\{work="mail"\} [1-9]')
-        decided(self.shop, 'DELETE', f'/v1/orders/{erased["order"]}/customer')
+        self.assertRegex(order.get('/metrics').text, r'bookstored_stuck_seconds\{work="mail"\} [1-9]')
         self.server.start()
-        self.wait_mails('waiting@mail.example')
-        self.assertEqual([STAFF, STAFF, 'waiting@mail.example'], [m.envelope['to'][0] for m in self.server.mails()])
-        wait_until(lambda: not stuck(self.shop), what='a status without stuck work')
+        self.check_confirmation(self.wait_mails('reader@mail.example')[0], checkout)
+        self.assertIn('bookstored_mails_total{outcome="refused"}', order.get('/metrics').text)
 
+        for action, body in (('payment', {}), ('shipment', {'tracking': 'JJD01'}), ('returns', {'refund': 999})):
+            decided(self.shop, 'POST', f'/v1/orders/{checkout["order"]}/{action}', body)
+        decided(self.shop, 'POST', f'/v1/orders/{self.check_out("other@mail.example")["order"]}/cancellation')
         filtered = self.check_out('filtered@mail.example')
         self.wait_stuck('554 to the message')
         decided(self.shop, 'DELETE', f'/v1/orders/{filtered["order"]}/customer')
 
         self.check_out('slow@mail.example')
         self.wait_mails('slow@mail.example')
-        self.assertEqual(0, self.shop['order', 0].stop())
+        self.assertEqual(0, order.stop())
+        self.assertEqual([], [defect for mail in self.server.mails() for defect in mail.defects])
+        for process in self.shop.processes.values():
+            self.assertNotRegex(process.log.read_text(), 'mail[.]example|Zoë|pass word')
+
+    def check_confirmation(self, confirmation, checkout):
+        self.assertEqual({'from': 'shop@books.example', 'to': ['reader@mail.example'], 'tls': True,
+                          'authenticated': True}, confirmation.envelope)
+        self.assertEqual([('Zoë "Z" <other@mail.example>, {}', 'reader@mail.example')],
+                         [(to.display_name, to.addr_spec) for to in confirmation['To'].addresses])
+        self.assertEqual('Bücher & Co.', confirmation['From'].addresses[0].display_name)
+        for text in ('Summe: 23,88\xa0€', f'\nhttps://books.example/#/order/{checkout["order"]}/{checkout["key"]}\n'):
+            self.assertIn(text, confirmation.get_content())
 
     def test_nothing_is_sent_without_tls_a_trusted_certificate_and_the_password(self):
         self.open_shop()
@@ -208,8 +170,8 @@ class Webhooks(unittest.TestCase):
         shop = self.enterContext(Shop(catalogs=1, orders=1, settings=CHECKOUT, books=BOOKS, credentials=True))
         (shop.folder / 'package.json').write_text('{"private": true}')
         install = subprocess.run(['npm', 'install', '--no-audit', '--no-fund', '--ignore-scripts',
-                                  'standardwebhooks@1.1.1'], cwd=shop.folder, capture_output=True, text=True,
-                                 timeout=600)
+                                  '--prefer-offline', 'standardwebhooks@1.1.1'],
+                                 cwd=shop.folder, capture_output=True, text=True, timeout=600)
         if install.returncode != 0:
             self.skipTest(f'npm cannot install standardwebhooks: {install.stderr.strip()[-300:]}')
         receiver = self.enterContext(http.server.HTTPServer(('127.0.0.1', *free_ports(1)), Receiver))

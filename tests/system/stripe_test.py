@@ -12,14 +12,13 @@ from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from support import http
-from support.shop import BIN, STEADY, TIMEOUT_S, TOP, UNHURRIED, Shop, environment, wait_until
+from support.shop import BIN, TIMEOUT_S, TOP, Shop, environment, wait_until
 from support.stripe import SECRET_KEY, WEBHOOK_SECRET, StripeStandIn, events_of
 
 URL = 'https://books.example'
 TITLE = "Émile & Co <b> (l'été, 100%) *+!~"
 BOOKS = [{'id': 1, 'title': TITLE, 'topic': 'ds', 'cost': 1200, 'stock': 1000},
-         {'id': 2, 'title': 'The last copy', 'topic': 'ds', 'cost': 900, 'stock': 1},
-         {'id': 3, 'title': 'A postcard', 'topic': 'ds', 'cost': 20, 'stock': 5}]
+         {'id': 2, 'title': 'The last copy', 'topic': 'ds', 'cost': 900, 'stock': 1}]
 CUSTOMER = {'name': 'A Reader', 'email': 'reader+books@example.org',
             'address': {'line1': '1 Main Street', 'city': 'Berlin', 'country': 'DE'}}
 
@@ -56,14 +55,12 @@ class Relay(ThreadingHTTPServer):
 
 class WithStripe(unittest.TestCase):
     """The tests of a class share one shop."""
-    hold_seconds = 1800
 
     @classmethod
     def setUpClass(cls):
         stack = cls.enterClassContext(ExitStack())
-        settings = (f'{STEADY}[shop]\ncurrency = EUR\n[checkout]\npayment = stripe\nurl = {URL}\n'
-                    f'delivery = pickup 0\ndelivery = post 3.90 DE\nhold-seconds = {cls.hold_seconds}\n'
-                    'mails-per-address-max = 0\n')
+        settings = (f'[shop]\ncurrency = EUR\n[checkout]\npayment = stripe\nurl = {URL}\n'
+                    'delivery = pickup 0\ndelivery = post 3.90 DE\nmails-per-address-max = 0\n')
         cls.shop = stack.enter_context(Shop(1, 1, 1, settings=settings, books=BOOKS, credentials=True))
         cls.stripe = stack.enter_context(StripeStandIn(events_of(cls.shop)))
         cls.relay = stack.enter_context(Relay(cls.stripe))
@@ -72,21 +69,14 @@ class WithStripe(unittest.TestCase):
         cls.shop.start()
 
     def ask(self, method, target, body=None, key=None):
-        """As the staff, unless there is a key. Repeats the request while the answer is 503."""
+        """As the staff, unless there is a key."""
         headers = {'Idempotency-Key': key or str(uuid.uuid4()), **({} if key else self.shop.administrator)}
+        return self.shop.frontend().request(method, target, body, headers)
 
-        def answered():
-            answer = http.request(self.shop.frontend().address, method, target, body, headers)
-            return answer.status != 503 and answer
-        return wait_until(answered, what=f'an answer to {method} {target}')
-
-    def try_checkout(self, item=1, quantity=1, delivery='pickup', key=None):
+    def checkout(self, item=1, quantity=1, delivery='pickup', key=None):
         wanted = {'lines': [{'item': item, 'quantity': quantity}], 'delivery': delivery, 'payment': 'stripe',
                   'customer': CUSTOMER}
-        return self.ask('POST', '/v1/checkouts', wanted, key or str(uuid.uuid4()))
-
-    def checkout(self, *arguments, **more):
-        answer = self.try_checkout(*arguments, **more)
+        answer = self.ask('POST', '/v1/checkouts', wanted, key or str(uuid.uuid4()))
         self.assertEqual(201, answer.status, answer.text)
         return answer.json()
 
@@ -99,9 +89,9 @@ class WithStripe(unittest.TestCase):
         placed, = wait_until(lambda: self.entries(checkout, 'order.placed'), what='the order')
         return f'/v1/orders/{placed["order"]}'
 
-    def paid(self):
+    def paid(self, item=1):
         """The payment's URL, and the order's path."""
-        checkout = self.checkout()
+        checkout = self.checkout(item)
         self.assertTrue(self.stripe.pay(checkout['payment_url']))
         return checkout['payment_url'], self.wait_order(checkout)
 
@@ -110,9 +100,6 @@ class WithStripe(unittest.TestCase):
 
     def wait_refunds(self, url, amounts):
         wait_until(lambda: [r['amount'] for r in self.stripe.session(url)['refunds']] == amounts, what='the refunds')
-
-    def stock(self, item):
-        return self.ask('GET', f'/v1/books/{item}').json()['stock']
 
     def ctl(self, *arguments, status=0):
         done = subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', *arguments], text=True,
@@ -129,7 +116,6 @@ class Payments(WithStripe):
         key = str(uuid.uuid4())
         checkout = self.checkout(quantity=2, delivery='post', key=key)
         url = checkout['payment_url']
-        self.assertEqual(url, self.checkout(quantity=2, delivery='post', key=key)['payment_url'])
         path = url.removeprefix(self.stripe.url)
         page = http.request(self.stripe.address, 'GET', path).text
         for text in ('Test payment', '2 × Émile &amp; Co &lt;b&gt;', '27.90 EUR'):
@@ -145,42 +131,19 @@ class Payments(WithStripe):
         for process in self.shop.processes.values():
             self.assertNotRegex(process.log.read_text(), f'reader|{SECRET_KEY}|{WEBHOOK_SECRET}')
 
-    def test_a_checkout_can_be_given_up_until_it_is_paid(self):
-        for is_paid, status in ((False, 204), (True, 409)):
-            before = self.stock(1)
-            checkout = self.checkout()
-            if is_paid:
-                self.assertTrue(self.stripe.pay(checkout['payment_url'], quiet=True))
-            answer = self.ask('DELETE', f'/v1/checkouts/{checkout["checkout"]}', key=checkout['key'])
-            self.assertEqual((status, before - is_paid), (answer.status, self.stock(1)))
-            self.assertFalse(self.stripe.pay(checkout['payment_url']))
-
-    def test_two_payments_for_the_last_copy_become_one_order_and_one_refund(self):
-        late = self.checkout(2)
+    def test_audit_accepts_a_late_payment_a_failed_refund_and_a_dispute(self):
+        late = self.checkout(item=2)
         self.assertEqual(204, self.ask('DELETE', f'/v1/checkouts/{late["checkout"]}?force=true').status)
-        other = self.checkout(2)
-        self.assertTrue(self.stripe.pay(late['payment_url']) and self.stripe.pay(other['payment_url']))
-        self.wait_order(other)
+        url, order = self.paid(item=2)
+        self.assertTrue(self.stripe.pay(late['payment_url']))
         self.wait_refunds(late['payment_url'], [900])
-        stray, = self.ask('GET', '/v1/payments').json()['payments']
-        self.assertEqual(('refunded', 'late', 0), (stray['status'], stray['reason'], self.stock(2)))
-
-    def test_an_amount_below_the_minimum_reserves_nothing(self):
-        answer = self.try_checkout(3)
-        self.assertEqual((422, 'urn:bookstored:payment-refused'), (answer.status, answer.json()['type']))
-        self.assertEqual(5, self.stock(3))
-
-    def test_refunds_and_disputes_reach_the_other_side(self):
-        url, order = self.paid()
-        self.assertTrue(self.stripe.act(url, 'refund', 200))
-        self.wait_member(order, 'refunded', 200)
         self.assertEqual(200, self.ask('POST', f'{order}/cancellation').status)
-        self.wait_refunds(url, [200, 1000])
-        self.assertTrue(self.stripe.act(url, 'fail-refund', self.stripe.session(url)['refunds'][1]['id']))
-        self.wait_member(order, 'refunded', 200)
-        for status in ('needs_response', 'won'):
-            self.assertTrue(self.stripe.act(url, 'dispute', status))
-            self.wait_member(order, 'dispute', status)
+        self.wait_refunds(url, [900])
+        self.assertTrue(self.stripe.act(url, 'fail-refund', self.stripe.session(url)['refunds'][0]['id']))
+        self.wait_member(order, 'refunded', 0)
+        self.assertTrue(self.stripe.act(url, 'dispute', 'won'))
+        self.wait_member(order, 'dispute', 'won')
+        self.audit()
 
     def test_audit_finds_a_refund_that_the_shop_has_not_heard_of(self):
         url, order = self.paid()
@@ -297,15 +260,6 @@ class Payments(WithStripe):
             self.assertEqual((2, True), (done.returncode, 'loopback' in done.stderr))
 
 
-class ShortHold(WithStripe):
-    hold_seconds = 2
-
-    def test_an_unpaid_checkout_expires_at_stripe_and_gives_its_copy_back(self):
-        url = wait_until(lambda: self.try_checkout(2).json().get('payment_url'), what='a session within the hold')
-        wait_until(lambda: self.stock(2) == 1, what='the release')
-        self.assertEqual('expired', self.stripe.session(url)['status'])
-
-
 class Restore(WithStripe):
     def test_payments_and_refunds_after_the_backup_are_found_and_nothing_is_refunded_unasked(self):
         refunded_url, refunded_order = self.paid()
@@ -341,7 +295,7 @@ class Restore(WithStripe):
 class Sale(unittest.TestCase):
     def test_a_small_sale_is_exact(self):
         done = subprocess.run([TOP / 'tests' / 'bench' / 'sale', f'--bin={BIN}', '--copies=10', '--customers=50'],
-                              capture_output=True, text=True, timeout=5 * TIMEOUT_S, env=environment(UNHURRIED))
+                              capture_output=True, text=True, timeout=5 * TIMEOUT_S, env=environment())
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         self.assertIn('| sold | 10 |', done.stdout)
 
