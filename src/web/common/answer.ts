@@ -1,7 +1,7 @@
 /** The answer to a GET request, for a component. */
 import {useEffect, useState} from 'preact/hooks';
 import type {Problem} from './api';
-import {Options, Refusal, backOff, pause, request} from './request';
+import {Options, Refusal, repeat, request} from './request';
 
 export interface Answer<T> {
     value?: T;         ///< the latest answer; while another path is asked, that of the former one
@@ -24,20 +24,10 @@ export function useAnswer<T>(path: string | null, ask: (path: string, options: O
     useEffect(() => {
         if (path === null) return;
         const ended = new AbortController();
-        void (async () => {
-            for (let attempt = 0; !ended.signal.aborted; ++attempt) {
-                try {
-                    const value = await ask(path, {signal: ended.signal});
-                    if (!ended.signal.aborted) setAnswer({value, path, trouble: false});
-                    return;
-                } catch (failure) {
-                    if (ended.signal.aborted) return;
-                    if (failure instanceof Refusal && !failure.temporary) return setAnswer({refused: failure.problem, trouble: false});
-                    setAnswer(({value, path}) => ({value, path, trouble: true}));
-                }
-                await pause(backOff(attempt), ended.signal);
-            }
-        })();
+        const show: typeof setAnswer = next => { if (!ended.signal.aborted) setAnswer(next); };
+        const attempt = async () => { if (!ended.signal.aborted) show({value: await ask(path, {signal: ended.signal}), path, trouble: false}); };
+        repeat(attempt, ({temporary}) => !temporary, () => show(({value, path}) => ({value, path, trouble: true})))
+            .catch(({problem}: Refusal) => show({refused: problem, trouble: false}));
         return () => ended.abort();
     }, [path, shown]);
 

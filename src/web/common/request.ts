@@ -56,6 +56,13 @@ export async function request<T>(path: string, {method = 'GET', headers = {}, bo
     }
 }
 
+/** The order or checkout with this Idempotency-Key. */
+export async function request_keyed<T extends {key?: string}>(path: string, key: string, options: Options) {
+    const answer = await request<T>(path, {...options, headers: {'Idempotency-Key': key}});
+    if (answer.key !== key) throw new Error('This answer is not from the shop.');
+    return answer;
+}
+
 /** An Idempotency-Key of 128 random bits. crypto.randomUUID() exists only on pages that came over TLS. */
 export function random_key() {
     return Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('');
@@ -71,3 +78,16 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
 
 /** Pauses between attempts: 0.25 s at first, then twice as long each time, 4 s at most. */
 export const backOff = (attempt: number) => Math.min(250 * 2 ** attempt, 4000) * (0.75 + Math.random() / 2);
+
+/** Calls `attempt` until it returns. Throws only a Refusal that `is_final`; calls `failed` after every other failure. */
+export async function repeat<T>(attempt: (failures: number) => Promise<T>, is_final: (refusal: Refusal) => boolean, failed?: () => void) {
+    for (let failures = 0; ; ++failures) {
+        try {
+            return await attempt(failures);
+        } catch (failure) {
+            if (failure instanceof Refusal && is_final(failure)) throw failure;
+        }
+        failed?.();
+        await pause(backOff(failures));
+    }
+}

@@ -1,6 +1,6 @@
 /** The staff's token, and requests with it. A change keeps its Idempotency-Key until the shop itself has answered. */
 import type {Problem} from '../common/api';
-import {Options, Refusal, backOff, pause, random_key, request} from '../common/request';
+import {Options, Refusal, random_key, repeat, request} from '../common/request';
 import {retention_ms} from '../common/settings';
 import {signal, stored} from '../common/signal';
 
@@ -31,22 +31,14 @@ export async function staff_request<T>(path: string, options: Options = {}): Pro
 }
 
 /** Repeats `attempt` until it succeeds or the shop refuses it for good. Waits while nobody is signed in. */
-export async function persist<T>(attempt: (failures: number) => Promise<T>): Promise<T> {
+export function persist<T>(attempt: (failures: number) => Promise<T>): Promise<T> {
     let failures = 0;
-    try {
-        for (;;) {
-            if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume));
-            try {
-                return await attempt(failures);
-            } catch (failure) {
-                if (failure instanceof Refusal && !failure.temporary && failure.status !== 401) throw failure;
-            }
-            if (++failures === 1) ++repeating.value;
-            await pause(backOff(failures - 1));
-        }
-    } finally {
-        if (failures > 0) --repeating.value;
-    }
+    const signed_in = async () => {
+        if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume));
+        return attempt(failures);
+    };
+    return repeat(signed_in, ({temporary, status}) => !temporary && status !== 401, () => { if (++failures === 1) ++repeating.value; })
+        .finally(() => { if (failures > 0) --repeating.value; });
 }
 
 export interface Change {

@@ -2,7 +2,7 @@
  *  request, and the request is repeated with the same key until the shop itself answers: after a lost answer, after a page of a
  *  proxy, at another frontend, and after the page was closed. */
 import type {Order, Problem} from '../common/api';
-import {Refusal, backOff, pause, request} from '../common/request';
+import {Refusal, repeat, request_keyed} from '../common/request';
 import {signal} from '../common/signal';
 import {retention_ms} from '../common/settings';
 import {Purchase, cart, purchase, remember, set_cost, set_lines, total, unanswered} from './stored';
@@ -36,36 +36,25 @@ export function resume() {
 async function finish({key, lines, since}: Purchase, sent_before: boolean) {
     const expected = total(lines);
     const asked = {lines: lines.map(({item, quantity}) => ({item, quantity}))};
-    let key_is_known = false; // to the shop, as of the last answer: it then buys nothing new with this key
-    for (let attempts = 0; Date.now() - since < retention_ms; ++attempts) {
+    const send = async (attempts: number, body: object = {...asked, expected_total: expected}): Promise<Order | null> => {
+        if (Date.now() - since >= retention_ms) return null; // the shop has forgotten the key: a repetition could buy again
         progress.value = {state: 'sent', attempts};
-        const without_total: boolean = key_is_known;
-        key_is_known = false;
-        const body = without_total ? asked : {...asked, expected_total: expected};
-        try {
-            const order = await request<Order>('v1/orders', {method: 'POST', headers: {'Idempotency-Key': key}, body});
-            if (order.key !== key) throw new Error('This answer is not from the shop.');
-            remember({...order, expected, titles: order.lines.map(line => line.title)});
-            return end(key, {state: 'bought', order: order.order});
-        } catch (failure) {
-            if (failure instanceof Refusal && !failure.temporary) {
-                const {problem} = failure;
-                if (problem.type === 'urn:bookstored:total-changed') return end(key, {state: 'repriced', before: expected, problem});
-                if (problem.type === 'urn:bookstored:key-reused' && !without_total) {
-                    // The page of an earlier release has sent this key without a total. The same request gets its outcome.
-                    key_is_known = true;
-                    continue;
-                }
-                if (failure.decided) return end(key, {state: 'refused', problem});
-                const may_be_bought = (sent_before || attempts > 0) && lines.length <= lines_max;
-                if (!may_be_bought) return end(key, {state: 'refused', problem}, {keep_key: true});
-            }
-        }
-        await pause(backOff(attempts));
-    }
-    // The shop has forgotten the key: a repetition could buy a second time.
-    if (purchase.value?.key === key) unanswered.value = key; // else another tab has had the answer
-    end(key, {state: 'idle'});
+        sent_before ||= attempts > 0;
+        return request_keyed<Order>('v1/orders', key, {method: 'POST', body}).catch((failure: Partial<Refusal>) => {
+            // The page of an earlier release has sent this key without a total. The same request gets its outcome.
+            if (failure.problem?.type === 'urn:bookstored:key-reused' && body !== asked) return send(attempts + 1, asked);
+            throw failure;
+        });
+    };
+    const may_be_bought = () => sent_before && lines.length <= lines_max;
+    await repeat(send, ({decided, temporary}) => decided || (!temporary && !may_be_bought())).then(order => {
+        if (order) remember({...order, expected, titles: order.lines.map(line => line.title)});
+        else if (purchase.value?.key === key) unanswered.value = key; // else another tab has had the answer
+        end(key, order ? {state: 'bought', order: order.order} : {state: 'idle'});
+    }, ({problem, decided}: Refusal) => {
+        if (problem.type === 'urn:bookstored:total-changed') end(key, {state: 'repriced', before: expected, problem});
+        else end(key, {state: 'refused', problem}, {keep_key: !decided});
+    });
 }
 
 function end(key: string, outcome: Progress, {keep_key = false} = {}) {

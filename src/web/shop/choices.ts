@@ -1,7 +1,7 @@
 /** What a shop with a checkout offers, and the customer's form for it. */
 import type {CheckoutChoices} from '../common/api';
 import {is_email, is_too_long, tidy} from '../common/customer';
-import {backOff, pause, request} from '../common/request';
+import {repeat, request} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
 import type {Form} from './stored';
@@ -12,15 +12,11 @@ export const has_checkout = document.documentElement.dataset['checkout'] === 'tr
 export const choices = signal<CheckoutChoices | null>(null);
 
 /** Asks until the shop answers. */
-export async function load_choices() {
-    for (let attempt = 0; ; ++attempt) {
-        try {
-            const {checkout} = await request<{checkout?: CheckoutChoices}>('v1/shop');
-            if (checkout) return void (choices.value = checkout);
-        } catch { /* asks again */ }
-        await pause(backOff(attempt));
-    }
-}
+export const load_choices = () => repeat(async () => {
+    const {checkout} = await request<{checkout?: CheckoutChoices}>('v1/shop');
+    if (!checkout) throw new Error('This frontend has no checkout.');
+    choices.value = checkout;
+}, () => false);
 
 /** A delivery has one offer for each of its prices. */
 export const offers_of = ({deliveries}: CheckoutChoices, delivery: string) => deliveries.filter(({name}) => name === delivery);

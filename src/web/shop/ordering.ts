@@ -2,7 +2,7 @@
  *  repeated until the shop itself answers: see "One checkout, whatever happens" in docs/architecture/web.md. */
 import type {Checkout, Problem, Quote} from '../common/api';
 import {tidy} from '../common/customer';
-import {Refusal, backOff, pause, request} from '../common/request';
+import {Refusal, repeat, request, request_keyed} from '../common/request';
 import {route} from '../common/route';
 import {retention_ms} from '../common/settings';
 import {signal} from '../common/signal';
@@ -60,19 +60,15 @@ function body_of({form: filled, quote}: Attempt) {
 async function send(sent: Attempt) {
     const {key} = sent;
     const is_pending = () => attempt.value?.key === key; // else another tab has had the answer
-    for (let attempts = 0; is_pending() && Date.now() - sent.since < repeat_ms; ++attempts) {
+    // A limit for strangers may last for days, unlike other reasons for 429.
+    const is_final = ({temporary, problem}: Refusal) => !temporary || problem.type === 'urn:bookstored:too-many';
+    const answer = await repeat(async attempts => {
+        if (!is_pending() || Date.now() - sent.since >= repeat_ms) return null;
         ordering.value = {state: 'sent', attempts};
-        try {
-            const checkout = await request<Checkout>('v1/checkouts', {method: 'POST', headers: {'Idempotency-Key': key}, body: body_of(sent), timeout_ms});
-            if (checkout.key !== key) throw new Error('This answer is not from the shop.');
-            if (is_pending()) return accept(checkout);
-        } catch (failure) {
-            // A limit for strangers may last for days, unlike other reasons for 429.
-            const is_final = failure instanceof Refusal && (!failure.temporary || failure.problem.type === 'urn:bookstored:too-many');
-            if (is_final) return refuse(sent, failure);
-            await pause(backOff(attempts));
-        }
-    }
+        return request_keyed<Checkout>('v1/checkouts', key, {method: 'POST', body: body_of(sent), timeout_ms});
+    }, is_final).catch((refusal: Refusal) => refusal);
+    if (answer instanceof Refusal) return refuse(sent, answer);
+    if (answer && is_pending()) return accept(answer);
     if (is_pending()) { // a repetition could order a second time
         unanswered.value = key;
         set_lines(cart.value.lines);
@@ -143,14 +139,11 @@ export function mark_sent(payment: Payment) {
     form.value = empty_form;
 }
 
-const ask = <T>({checkout, key}: Payment, method: string) => request<T>(`v1/checkouts/${checkout}`, {method, headers: {'Idempotency-Key': key}, timeout_ms});
-
 /** The checkout while it is open. Otherwise the payment leaves `payments`. Throws when the shop does not answer. */
 export async function check_payment(payment: Payment): Promise<Checkout | null> {
     let checkout: Checkout | null = null;
     try {
-        checkout = await ask<Checkout>(payment, 'GET');
-        if (checkout.key !== payment.key) throw new Error('This answer is not from the shop.');
+        checkout = await request_keyed<Checkout>(`v1/checkouts/${payment.checkout}`, payment.key, {timeout_ms});
     } catch (failure) {
         if (!(failure instanceof Refusal && failure.decided)) throw failure;
     }
@@ -165,7 +158,7 @@ export async function check_payment(payment: Payment): Promise<Checkout | null> 
 /** Throws when the shop does not answer, or cannot reach Stripe. */
 export async function give_up(payment: Payment) {
     try {
-        await ask(payment, 'DELETE');
+        await request(`v1/checkouts/${payment.checkout}`, {method: 'DELETE', headers: {'Idempotency-Key': payment.key}, timeout_ms});
         if (as_stored(payment)) drop(payment, 'given_up');
     } catch (failure) {
         if (!(failure instanceof Refusal && failure.decided)) throw failure;
