@@ -33,3 +33,5 @@ export function useAnswer<T>(path: string | null, ask: (path: string, options: O
 
     return {...answer, current: answer.path === path};
 }
+
+export const is_loading = ({value, refused, trouble}: Answer<unknown>) => value === undefined && !refused && !trouble;

@@ -1,5 +1,9 @@
 /** Values that components draw again when they change. */
+import {options} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
+
+// Effects run before the next key or click, not after the next frame. A late one could reset a form that is in use.
+options.requestAnimationFrame = effects => queueMicrotask(effects);
 
 export interface Signal<T> {
     value: T;

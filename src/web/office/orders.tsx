@@ -1,5 +1,6 @@
 /** Lists of orders: by the work that they need, or as a search finds them. */
 import {useEffect, useState} from 'preact/hooks';
+import {is_loading} from '../common/answer';
 import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
 import {go, link} from '../common/route';
@@ -104,8 +105,10 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
  *  shop's offer to pay online. */
 function Attention({shop}: {shop: Shop}) {
     const ticks = useTicks();
-    const orders = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, shop, options)).value?.orders ?? [];
-    const unmatched = useStrayPayments(ticks).value?.filter(payment => payment.status === 'unmatched').length ?? 0;
+    const found = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, shop, options)), strays = useStrayPayments(ticks);
+    if (is_loading(found) || is_loading(strays)) return <div aria-busy="true" />;
+    const orders = found.value?.orders ?? [];
+    const unmatched = strays.value?.filter(payment => payment.status === 'unmatched').length ?? 0;
     return (
         <>
             {unmatched > 0 && <Notice kind="bad"><p>{t.payments.waiting(unmatched)} <a href="?payments">{t.payments.decide}</a></p></Notice>}

@@ -1,5 +1,6 @@
 /** Card payments that have no order: those that came in all the same, and those that customers are about to make. */
 import {useEffect, useState} from 'preact/hooks';
+import {is_loading} from '../common/answer';
 import type {Checkout, StrayPayment} from '../common/api';
 import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
@@ -83,7 +84,7 @@ function StrayPayments() {
     const rank = (payment: StrayPayment) => payment.status === 'unmatched' ? 0 : 1;
     const payments = answer.value && [...answer.value].sort((a, b) => rank(a) - rank(b) || b.id - a.id);
     return (
-        <section class="card cases strays">
+        <section class="card cases strays" aria-busy={is_loading(answer)}>
             <h2>{texts.strays}</h2>
             <p class="soft">{texts.strays_hint}</p>
             <Trouble {...answer} />
