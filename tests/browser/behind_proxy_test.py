@@ -5,7 +5,7 @@ import uuid
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
 from proxy import Held, Proxy, lost, page, problem
-from support.shop import TIMEOUT_S, UNHURRIED, Shop, wait_until
+from support.shop import TIMEOUT_S, Shop, wait_until
 
 BOOKS = [{'id': 1, 'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 1000},
          {'id': 2, 'title': 'Moss', 'topic': 'Garden', 'cost': 200, 'stock': 1000}]
@@ -17,7 +17,7 @@ class BehindProxy(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         require_browser()
-        cls.shop = cls.enterClassContext(Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, settings=UNHURRIED))
+        cls.shop = cls.enterClassContext(Shop(catalogs=1, orders=1, frontends=1, books=BOOKS))
         cls.shop.start()
         cls.proxy = cls.enterClassContext(Proxy({}))
         cls.browser = cls.enterClassContext(Browser(cls.proxy.page))

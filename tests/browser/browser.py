@@ -7,30 +7,46 @@ import threading
 import unittest
 
 from support.http import split
-from support.shop import wait_until
+from support.shop import TEST_ALL, TIMEOUT_S, wait_until
 
 try:
     from selenium import webdriver
-    from selenium.common.exceptions import ElementClickInterceptedException, StaleElementReferenceException, WebDriverException
+    from selenium.common.exceptions import (ElementClickInterceptedException, ElementNotInteractableException,
+                                            StaleElementReferenceException, WebDriverException)
     from selenium.webdriver.chrome.service import Service
     from selenium.webdriver.common.action_chains import ActionChains
-    from selenium.webdriver.common.by import By
     from selenium.webdriver.common.keys import Keys
 except ImportError:
     webdriver = None
 
+# Fewer processes, and no emulated graphics card. Pages load with much less CPU when they reuse their frame.
+OPTIONS = ('--no-sandbox', '--disable-gpu', '--disable-software-rasterizer', '--in-process-gpu', '--disable-dev-shm-usage',
+           '--enable-features=NetworkServiceInProcess2', '--disable-features=RenderDocument', '--lang=en-US')
 # Chromium logs these when a server is away or refuses, as some tests want it.
 EXPECTED_FAILURES = ('Failed to load resource: the server responded with a status of', 'net::ERR_')
 # ChromeDriver reports these instead of a stale element when another document replaces the page during a command.
 PAGE_REPLACED = ('does not belong to the document', 'aborted by navigation')
-# With BROWSER_DELAY_SEED, requests, answers and Preact's effects come late at random, as on a busy machine.
+# With BROWSER_DELAY_SEED, requests and answers come late at random, as on a busy machine.
 DELAYS = '''(seed => {
     const random = () => (seed = seed * 48271 % 2147483647) / 2147483647;
-    const {fetch, setTimeout} = window, some = ms => random() < 0.5 ? 0 : ms * random();
+    const {fetch} = window, some = ms => random() < 0.5 ? 0 : ms * random();
     const late = () => new Promise(resolve => setTimeout(resolve, some(1500)));
     window.fetch = (...request) => random() < 0.5 ? late().then(() => fetch(...request)) : fetch(...request).finally(late);
-    window.setTimeout = (call, ms = some(200)) => setTimeout(call, ms);
 })'''
+VISIBLE = r'''const [selector, text] = arguments;
+return [...document.querySelectorAll(selector)].filter(element => {
+    const drawn = element.closest('select') ?? element, {width, height} = drawn.getBoundingClientRect();
+    return width > 0 && height > 0 && drawn.checkVisibility({opacityProperty: true, visibilityProperty: true})
+        && (element.innerText ?? '').replace(/\s+/g, space => space.includes('\n') ? '\n' : ' ').includes(text);
+})'''
+# The page may move or disable an element after ChromeDriver has located it. The click then does nothing, and `unclicked` stays.
+AIM = '''window.unclicked = arguments[0];
+unclicked.scrollIntoView({block: 'center'});    // away from the header, which stays at the top
+addEventListener('click', window.check_click ??= event => {
+    if (!unclicked || (unclicked.closest('select') ?? unclicked).contains(event.target)) return unclicked = null;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+}, {capture: true})'''
 
 
 def require_browser():
@@ -44,22 +60,26 @@ def require_browser():
 class Browser:
     """`page` is the address of a shop, without a path."""
 
-    def __init__(self, page, width=1280, height=900, dark=False):
+    def __init__(self, page, width=1280, height=900):
         require_browser()
         self.page = page
         options = webdriver.ChromeOptions()
-        for option in ('--headless=new', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--lang=en-US'):
+        # The shell is Chromium without its user interface and services.
+        if not TEST_ALL and (shell := shutil.which('chromium-headless-shell', path='/usr/lib/chromium')):
+            options.binary_location = shell
+        else:
+            options.add_argument('--headless=new')
+        for option in OPTIONS:
             options.add_argument(option)
         options.set_capability('goog:loggingPrefs', {'browser': 'ALL'})
         self.driver = webdriver.Chrome(options=options, service=Service(shutil.which('chromedriver')))
-        self.driver.set_page_load_timeout(120)
+        self.driver.set_page_load_timeout(TIMEOUT_S)
+        self.driver.set_script_timeout(TIMEOUT_S)
         self.driver.execute_cdp_cmd('Emulation.setDeviceMetricsOverride',
                                     {'width': width, 'height': height, 'deviceScaleFactor': 1, 'mobile': width < 500})
-        scheme = {'name': 'prefers-color-scheme', 'value': 'dark' if dark else 'light'}
-        self.driver.execute_cdp_cmd('Emulation.setEmulatedMedia', {'features': [scheme]})
+        self.emulate()
         if seed := os.environ.get('BROWSER_DELAY_SEED'):
-            source = f'{DELAYS}(({int(seed)} * 100003 + location.href.length) * 7919 % 2147483646 + 1)'
-            self.driver.execute_cdp_cmd('Page.addScriptToEvaluateOnNewDocument', {'source': source})
+            self.run_first(f'{DELAYS}(({int(seed)} * 100003 + location.href.length) * 7919 % 2147483646 + 1)')
 
     def __enter__(self):
         return self
@@ -67,13 +87,25 @@ class Browser:
     def __exit__(self, *_):
         self.driver.quit()
 
+    def emulate(self, scheme='light', media=''):
+        features = [{'name': 'prefers-color-scheme', 'value': scheme}, {'name': 'prefers-reduced-motion', 'value': 'reduce'}]
+        self.driver.execute_cdp_cmd('Emulation.setEmulatedMedia', {'media': media, 'features': features})
+
+    def run_first(self, script):
+        """Runs the script in every later page, before the page's own."""
+        self.driver.execute_cdp_cmd('Page.addScriptToEvaluateOnNewDocument', {'source': script})
+
     def open(self, path='/'):
         self.driver.get(self.page + path)
 
     def all(self, selector, text=''):
         """The visible elements that match and contain the text."""
+        return self._ask(VISIBLE, selector, text)
+
+    def _ask(self, script, *arguments):
+        """Like run(), but empty if the page is replaced meanwhile."""
         try:
-            return [e for e in self.driver.find_elements(By.CSS_SELECTOR, selector) if text in e.text and e.is_displayed()]
+            return self.run(script, *arguments) or []
         except StaleElementReferenceException:      # drawn again meanwhile
             return []
         except WebDriverException as error:
@@ -83,17 +115,21 @@ class Browser:
 
     def find(self, selector, text=''):
         """The first of them, as soon as there is one."""
-        return wait_until(lambda: next(iter(self.all(selector, text)), None), what=f'{selector} with "{text}" on {self.driver.current_url}')
+        try:
+            return wait_until(lambda: self._ask(VISIBLE + '[0]', selector, text), what=f'{selector} with "{text}"')
+        except AssertionError as error:
+            error.add_note(self.run('return `${location} shows:\\n${document.body.innerText.slice(0, 2000)}`'))
+            raise
 
     def click(self, selector, text=''):
         def clicked():
             element = self.find(selector, text)
             try:
-                self.run('arguments[0].scrollIntoView({block: "center"})', element)     # away from the header, which stays at the top
+                self.run(AIM, element)
                 element.click()
-            except (ElementClickInterceptedException, StaleElementReferenceException):      # moved or drawn again, and not clicked
+            except (ElementClickInterceptedException, ElementNotInteractableException, StaleElementReferenceException):
                 return False
-            return True
+            return not self._ask('return Boolean(window.unclicked)')
         wait_until(clicked, what=f'a click on {selector} with "{text}"')
 
     def type(self, selector, text):
@@ -139,6 +175,18 @@ class Browser:
 
     def run(self, script, *arguments):
         return self.driver.execute_script(script, *arguments)
+
+    def violations(self, axe):
+        """What the script `axe` finds in light and in dark colours. Only TEST_ALL repeats the rules that ignore colours."""
+        script = """return axe.run({resultTypes: ['violations'], ...arguments[0]})
+            .then(found => found.violations.map(rule => [rule.id, rule.nodes.map(node => node.html)]))"""
+        if not self.run('return "axe" in window'):
+            self.driver.execute_cdp_cmd('Runtime.evaluate', {'expression': axe})
+        found = []
+        for scheme, options in (('dark', {} if TEST_ALL else {'runOnly': ['color-contrast', 'link-in-text-block']}), ('light', {})):
+            self.emulate(scheme)
+            found += [(scheme, *violation) for violation in self.run(script, options)]
+        return found
 
     def errors(self, expected=()):
         """What the browser's console has complained about since the last call."""

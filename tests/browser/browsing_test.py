@@ -2,7 +2,7 @@
 import unittest
 
 from browser import Browser, require_browser
-from support.shop import UNHURRIED, Shop, wait_until
+from support.shop import Shop, wait_until
 
 TOPICS = [f'{name} {kind}' for name in ('Art', 'Cooking', 'Crime', 'Gardening', 'History', 'Music', 'Poetry', 'Science',
                                         'Travel') for kind in ('classics', 'for children', 'today')]
@@ -19,7 +19,7 @@ def books_of(topics, count):
 
 
 def new_shop(books):
-    return Shop(catalogs=1, orders=1, frontends=1, books=books, settings=UNHURRIED)
+    return Shop(catalogs=1, orders=1, frontends=1, books=books)
 
 
 class Browsing(unittest.TestCase):

@@ -10,13 +10,13 @@ from browser import EXPECTED_FAILURES, Browser, Relay, require_browser
 from packages import axe_script
 from proxy import Held, Proxy, lost, page, problem
 from support.http import accepts, request
-from support.shop import TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
+from support.shop import TIMEOUT_S, Shop, free_ports, wait_until
 from support.stripe import StripeStandIn
 
 BOOKS = Path(__file__).with_name('books.csv')
 LEDGER, BREAD = 1, 3
 PATH = '/books/'
-SETTINGS = UNHURRIED + '''
+SETTINGS = '''
 [shop]
 name = Harbour Books
 currency = EUR
@@ -73,11 +73,7 @@ class Checkout(unittest.TestCase):
 
     def staff(self, method, target, body=None):
         headers = {**self.shop.administrator, 'Idempotency-Key': str(uuid.uuid4())}
-
-        def decided():
-            answer = request(self.balancer, method, target, body, headers)
-            return answer if answer.status != 503 else None
-        answer = wait_until(decided, what=f'an answer to {method} {target}')
+        answer = request(self.balancer, method, target, body, headers, repeat=True)
         self.assertLess(answer.status, 300, answer.text)
         return answer.json() if answer.body else None
 
@@ -411,9 +407,7 @@ class Checkout(unittest.TestCase):
         axe, browser = axe_script(self), self.browser
 
         def check():
-            browser.run(axe)
-            found = browser.driver.execute_async_script('axe.run().then(arguments[0])')
-            self.assertEqual([], [(v['id'], [node['html'] for node in v['nodes']]) for v in found['violations']])
+            self.assertEqual([], browser.violations(axe))
         self.to_button('stripe')
         browser.type('#city', ' ')
         browser.click(BUTTON)

@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
-from support.shop import STEADY, Shop, free_ports, wait_until
+from support.shop import Shop, free_ports, wait_until
 
 BOOKS = Path(__file__).with_name('books.csv')
 
@@ -14,12 +14,13 @@ class Console(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         require_browser()
-        cls.shop = cls.enterClassContext(Shop(catalogs=3, orders=1, frontends=1, settings=STEADY, credentials=True,
+        cls.shop = cls.enterClassContext(Shop(catalogs=3, orders=1, frontends=1, credentials=True,
                                               arguments=[f'--catalog-file={BOOKS}']))
         cls.shop.start()
+        cls.browser = cls.enterClassContext(Browser(f'http://{cls.shop.frontend().address}'))
 
     def setUp(self):
-        self.browser = self.enterContext(Browser(f'http://{self.shop.frontend().address}'))
+        self.browser.forget()
         self.browser.open('/ui')
         self.browser.find('h1', 'All is well')
 
@@ -57,13 +58,14 @@ class Console(unittest.TestCase):
         self.assertEqual([], browser.errors(EXPECTED_FAILURES))
 
     def test_a_change_of_the_members_and_a_file_that_differs(self):
-        with Shop(catalogs=1, orders=1, frontends=1) as shop, Browser(f'http://{shop.frontend().address}') as browser:
+        browser = self.browser
+        with Shop(catalogs=1, orders=1, frontends=1) as shop:
             shop.start()
             wait_until(lambda: all('members' in group for group in shop.get('/v1/status').json()['groups']))
             line = f'replica = 127.0.0.1:{free_ports(1)[0]}\n'
             shop.config.write_text(shop.config.read_text().replace('\n[order]', line + '[order]'))
             shop['catalog', 0].signal(signal.SIGHUP)
-            browser.open('/ui')
+            browser.driver.get(f'http://{shop.frontend().address}/ui')
             browser.find('.summary li', 'The catalog group is changing its members: it waits for catalog-1 and the tie-breaker on frontend-0 to join.')
             browser.find('.summary li', 'The replica lines of frontend-0, order-0 differ from the members of the catalog group.')
             browser.find('.processes p', 'frontend-0 also votes in the catalog group')

@@ -3,7 +3,7 @@ import unittest
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
 from proxy import Proxy, page, problem
-from support.shop import UNHURRIED, Shop, wait_until
+from support.shop import Shop, wait_until
 
 PICTURE = page(200, '<svg xmlns="http://www.w3.org/2000/svg" width="20" height="30"/>', 'image/svg+xml')
 
@@ -17,7 +17,7 @@ class Details(unittest.TestCase):
                  {'title': 'Native', 'cost': 1200, 'stock': 5, 'cover': f'{cls.covers.page}/2.svg'},
                  {'title': 'Emma', 'cost': 700, 'stock': 5, 'authors': ['Jane Austen'], 'description': '<i>A</i>\nB'},
                  {'title': 'Persuasion', 'cost': 800, 'stock': 5}]
-        settings = UNHURRIED + f'[frontend]\ncover-origins = {cls.covers.page}\n'
+        settings = f'[frontend]\ncover-origins = {cls.covers.page}\n'
         cls.shop = cls.enterClassContext(Shop(1, 1, 1, books=[{**book, 'topic': 'Novels'} for book in books],
                                               settings=settings))
         cls.shop.start()

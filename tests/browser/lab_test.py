@@ -4,10 +4,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from browser import Browser, require_browser
-from demo_test import STEADY, Demo
+from browser import require_browser
+from demo_test import Demo
+from lab import LabBrowser
 from packages import axe_script
-from support.shop import wait_until
+from support.shop import environment, wait_until
 
 # Steps back until the page shows a message with this text, and returns the whole text.
 STEP_BACK = """
@@ -37,11 +38,11 @@ class Lab(unittest.TestCase):
         require_browser()
 
     def test_kills_show_the_failure_and_the_recovery(self):
-        with Demo(layout='3+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
+        with Demo(layout='3+1+1', env=environment()) as demo, LabBrowser(demo) as browser:
             browser.open()
             demo.wait_sales()
-            for part in ('.frontend .cached i', '.replica .log .committed.buy'):      # they come and go faster than find() looks
-                wait_until(lambda: browser.run('return Boolean(document.querySelector(arguments[0]))', part), what=part)
+            browser.find('.frontend .cached i')
+            browser.find('.replica .log .committed.buy')
             first = wait_until(lambda: browser.run('return document.querySelector(".catalog .replica.leader")?.dataset.name'))
             browser.click('.process', first)
             browser.click('.actions .button', 'Kill')
@@ -68,7 +69,7 @@ class Lab(unittest.TestCase):
             demo.end()
 
     def test_time_stops_and_goes_back_and_a_request_is_followed(self):
-        with Demo(layout='1+1+1', env=STEADY) as demo, Browser(f'http://{demo.address}', height=720) as browser:
+        with Demo(layout='1+1+1', env=environment('[cache]\nlease-ms = 8000')) as demo, LabBrowser(demo) as browser:
             browser.open()
             browser.find('.stage')
             demo.wait_sales(5)
@@ -92,7 +93,7 @@ class Lab(unittest.TestCase):
 
     def test_a_refused_vote_has_a_reason(self):
         """Of five voters, only the tie-breaker and a server that lacks entries remain."""
-        with Demo('--customers=1', layout='4+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
+        with Demo('--customers=1', layout='4+1+1') as demo, LabBrowser(demo) as browser:
             browser.open()
             demo.wait_sales(1)
             browser.click('.actions .button', 'Split the network')
@@ -124,7 +125,7 @@ class Lab(unittest.TestCase):
                   'purchases': {'confirmed': 0, 'waiting_ms': 0, 'checked': {'bought': 0, 'sold': 0, 'lost': 0, 'extra': 0}}}]
         file = Path(self.enterContext(tempfile.TemporaryDirectory())) / 'lesson'
         file.write_text(''.join(json.dumps(line) + '\n' for line in lines))
-        with Demo(f'--replay={file}', layout='1+1+1') as demo, Browser(f'http://{demo.address}', height=720) as browser:
+        with Demo(f'--replay={file}', layout='1+1+1') as demo, LabBrowser(demo) as browser:
             browser.open()
             browser.find('.sentence', 'catalog-0 leads the catalog')
             browser.click('.controls .button', 'Stop')
@@ -133,24 +134,17 @@ class Lab(unittest.TestCase):
 
     def test_accessibility(self):
         axe = axe_script(self)
-        with Demo('--customers=1', layout='3+1+1', env=STEADY) as demo:
+        with Demo('--customers=1', layout='3+1+1', env=environment()) as demo, LabBrowser(demo) as browser:
             demo.wait_sales(1)
-            for dark in (False, True):
-                with self.subTest(dark=dark), Browser(f'http://{demo.address}', height=720, dark=dark) as browser:
-                    browser.open()
-                    browser.run(axe)
-                    browser.click('.process', 'catalog-1')
-                    browser.click('.controls .button', 'Stop')
-                    self.assert_accessible(browser)
-                    browser.click('.tabs button', 'Lessons')
-                    browser.click('.lessons button', 'A write on every replica')
-                    browser.click('.onward .button', 'Buy a copy')
-                    browser.find('.sequence')
-                    self.assert_accessible(browser)
-
-    def assert_accessible(self, browser):
-        found = browser.driver.execute_async_script('axe.run().then(arguments[0])')
-        self.assertEqual([], [(v['id'], [n['html'] for n in v['nodes']]) for v in found['violations']])
+            browser.open()
+            browser.click('.process', 'catalog-1')
+            browser.click('.controls .button', 'Stop')
+            self.assertEqual([], browser.violations(axe))
+            browser.click('.tabs button', 'Lessons')
+            browser.click('.lessons button', 'A write on every replica')
+            browser.click('.onward .button', 'Buy a copy')
+            browser.find('.sequence')
+            self.assertEqual([], browser.violations(axe))
 
 
 if __name__ == '__main__':

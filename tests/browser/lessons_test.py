@@ -3,11 +3,14 @@ import os
 import re
 import unittest
 
-from browser import Browser, require_browser
-from demo_test import STEADY, Demo
+from browser import require_browser
+from demo_test import Demo
+from lab import LabBrowser
 from support import http
-from support.shop import wait_until
+from support.shop import environment, wait_until
 
+# A lesson counts its messages, so a stalled machine must cause no election and end no lease.
+TIMINGS = '[consensus]\nelection-ms = 3000\n[cache]\nlease-ms = 8000\n'
 CATALOGS = ['catalog-0', 'catalog-1', 'catalog-2']
 # Read at once: each catalog server's state, its stock, and the class and text of each entry of its log.
 REPLICAS = """
@@ -17,11 +20,19 @@ return Object.fromEntries([...document.querySelectorAll('.group.catalog .replica
     log: [...row.querySelectorAll('.log li')].map(entry => `${entry.classList[0]} ${entry.textContent}`),
 }]));
 """
-# Clicks on a time in the chart, which spans at least a minute.
+# Clicks on a time in the chart. The chart spans a minute, or up to the moment that the page names in its next request.
 SEEK = """
-const [time_ms, last_ms] = arguments, chart = document.querySelector('.track canvas');
-const {left, width} = chart.getBoundingClientRect();
-chart.dispatchEvent(new PointerEvent('pointerdown', {clientX: left + width * time_ms / Math.max(last_ms, 60000)}));
+const [time_ms, done] = arguments, chart = document.querySelector('.track canvas'), {fetch} = window;
+window.fetch = (address, options) => {
+    const last_ms = Number(address.split('after=')[1]), {left, width} = chart.getBoundingClientRect();
+    if (last_ms > time_ms) {
+        const clientX = left + width * time_ms / Math.max(last_ms, 60000);
+        chart.dispatchEvent(new PointerEvent('pointerdown', {clientX}));
+        window.fetch = fetch;
+        done();
+    }
+    return fetch(address, options);
+};
 """
 PANEL = 'return document.querySelector(".lesson[aria-busy=false]")?.textContent ?? ""'
 
@@ -30,8 +41,8 @@ class Lessons(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         require_browser()
-        cls.demo = cls.enterClassContext(Demo('--customers=1', spare_ports=1, env=STEADY))
-        cls.browser = cls.enterClassContext(Browser(f'http://{cls.demo.address}', height=720))
+        cls.demo = cls.enterClassContext(Demo('--customers=1', spare_ports=1, env=environment(TIMINGS)))
+        cls.browser = cls.enterClassContext(LabBrowser(cls.demo))
 
     def begin(self, title, guess):
         if self.browser.all('.lesson'):
@@ -162,7 +173,7 @@ class Lessons(unittest.TestCase):
         """Shows the middle of the time in which condition(state of each process by name) held."""
         moments = list(self.demo.all_moments())
         times = [moment['time_ms'] for moment in moments if condition({p['name']: p for p in moment['processes']})]
-        self.browser.run(SEEK, times[len(times) // 2], moments[-1]['time_ms'])
+        self.browser.driver.execute_async_script(SEEK, times[(len(times) - 1) // 2] + 1)
 
     def test_6_a_replica_is_added_and_the_leader_retires(self):
         browser, self.steps = self.browser, 0

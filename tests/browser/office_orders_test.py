@@ -10,11 +10,10 @@ from pathlib import Path
 from browser import EXPECTED_FAILURES, require_browser
 from office import Office
 from proxy import Held, Proxy, lost, page, problem
-from support.http import request
-from support.shop import TIMEOUT_S, UNHURRIED, Shop, wait_until
+from support.shop import TIMEOUT_S, Shop, wait_until
 from support.stripe import StripeStandIn, events_of
 
-SETTINGS = UNHURRIED + '''[shop]
+SETTINGS = '''[shop]
 currency = EUR
 [checkout]
 payment = later, stripe
@@ -59,11 +58,7 @@ class Orders(unittest.TestCase):
     def staff(self, method, target, body=None):
         """The JSON of a request, which is repeated with its key while the answer is 503."""
         headers = {**self.shop.administrator, 'Idempotency-Key': str(uuid.uuid4())}
-
-        def decided():
-            answer = request(self.shop.frontend().address, method, target, body, headers)
-            return answer if answer.status != 503 else None
-        answer = wait_until(decided, what=f'an answer to {target}')
+        answer = self.shop.frontend().request(method, target, body, headers)
         self.assertLess(answer.status, 300, answer.text)
         return answer.json() if answer.body else None
 
@@ -90,15 +85,9 @@ class Orders(unittest.TestCase):
 
     def begin(self, label):
         self.office.click('.order .button:not([aria-disabled=true])', label)
-        self.office.find('.action:focus-within')    # the form takes the focus and scrolls after it is drawn
-
-    def wait_attention(self):
-        """Waits for the disputed orders of earlier tests. They load separately and push the list of orders down."""
-        if any(order.get('dispute') for order in self.staff('GET', '/v1/orders?flagged=true')['orders']):
-            self.office.find('.attention')
+        self.office.find('.action:focus-within')
 
     def begin_release(self):
-        self.office.find('.strays .empty, .strays li')      # they load separately and push the checkouts down
         self.office.click('.checkouts button', 'Release the books')
         self.office.find('.action:focus-within')
 
@@ -127,7 +116,6 @@ class Orders(unittest.TestCase):
         number = self.checkout({emma: 2, dracula: 1})['order']
         office.open('/office')
         office.go('Orders')
-        self.wait_attention()
         office.click('.orders a', f'Order {number}')
         self.wait_texts('.next-step .button', ['Mark as paid', 'Ship', 'Cancel the order'])
 
@@ -193,7 +181,6 @@ class Orders(unittest.TestCase):
         for number, action in ((paid, 'payment'), (on_invoice, 'shipment'), (cancelled, 'cancellation')):
             self.staff('POST', f'/v1/orders/{number}/{action}', {})
         self.office.open('/office?orders')
-        self.wait_attention()
         self.assertEqual([collected, paid, unpaid], self.listed('New', numbers))
         self.assertEqual([on_invoice, collected, unpaid], self.listed('Waiting for payment', numbers))
         self.assertEqual([paid, collected], self.listed('To pack', numbers))
@@ -203,6 +190,27 @@ class Orders(unittest.TestCase):
             self.wait_texts('.order-list .orders a', [f'Order {number}'])
         self.office.type('[type=search]', '999999\n')
         self.office.find('.empty', 'No order was found.')
+
+    def test_a_list_shows_only_when_no_card_above_can_move_it(self):
+        office = self.office
+        for query, card in (('orders', '.order-list'), ('payments', '.checkouts')):
+            held = Held()
+            self.addCleanup(held.release)
+
+            def hold_payments(forward):
+                answer = forward()
+                return held(lambda: answer) if answer[2].startswith(b'{"payments"') else answer
+            self.proxy.faults['GET'].extend([hold_payments] * 100)
+            office.open(f'/office?{query}')
+            wait_until(lambda: self.texts(f'{card} :is(li, .empty)'), what='the list')
+            self.assertEqual([], office.all(card))
+            held.release()
+            office.find(card)
+
+    def test_a_form_has_the_focus_before_the_next_key(self):
+        self.open_order(self.checkout({self.add('Sanditon'): 1})['order'])
+        script = 'arguments[0].click(); return new Promise(setTimeout).then(() => document.activeElement.name)'
+        self.assertEqual('tracking', self.office.run(script, self.office.find('.next-step .button', 'Ship')))
 
     def test_an_action_applies_to_the_order_that_the_staff_saw(self):
         office, item = self.office, self.add('Ivanhoe')
@@ -253,15 +261,14 @@ class Orders(unittest.TestCase):
         office = self.office
         copies = {self.add('Walden'): 2, self.add('Bookmark', cost=1190, tax_class='other'): 1}
         number = self.checkout(copies, 'express')['order']
-        emulate = office.driver.execute_cdp_cmd
-        self.addCleanup(emulate, 'Emulation.setEmulatedMedia', {'media': ''})
+        self.addCleanup(office.emulate)
 
         def printed(label):
-            emulate('Emulation.setEmulatedMedia', {'media': ''})
+            office.emulate()
             self.open_order(number)
             office.click('.page-head a', label)
             office.find('.sheet')
-            emulate('Emulation.setEmulatedMedia', {'media': 'print'})
+            office.emulate(media='print')
             self.assertEqual([], office.all('nav, .button'))
             return ' '.join(office.find('body').text.split())
         slip, receipt = printed('Packing slip'), printed('Receipt')

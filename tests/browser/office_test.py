@@ -7,7 +7,7 @@ from pathlib import Path
 from browser import EXPECTED_FAILURES, require_browser
 from office import Office, isbn
 from proxy import Held, Proxy, lost, page, problem
-from support.shop import STEADY, TIMEOUT_S, Shop, wait_until
+from support.shop import TIMEOUT_S, Shop, wait_until
 
 SAVE = '.save-bar .main'
 BOOK = '.summary .main'
@@ -19,7 +19,7 @@ class BackOffice(unittest.TestCase):
     def setUpClass(cls):
         require_browser()
         books = [{'title': 'Salt', 'topic': 'Sea', 'cost': 1300, 'stock': 10}]
-        settings = STEADY + '[frontend]\nupload-mb = 2\n'
+        settings = '[frontend]\nupload-mb = 2\n'
         cls.shop = cls.enterClassContext(Shop(3, 1, 1, books=books, credentials=True, settings=settings))
         cls.shop.start()
         cls.token = cls.shop.administrator['Authorization'].split()[1]
@@ -40,11 +40,7 @@ class BackOffice(unittest.TestCase):
     def staff(self, method, target, *body):
         """The JSON of a request, which is repeated with its key while the shop has no leader."""
         headers = {**self.shop.administrator, 'Idempotency-Key': next(isbns)}
-
-        def decided():
-            answer = getattr(self.shop, method)(target, *body, headers=headers)
-            return answer if answer.status != 503 else None
-        answer = wait_until(decided, what=f'an answer to {target}')
+        answer = getattr(self.shop, method)(target, *body, headers=headers)
         self.assertLess(answer.status, 300, answer.text)
         return answer.json()
 
@@ -286,7 +282,6 @@ class BackOffice(unittest.TestCase):
         signed = self.add('Reef', isbn=plain['isbn'], variant='signed')
         office.go('Delivery')
         office.scan(plain['isbn'], plain['isbn'], unknown, '9786000000000')
-        office.find('.question a', 'Add this book')     # this line grows and pushes the variants down
         office.click('.question button', 'signed')
         office.scan(plain['isbn'])
         office.click('.question button', 'standard')

@@ -12,7 +12,8 @@ def npm(test, folder, *arguments):
     """Skips the test where the packages cannot be installed."""
     if not shutil.which('npm'):
         test.skipTest('there is no Node with npm here, so the packages of src/web cannot be installed')
-    install = subprocess.run(['npm', *arguments, '--ignore-scripts', '--no-audit', '--no-fund'], cwd=folder, capture_output=True, text=True, timeout=600)
+    install = subprocess.run(['npm', *arguments, '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'],
+                             cwd=folder, capture_output=True, text=True, timeout=600)
     if install.returncode != 0:
         test.skipTest(f'npm cannot install the packages of src/web: {install.stderr.strip()[-300:]}')
 
@@ -30,5 +31,5 @@ def axe_script(test):
     """The source of the accessibility checker."""
     version = json.loads((SOURCES / 'package.json').read_text())['devDependencies']['axe-core']
     folder = Path(test.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-axe-')))
-    npm(test, folder, 'install', f'--prefix={folder}', '--prefer-offline', f'axe-core@{version}')
+    npm(test, folder, 'install', f'--prefix={folder}', f'axe-core@{version}')
     return (folder / 'node_modules' / 'axe-core' / 'axe.min.js').read_text()

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from browser import Browser, require_browser
 from packages import axe_script
-from support.shop import UNHURRIED, Shop
+from support.shop import Shop
 
 BOOKS = Path(__file__).with_name('books.csv')
 first_view_bytes_max = 100_000
@@ -16,8 +16,7 @@ CART = '{"key": "abc", "lines": [{"item": 5, "title": "How Clocks Learned to Agr
 class Pages(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = cls.enterClassContext(Shop(catalogs=1, orders=1, frontends=1, arguments=[f'--catalog-file={BOOKS}'],
-                                              settings=UNHURRIED))
+        cls.shop = cls.enterClassContext(Shop(catalogs=1, orders=1, frontends=1, arguments=[f'--catalog-file={BOOKS}']))
         cls.shop.start()
         cls.page = f'http://{cls.shop.frontend().address}'
 
@@ -43,9 +42,10 @@ class Pages(unittest.TestCase):
         self.assertEqual('no-store', self.shop.get('/v1/books').headers['Cache-Control'])
 
     def test_the_first_view_is_small(self):
-        require_browser()
+        browser = self.enterContext(Browser(self.page))
         for path in ('/', '/ui', '/office'):
-            with self.subTest(path=path), Browser(self.page) as browser:
+            with self.subTest(path=path):
+                browser.driver.execute_cdp_cmd('Network.clearBrowserCache', {})
                 browser.open(path)
                 browser.find('.book' if path == '/' else 'h1')
                 sizes = browser.run('return performance.getEntriesByType("resource").concat(performance.getEntriesByType("navigation"))'
@@ -54,12 +54,12 @@ class Pages(unittest.TestCase):
                 self.assertLess(sum(size for _, size in sizes), first_view_bytes_max, sizes)
 
     def test_the_content_security_policy(self):
-        require_browser()
+        browser = self.enterContext(Browser(self.page))
         for path in ('/', '/ui', '/office'):
             policy = self.shop.get(path).headers['Content-Security-Policy']
             self.assertIn("default-src 'none'", policy)
             self.assertNotIn('unsafe', policy)
-            with Browser(self.page) as browser:
+            with self.subTest(path=path):
                 browser.open(path)
                 browser.find('.book' if path == '/' else 'h1')
                 self.assertEqual([], browser.errors())      # it forbids nothing that the page needs
@@ -71,35 +71,32 @@ class Pages(unittest.TestCase):
         buy = """return fetch(arguments[0], {method: 'POST', body: '{"lines": [{"item": 1}]}',
                                              headers: {'Content-Type': 'application/json', 'Idempotency-Key': crypto.randomUUID()}})
                      .then(answer => answer.json()).then(order => order.order, error => error.name)"""
-        require_browser()
-        with Shop(1, 1, 1, settings=UNHURRIED + f'[frontend]\nallowed-origins = {self.page}\n') as other:
+        browser = self.enterContext(Browser(''))
+        with Shop(1, 1, 1, settings=f'[frontend]\nallowed-origins = {self.page}\n') as other:
             other.start()
             for origin, expected in ((self.page.replace('127.0.0.1', 'localhost'), 'TypeError'), (self.page, 1)):
-                with self.subTest(origin=origin), Browser(origin) as browser:
-                    browser.open('/healthz')    # a document without a content security policy
+                with self.subTest(origin=origin):
+                    browser.open(origin + '/healthz')    # a document without a content security policy
                     self.assertEqual(origin, browser.run('return location.origin'))
                     self.assertEqual(expected, browser.run(buy, f'http://{other.frontend().address}/v1/orders'))
 
     def test_accessibility(self):
         require_browser()
         axe = axe_script(self)
-        for dark in (False, True):
-            with Browser(self.page, dark=dark) as browser:
-                for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),
-                                    ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office', '.books'),
-                                    ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'), ('/office?upload', '.drop'),
-                                    ('/office?orders', '.empty'), ('/office?takings', '.empty')):
-                    with self.subTest(path=path, dark=dark):
-                        browser.open(path)
-                        browser.run('localStorage.cart = arguments[0]', CART)
-                        browser.open(path)
-                        browser.find(shown)
-                        if path == '/ui':
-                            browser.click('summary')
-                            browser.find('.find')
-                        browser.run(axe)
-                        found = browser.driver.execute_async_script('axe.run().then(arguments[0])')
-                        self.assertEqual([], [(v['id'], [n['html'] for n in v['nodes']]) for v in found['violations']])
+        browser = self.enterContext(Browser(self.page))
+        browser.forget()
+        browser.run('localStorage.cart = arguments[0]', CART)
+        for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),
+                            ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office', '.books'),
+                            ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'), ('/office?upload', '.drop'),
+                            ('/office?orders', '.empty'), ('/office?takings', '.empty')):
+            with self.subTest(path=path):
+                browser.open(path)
+                browser.find(shown)
+                if path == '/ui':
+                    browser.click('summary')
+                    browser.find('.find')
+                self.assertEqual([], browser.violations(axe))
 
 
 if __name__ == '__main__':

@@ -2,7 +2,7 @@
 import unittest
 
 from browser import Browser, require_browser
-from support.shop import UNHURRIED, Shop
+from support.shop import Shop
 
 BOOKS = [{'id': 1, 'title': 'Salt', 'topic': 'Sea', 'cost': 1500, 'stock': 100},
          {'id': 2, 'title': 'Moss', 'topic': 'Garden', 'cost': 200, 'stock': 100}]
@@ -10,7 +10,7 @@ BUY = '.summary button'
 
 
 def new_shop(settings=''):
-    return Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, settings=UNHURRIED + settings)
+    return Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, settings=settings)
 
 
 class ChangedPrice(unittest.TestCase):

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from browser import EXPECTED_FAILURES, Browser, Relay, require_browser
-from support.shop import UNHURRIED, Shop, free_ports, wait_until
+from support.shop import Shop, free_ports, wait_until
 
 BOOKS = Path(__file__).with_name('books.csv')
 with BOOKS.open() as file:
@@ -21,12 +21,13 @@ class ShopPage(unittest.TestCase):
     def setUpClass(cls):
         require_browser()
         cls.shop = cls.enterClassContext(Shop(catalogs=1, orders=1, frontends=2, arguments=[f'--catalog-file={BOOKS}'],
-                                              settings=UNHURRIED + '[shop]\nname = Harbour Books\ncurrency = GBP\nlocale = en-GB\n'))
+                                              settings='[shop]\nname = Harbour Books\ncurrency = GBP\nlocale = en-GB\n'))
         cls.shop.start()
+        cls.browser = cls.enterClassContext(Browser(f'http://{cls.shop.frontend().address}'))
 
     def setUp(self):
         self.stock_before = self.stock()
-        self.browser = self.enterContext(Browser(f'http://{self.shop.frontend().address}'))
+        self.browser.forget()
 
     def stock(self):
         return self.shop.get(f'/v1/books/{BREAD}', frontend=1).json()['stock']
@@ -102,6 +103,7 @@ class ShopPage(unittest.TestCase):
         self.assert_bought(1)
 
     def test_two_tabs_buy_the_same_cart_once(self):
+        self.browser = self.enterContext(Browser(self.browser.page))
         self.fill_cart()
         first = self.browser.driver.current_window_handle
         self.browser.driver.switch_to.new_window('tab')
@@ -127,7 +129,6 @@ class ShopPage(unittest.TestCase):
         self.assert_bought(1)
 
     def test_a_purchase_that_the_shop_has_forgotten_is_not_repeated(self):
-        self.browser.open()
         a_day_ago = int(time.time() - 24 * 3600 - 1) * 1000
         self.browser.run('localStorage.purchase = arguments[0]', json.dumps(
             {'key': 'forgotten', 'since': a_day_ago, 'lines': [{'item': BREAD, 'title': TITLES[BREAD], 'cost': 2950, 'quantity': 1}]}))
@@ -151,7 +152,7 @@ class ShopPage(unittest.TestCase):
 class FrontendLost(unittest.TestCase):
     def test_the_page_continues_with_another_frontend(self):
         require_browser()
-        with Shop(catalogs=1, orders=1, frontends=2, arguments=[f'--catalog-file={BOOKS}'], settings=UNHURRIED) as shop:
+        with Shop(catalogs=1, orders=1, frontends=2, arguments=[f'--catalog-file={BOOKS}']) as shop:
             shop.start()
             relay = Relay(*free_ports(1), [frontend.address for frontend in shop.of('frontend')])
             self.addCleanup(relay.close)
