@@ -135,8 +135,8 @@ private:
 
 void CustomerService::start() {
     node_.transport.on_call(method::store_customer, std::bind_front(&CustomerService::store, this));
-    serve<EditCustomer>(node_.transport, method::edit_customer,
-                        std::bind_front(&CustomerService::edit, this));
+    for (const rpc::Method call : {method::edit_customer, method::edit_seen_customer})
+        serve<EditCustomer>(node_.transport, call, std::bind_front(&CustomerService::edit, this));
     schedule({});
 }
 
@@ -172,6 +172,10 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
             answer = {std::move(patched.value), std::move(patched.problem)};
         }
         if (!answer.problem.empty() || answer.customer == current->data) co_return answer;
+        if (request.seen && request.seen != current->data) {
+            answer = {current->data, "", true};
+            co_return answer;
+        }
         command.changes.push_back(current->change(answer.customer));
         const auto done = co_await propose(std::move(command), deadline);
         if (!done) co_return done.error();

@@ -4,6 +4,7 @@
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/record/json.hpp>
+#include <bookstore/shop/customers.hpp>
 
 namespace bookstore::roles::order {
 
@@ -64,6 +65,12 @@ awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint d
         if (may_be_behind && (has_journal() || head != shop::EntryNumber{})) co_return Errc::not_ready;
     }
     co_return co_await wait_for(head, deadline);
+}
+
+awaitable<base::result<std::uint64_t>> JournalReader::catch_up_with_customers(base::TimePoint deadline) {
+    const auto reached = co_await catch_up(deadline);
+    if (!reached || replica_.state().customers().empty() || MUTANT("reads-stale-customer")) co_return reached;
+    co_return co_await replica_.read_barrier(deadline);
 }
 
 awaitable<base::result<std::uint64_t>> JournalReader::wait_for(shop::EntryNumber entry,

@@ -38,6 +38,8 @@ public:
     /// Completes when this replica has every order and entry that was answered before the call, and returns
     /// its version. not_ready while the catalog waits after a restore or a recovery.
     boost::asio::awaitable<base::result<std::uint64_t>> catch_up(base::TimePoint deadline);
+    /// The same, and every correction and erasure of personal data, which the journal does not have.
+    boost::asio::awaitable<base::result<std::uint64_t>> catch_up_with_customers(base::TimePoint deadline);
 
     /// Answers method::read_journal. Linearizable, unless it waits and finds an entry.
     boost::asio::awaitable<base::result<ReadJournalAnswer>> read(ReadJournal request,

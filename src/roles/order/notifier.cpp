@@ -51,6 +51,8 @@ public:
             NotifierFailure failure = co_await send(entry, std::move(mail), deadline);
             if (failure) co_return failure;
             told_staff_ = entry.number;
+            // The customer may have been corrected or erased meanwhile.
+            if (found.customer) co_return co_await handle(std::move(entry), deadline);
         }
         if (!found.order || !found.customer) co_return std::nullopt; // erased, or a plain purchase
         const outside::Letter letter =

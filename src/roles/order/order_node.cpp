@@ -45,7 +45,8 @@ private:
         Serving(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
             : orders(context, replica, catalog),
               backups(context, replica, context.config.data_dir / "order", replica.state().tables()) {
-            backups.use_barrier(std::bind_front(&order::JournalReader::catch_up, &orders.journal()));
+            backups.use_barrier(
+                std::bind_front(&order::JournalReader::catch_up_with_customers, &orders.journal()));
         }
 
         order::OrderService orders;

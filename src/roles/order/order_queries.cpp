@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <bookstore/base/text.hpp>
+
 #include "roles/order/order_reader.hpp"
 #include "roles/order/sales_reader.hpp"
 #include "roles/order/services.hpp"
@@ -50,7 +52,7 @@ OrderQueries::Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePo
         co_return base::Errc::invalid_argument;
     const base::Scheduler& clock = context_.node.scheduler;
     const base::TimePoint stop = deadline - (deadline - clock.now()) / 2;
-    const auto reached = co_await context_.journal.catch_up(deadline);
+    const auto reached = co_await context_.journal.catch_up_with_customers(deadline);
     if (!reached) co_return reached.error();
 
     constexpr shop::OrderNumber beyond_all{shop::order_number_max + 1};
@@ -119,13 +121,12 @@ OrderQueries::Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrd
     if (!order) co_return order.error();
     std::optional<ShownOrder> shown;
     if (!passes_filters(*order, wanted)) co_return shown;
-    std::optional<shop::Customer> person;
-    if (order->customer != 0) {
-        auto customer = co_await read_customer(context_.replica, order->customer, deadline);
-        if (!customer) co_return customer.error();
-        person = std::move(*customer);
-    }
-    shown = ShownOrder::of(std::move(*order), std::move(person));
+    auto customer = co_await read_customer(context_.replica, order->customer, deadline);
+    if (!customer) co_return customer.error();
+    // The address may have changed since the search found the order.
+    const std::string email = base::lower_ascii(customer->value_or(shop::Customer()).email);
+    if (wanted.email.empty() || base::lower_ascii(wanted.email) == email)
+        shown = ShownOrder::of(std::move(*order), std::move(*customer));
     co_return shown;
 }
 

@@ -45,7 +45,7 @@ shop::OrderView state_after(const shop::Order& row, const std::vector<Entry>& hi
 }
 
 OrderReader::Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadline) {
-    const auto reached = co_await catch_up(wanted.number, deadline);
+    const auto reached = co_await catch_up(wanted, deadline);
     if (!reached) co_return reached.error();
     ReadOrderAnswer answer;
     answer.seen = replica_.state().cursor().number;
@@ -78,12 +78,15 @@ OrderReader::Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::Tim
 }
 
 /// Below shop::checkout_level an order never changes, so one that is here can be read without the catalog.
-OrderReader::Call<void> OrderReader::catch_up(OrderNumber order, base::TimePoint deadline) {
+OrderReader::Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadline) {
     const auto never_changes = [this] { return replica_.feature_level() < shop::checkout_level; };
     base::result<std::uint64_t> reached = 0;
     if (never_changes()) reached = co_await replica_.read_barrier(deadline);
-    if (reached && !(never_changes() && replica_.state().is_recorded(order)))
-        reached = co_await journal_.catch_up(deadline);
+    if (reached && !(never_changes() && replica_.state().is_recorded(wanted.number))) {
+        auto wait =
+            wanted.with_customer ? journal_.catch_up_with_customers(deadline) : journal_.catch_up(deadline);
+        reached = co_await std::move(wait);
+    }
     if (!reached) co_return reached.error();
     if (replica_.phase() != replication::Phase::serving) co_return Errc::not_ready;
     const base::result<void> done;

@@ -33,7 +33,7 @@ public:
     Call<shop::OrderView> state(shop::Order row, base::TimePoint deadline);
 
 private:
-    Call<void> catch_up(shop::OrderNumber order, base::TimePoint deadline);
+    Call<void> catch_up(const ReadOrder& wanted, base::TimePoint deadline);
     /// The entries up to `last` that made the payment an order or a stray payment.
     Call<std::vector<shop::Entry>> entries_of_payment(std::string payment_id, shop::EntryNumber last,
                                                       base::TimePoint deadline);

@@ -109,6 +109,23 @@ TEST_CASE("two corrections at once both count", "[roles][customers]") {
     CHECK(shop.read(id) == shop::Customer{"B. Buyer", "buyer@example.org", first_customer.address});
 }
 
+TEST_CASE("a late copy of a correction does not undo a later one", "[roles][customers]") {
+    ShopWithCustomers shop;
+    const std::uint64_t id = shop.order(999);
+    const auto send_first = [&] {
+        const EditCustomer first{id, R"({"name": "First"})", first_customer};
+        return shop
+            .call<EditCustomerAnswer>(shop.endpoint(Role::order, 1), method::edit_seen_customer,
+                                      encode(first))
+            .value();
+    };
+    CHECK(send_first().customer.value().name == "First");
+    CHECK_FALSE(send_first().outdated);
+    shop.edit(id, R"({"name": "Second"})");
+    CHECK(send_first().outdated);
+    CHECK(shop.read(id).value().name == "Second");
+}
+
 TEST_CASE("data is erased by its age, but not that of an open order", "[roles][customers]") {
     ShopWithCustomers shop;
     const std::uint64_t from_the_future = shop.order(1, shop::later_by(shop.scheduler.wall_now(), 999));

@@ -3,7 +3,9 @@
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
 
+#include <bookstore/net/promise.hpp>
 #include <bookstore/outside/notifications.hpp>
+#include <bookstore/protocol/customer_edits.hpp>
 
 #include "roles/order/journal_follower.hpp"
 #include "support/catch_result.hpp"
@@ -30,6 +32,7 @@ struct Receivers : outside::Network {
     awaitable<outside::Reply> send(cluster::MailSettings /*server*/, outside::Mail mail,
                                    base::TimePoint /*deadline*/) override {
         mails.push_back(mail.to);
+        if (auto hold = std::exchange(next_mail_ends, std::nullopt)) co_await std::move(*hold).wait();
         co_return reply_for(mail.to, 250);
     }
     outside::Reply reply_for(const std::string& receiver, int success) {
@@ -38,6 +41,7 @@ struct Receivers : outside::Network {
 
     std::map<std::string, Numbers> hooks;
     Texts mails;
+    std::optional<net::Promise<bool>> next_mail_ends;
     std::map<std::string, outside::Reply> refusals;
 };
 
@@ -73,7 +77,8 @@ struct NotifyingShop : Receivers, ShopCluster {
         }
         settle();
     }
-    void check_out(const std::string& email) {
+    /// Returns the id of the customer.
+    std::uint64_t check_out(const std::string& email) {
         const shop::StoreCustomer store{++checkouts, {"A Reader", email}, scheduler.wall_now()};
         const auto stored = propose(Role::order, order_group_methods, {encode(shop::OrderCommand{store})});
         const auto outcome = decode<shop::OrderOutcome>(*stored.value().outcomes.begin()).value();
@@ -87,6 +92,7 @@ struct NotifyingShop : Receivers, ShopCluster {
         reserve.author.at = scheduler.wall_now();
         REQUIRE(propose_to_catalog({encode(shop::CatalogCommand{reserve})}));
         settle();
+        return reserve.checkout->customer;
     }
     double stuck_seconds(const std::string& work) {
         return order::stuck_gauge(metrics(Role::order, 0), work).Value();
@@ -246,6 +252,24 @@ TEST_CASE("mails wait for their server for a week", "[roles][notifier][limits]")
     shop.settle();
     CHECK(shop.mails == Texts{"staff@books.example", "newer@mail.example"});
     CHECK(shop.mails_that_were("expired") == 1);
+}
+
+TEST_CASE("a mail follows a correction or an erasure during the note to the staff", "[roles][notifier]") {
+    NotifyingShop shop(with_mail());
+    const net::Promise<bool> note_ends;
+    shop.next_mail_ends = note_ends;
+    EditCustomer edit{shop.check_out("wrong@mail.example")};
+    Texts expected{"staff@books.example"};
+    REQUIRE(shop.mails == expected);
+    if (GENERATE(false, true)) {
+        edit.patch = R"({"email": "right@mail.example"})";
+        expected.emplace_back("right@mail.example");
+    }
+    REQUIRE(shop.ShopCluster::call<EditCustomerAnswer>(shop.endpoint(Role::order, 0), method::edit_customer,
+                                                       encode(edit)));
+    note_ends.set(true);
+    shop.settle();
+    CHECK(shop.mails == expected);
 }
 
 } // namespace
