@@ -15,7 +15,8 @@ awaitable<http::Response> edit_customer_of_order(const RouteContext& context, ht
                                                  std::optional<std::string> patch) {
     auto parsed = parse_find_order(request);
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const ReadOrder wanted{shop::OrderNumber{std::get<FindOrderRequest>(parsed).number}};
+    const ReadOrder wanted{
+        shop::OrderNumber{std::get<FindOrderRequest>(parsed).number}, "", {}, patch.has_value()};
     auto found = co_await context.link.read(wanted, request.deadline);
     if (!found) co_return http::problem_from(found.error());
     if (!found->order) co_return http::problem(404, "There is no order with this number.", "unknown-order");
@@ -24,9 +25,14 @@ awaitable<http::Response> edit_customer_of_order(const RouteContext& context, ht
         co_return http::problem(412, "The order has changed; read it again.");
 
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
-    const EditCustomer edit{found->order->customer, std::move(patch)};
-    auto answer = decode_answer<EditCustomerAnswer>(
-        co_await context.link.ask_orders(method::edit_customer, encode(edit), request.deadline));
+    EditCustomer edit{found->order->customer, std::move(patch), found->customer};
+    base::result<EditCustomerAnswer> answer;
+    for (bool again = true; again; edit.seen = answer ? answer->customer : std::nullopt) {
+        const rpc::Method call = edit.seen ? method::edit_seen_customer : method::edit_customer;
+        answer = decode_answer<EditCustomerAnswer>(
+            co_await context.link.ask_orders(call, encode(edit), request.deadline));
+        again = answer ? answer->outdated : edit.seen && answer.error() == base::Errc::protocol_error;
+    }
     if (!answer) co_return http::problem_from(answer.error());
     if (!edit.patch) co_return no_content();
     if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
