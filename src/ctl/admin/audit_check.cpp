@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <numeric>
-#include <set>
 
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
@@ -79,23 +78,17 @@ public:
                 false);
     }
 
-    /// Copies gone from the stock are copies on order.
-    void check_copies(const Contents& books, const Contents& orders) {
-        std::vector<std::string> all;
-        std::set<std::uint64_t> items;
-        for (const auto& [item, copies] : books.copies)
-            items.insert(item);
-        for (const auto& [item, copies] : orders.copies)
-            items.insert(item);
-        const auto of = [](const Contents& contents, std::uint64_t item) {
-            const auto found = contents.copies.find(item);
-            return found == contents.copies.end() ? 0 : found->second;
-        };
-        for (const std::uint64_t item : items)
-            if (of(books, item) != of(orders, item))
-                all.push_back("item " + std::to_string(item) + ": " + std::to_string(of(books, item)) +
-                              " copies gone, " + std::to_string(of(orders, item)) + " on order");
-        add_some(all, false);
+    /// Names each item with two different numbers. A missing item has 0. The texts surround the numbers.
+    void compare_copies(StateAudit::Copies one, StateAudit::Copies other, const char* before,
+                        const char* between, const char* after = "") {
+        for (const auto& [item, copies] : other)
+            one.try_emplace(item, 0);
+        FirstTexts wrong;
+        for (const auto& [item, copies] : one)
+            if (copies != other[item])
+                wrong.add("item " + std::to_string(item) + ": " + before + std::to_string(copies) + between +
+                          std::to_string(other[item]) + after);
+        add_some(wrong, false);
     }
 
     void check_stock(const Contents& books) {
@@ -124,30 +117,12 @@ public:
                        false);
         if (catalog.journal_opening)
             return add("the journal does not have the stock of every book yet", false);
-        std::map<std::uint64_t, std::int64_t> explained = journal.stock();
+        StateAudit::Copies stock;
         for (const auto& [item, book] : books.entries)
-            explained.try_emplace(item, 0);
-        FirstTexts wrong;
-        for (const auto& [item, copies] : explained) {
-            const auto book = books.entries.find(item);
-            const std::int64_t stock = book == books.entries.end() ? 0 : stock_in(book->second);
-            if (stock != copies)
-                wrong.add("item " + std::to_string(item) + ": stock " + std::to_string(stock) +
-                          ", but the journal explains " + std::to_string(copies));
-        }
-        add_some(wrong, false);
-        check_reserved(books.reserved, journal.states().reserved());
-    }
-
-    void check_reserved(StateAudit::Copies shown, const StateAudit::Copies& explained) {
-        for (const auto& [item, copies] : explained)
-            shown.try_emplace(item, 0);
-        FirstTexts wrong;
-        for (const auto& [item, copies] : shown)
-            if (const std::int64_t held = explained.contains(item) ? explained.at(item) : 0; held != copies)
-                wrong.add("item " + std::to_string(item) + ": " + std::to_string(copies) +
-                          " copies reserved, but open reservations have " + std::to_string(held));
-        add_some(wrong, false);
+            stock[item] = stock_in(book);
+        compare_copies(std::move(stock), journal.stock(), "stock ", ", but the journal explains ");
+        compare_copies(books.reserved, journal.states().reserved(), "",
+                       " copies reserved, but open reservations have ");
     }
 
     std::vector<Disagreement> take() { return std::move(found_); }
@@ -236,7 +211,7 @@ std::vector<Disagreement> find_disagreements(const ShopFacts& facts) {
     if (orders != nullptr) comparison.check_orders(*orders);
     if (books != nullptr && orders != nullptr) {
         comparison.check_unconfirmed(*catalog);
-        comparison.check_copies(*books, *orders);
+        comparison.compare_copies(books->copies, orders->copies, "", " copies gone, ", " on order");
         if (orders->journal) {
             comparison.check_entries(*orders->journal);
             comparison.check_deltas(*catalog, *books, *orders->journal);

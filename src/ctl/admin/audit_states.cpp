@@ -47,7 +47,9 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
             return "the refund is not the money that is left";
     }
     if (entry.type != type::order_returned) return {};
-    if (order.status != shop::order_status::completed) return "it is not completed";
+    // The staff repeats the failed refund of a cancelled order as a return without copies.
+    const bool repeats_refund = order.status == shop::order_status::cancelled && entry.returned.empty();
+    if (order.status != shop::order_status::completed && !repeats_refund) return "it is not completed";
     const auto is_left = [&](const shop::Line& back) {
         const auto line = std::ranges::find(order.lines, back.item, &shop::SoldLine::item);
         return line != order.lines.end() && back.quantity <= line->quantity - line->returned.value_or(0);

@@ -119,6 +119,25 @@ TEST_CASE("an entry that the state of its order rules out is named", "[ctl][audi
         Faults{"entry 1 (order.placed) does not fit order 1: lines and shipping do not add up to the total"});
 }
 
+TEST_CASE("the failed refund of a cancelled order can be repeated, without copies", "[ctl][audit]") {
+    shop::Entry failed = change_entry(step::refund_failed, 0, 250);
+    failed.refund_id = "3";
+    const auto after_cancellation = [](History history) {
+        history.insert(history.begin(), {checkout_entry(), change_entry(step::order_paid),
+                                         change_entry(step::order_cancelled, 2, 250)});
+        return faults_of(history);
+    };
+    const auto refund = [](std::int64_t amount) { return change_entry(step::order_returned, 0, amount); };
+    CHECK(after_cancellation({failed, refund(250)}).empty());
+    CHECK(after_cancellation({failed, refund(200), refund(50)}).empty());
+    CHECK(after_cancellation({refund(250)}) ==
+          Faults{"entry 4 (order.returned) does not fit order 1: more money is refunded than is left"});
+    CHECK(after_cancellation({failed, return_entry(1, 1, 250)}) ==
+          Faults{"entry 5 (order.returned) does not fit order 1: it is not completed"});
+    CHECK(faults_of({checkout_entry(), change_entry(step::order_paid), refund(50)}) ==
+          Faults{"entry 3 (order.returned) does not fit order 1: it is not completed"});
+}
+
 TEST_CASE("an order of reserved copies has those of its reservation, once", "[ctl][audit]") {
     const shop::Entry ordered = reservation_entry(step::order_placed, 0);
     const shop::OrderView order = shown_after({}, 0);
