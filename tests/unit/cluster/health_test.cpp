@@ -62,6 +62,7 @@ TEST_CASE("only a ready replica tells the feature level of its group", "[cluster
     CHECK(level_after(false, 1) == 0);
     CHECK(level_after(true, 7) == 7);
     CHECK(level_after(false, 1) == 7); // restarted
+    CHECK(level_after(true, 0) == 7);  // restarted with its whole group
     CHECK(level_after(true, 5) == 5);  // restored from an older backup
 }
 

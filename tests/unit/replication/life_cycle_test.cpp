@@ -86,6 +86,28 @@ TEST_CASE("replicas are upgraded one by one; then an older program cannot take p
     CHECK(group.replica(2).applied() == 0);
 }
 
+TEST_CASE("after a restart of the whole group, no replica reports a former feature level") {
+    ReplicaGroup group(3);
+    group.start_all();
+    REQUIRE(group.run_until_all_serve());
+    group.options.feature_level = 2;
+    const auto level = [&](unsigned slot) { return group.replica(slot).status().feature_level; };
+    const auto restart_reports_level_1 = [&] {
+        for (const unsigned slot : {0u, 1u, 2u})
+            group.crash(slot);
+        group.start_all();
+        bool reported = false;
+        REQUIRE(group.run([&] {
+            for (const unsigned slot : {0u, 1u, 2u})
+                reported = reported || level(slot) == 1;
+            return level(0) == 2 && level(1) == 2 && level(2) == 2;
+        }));
+        return reported;
+    };
+    CHECK(restart_reports_level_1()); // the upgrade
+    CHECK_FALSE(restart_reports_level_1());
+}
+
 TEST_CASE("a leader whose log write fails stops for good") {
     ServingGroup group;
     REQUIRE(group.add(group.first, "a"));
