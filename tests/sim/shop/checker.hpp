@@ -50,6 +50,9 @@ public:
     void compare_copies(const Ledger& ledger);
     /// Compares all replicas, both groups and the journal once they have converged.
     std::pair<verify::OrderBook, CheckedJournal> check(const Observations& seen);
+    /// Applies the rules of `bookstorectl audit` to the converged replicas. `stripe` may be null. In
+    /// audit.cpp.
+    void audit(const SimStripe* stripe);
 
 private:
     struct Replica {

@@ -42,6 +42,9 @@ public:
         case release:
         case buy:
             return fits_reservation();
+        case list_orders:
+        case find_orders:
+            return sent_.status == 200; // check_customers() examines the orders
         case list_payments:
             return sent_.status == 200 && lists_strays();
         case refund_payment:
@@ -163,13 +166,6 @@ private:
 
     // ---- Orders ----
 
-    bool shows_customer(const Ledger::Order& order) const {
-        const json::value* customer = sent_.answer.if_contains("customer");
-        if (!order.placed->checkout) return customer == nullptr;
-        if (customer != nullptr) return customer->at("name").as_string() == customer_name(order.placed->key);
-        return seen_.may_lose_customers();
-    }
-
     bool shows_order(const Ledger::Order& order, const Ledger::OrderState& state) const {
         const json::object& shown = sent_.answer;
         std::map<shop::ItemId, std::int64_t> left;
@@ -185,7 +181,7 @@ private:
                text_is("status", state.status) && text_is("payment", state.payment) &&
                text_is("tracking", state.tracking) && text_is("dispute", state.dispute) &&
                member_is(shown, "refunded", state.refunded()) && left == order.left(state) &&
-               shows_customer(order);
+               (order.placed->checkout || !shown.contains("customer"));
     }
 
     bool allows_return(const Ledger::Order& order, const Ledger::OrderState& state) const {
@@ -209,6 +205,9 @@ private:
             return sent_.status == 404;
         const Ledger::Order& order = found->second;
         if (sent_.kind == read_order) return sent_.status == 200 && shows_order(order, *state);
+        if (sent_.kind == erase_customer) return sent_.status == 204;
+        if (sent_.kind == correct_customer)
+            return sent_.status == 409 || (sent_.status == 200 && shows_order(order, *state));
         if (sent_.status != 409)
             return sent_.status == (sent_.kind == take_back ? 201 : 200) && state->keys.contains(sent_.key) &&
                    shows_order(order, *state);

@@ -45,6 +45,13 @@ std::pair<http::Verb, std::string> route_of(const Exchange& exchange) {
         return {post, "/v1/orders/" + id + "/cancellation"};
     case take_back:
         return {post, "/v1/orders/" + id + "/returns"};
+    case correct_customer:
+        return {patch, "/v1/orders/" + id + "/customer"};
+    case erase_customer:
+        return {delete_, "/v1/orders/" + id + "/customer"};
+    case list_orders:
+    case find_orders:
+        return {get, "/v1/orders"};
     case list_payments:
         return {get, "/v1/payments"};
     case refund_payment:
@@ -61,8 +68,13 @@ http::Request request_of(const Exchange& exchange) {
     auto request =
         make_request(verb, std::move(path), {}, exchange.body.empty() ? "" : json::serialize(exchange.body));
     if (exchange.kind == force_release) request.query.emplace_back("force", "true");
-    const bool key_is_subject = exchange.kind == release || exchange.kind == buy ||
-                                exchange.kind == refund_payment || exchange.kind == settle_payment;
+    if (exchange.kind == find_orders) request.query.emplace_back("email", exchange.key);
+    if (exchange.kind == list_orders) request.query.emplace_back("limit", "2");
+    if (exchange.kind == list_orders && exchange.id > 1)
+        request.query.emplace_back("after", std::to_string(exchange.id - 1));
+    const bool key_is_subject = exchange.kind == find_orders || exchange.kind == release ||
+                                exchange.kind == buy || exchange.kind == refund_payment ||
+                                exchange.kind == settle_payment;
     if (!exchange.key.empty() && !key_is_subject)
         request.headers.emplace_back("Idempotency-Key", exchange.key);
     return request;
@@ -84,8 +96,8 @@ auto recent_of(base::Random& random, const Range& range) {
 
 } // namespace
 
-std::string customer_name(const std::string& key) {
-    return "Customer with " + key;
+json::object customer_with(const std::string& key) {
+    return {{"name", "Customer with " + key}, {"email", key + "@example.org"}};
 }
 
 std::vector<shop::Line> lines_in(const json::object& body) {
@@ -133,7 +145,7 @@ awaitable<void> CheckoutClient::check_out() {
     co_await pause(click_time); // prices may change
 
     Exchange checkout = about(Kind::checkout, 0, new_key());
-    json::object customer{{"name", customer_name(checkout.key)}, {"email", checkout.key + "@example.org"}};
+    json::object customer = customer_with(checkout.key);
     if (quote.body.erase("country") > 0)
         customer["address"] = json::object{{"line1", "1 Main Street"}, {"city", "Ulm"}, {"country", "DE"}};
     checkout.body = std::move(quote.body);
@@ -166,6 +178,7 @@ awaitable<void> CheckoutClient::follow_checkout(Exchange checkout) {
     auto& random = context_.random;
     const auto id = checkout.answer.at("checkout").to_number<std::uint64_t>();
     json::object shown = std::move(checkout.answer);
+    const Exchange look = about(Kind::read_checkout, id, checkout.key);
     if (const json::value* url = shown.if_contains("payment_url")) {
         context_.seen.payable.insert(id);
         const bool pays = plan_payment(std::string(url->as_string()));
@@ -174,8 +187,11 @@ awaitable<void> CheckoutClient::follow_checkout(Exchange checkout) {
         co_await pause(click_time);
         Exchange visit = about(gives_up ? Kind::give_up : Kind::read_checkout, id, checkout.key);
         visit = co_await send(std::move(visit));
+        if (gives_up) co_await read_elsewhere(look);
         if (visit.status != 200) co_return;
         shown = std::move(visit.answer);
+    } else {
+        co_await read_elsewhere(look);
     }
     if (!shown.contains("order")) co_return;
     Exchange read = about(Kind::read_order, shown.at("order").to_number<std::uint64_t>(), checkout.key);
@@ -200,7 +216,7 @@ awaitable<void> CheckoutClient::random_work() {
     if (percent < 15) return reserve();
     if (percent < 30) return close_reservation();
     if (percent < 45) return force_release();
-    if (percent < 50) return resolve_payment();
+    if (percent < 50) return resolve_payments();
     return change_order();
 }
 
@@ -210,6 +226,7 @@ awaitable<void> CheckoutClient::reserve() {
     reservation.body["expires_in"] = random_number(1, 2);
     reservation = co_await send(std::move(reservation));
     if (reservation.status == 201 || !reservation.returned) reservations_.push_back(reservation.key);
+    co_await read_books_back();
 }
 
 awaitable<void> CheckoutClient::close_reservation() {
@@ -221,12 +238,15 @@ awaitable<void> CheckoutClient::close_reservation() {
     close = co_await send(std::move(close));
     if (close.status == 201)
         context_.seen.order_numbers.insert(close.answer.at("order").to_number<std::uint64_t>());
+    co_await read_books_back();
 }
 
 awaitable<void> CheckoutClient::force_release() {
     if (context_.seen.payable.empty()) co_return;
     Exchange release = about(Kind::force_release, recent_of(context_.random, context_.seen.payable));
+    const Exchange look = about(Kind::read_checkout, release.id);
     co_await send(std::move(release));
+    co_await read_elsewhere(look);
 }
 
 /// Mostly does what the order's state allows.
@@ -235,8 +255,8 @@ awaitable<void> CheckoutClient::change_order() {
     const auto& known = context_.seen.order_numbers;
     // Customers who close the browser never learn their number.
     const std::uint64_t order = (known.empty() ? 1 : recent_of(random, known)) + random.below(2);
-    Exchange read = about(Kind::read_order, order);
-    read = co_await send(std::move(read));
+    const Exchange look = about(Kind::read_order, order);
+    const Exchange read = co_await send(look);
     if (read.status != 200) co_return;
     context_.seen.order_numbers.insert(order);
     Kind kind = sim::pick(random, {Kind::pay, Kind::ship, Kind::cancel, Kind::take_back});
@@ -250,7 +270,44 @@ awaitable<void> CheckoutClient::change_order() {
     Exchange change = kind == Kind::take_back ? random_return(read.answer) : about(kind, order, new_key());
     if (kind == Kind::ship) change.body["tracking"] = change.key;
     change = co_await send(std::move(change));
+    co_await read_elsewhere(look);
     if (one_in(random, 6)) co_await send(std::move(change));
+    if (read.answer.contains("customer") && one_in(random, 2)) co_await edit_customer(read.answer);
+}
+
+awaitable<void> CheckoutClient::edit_customer(json::object order) {
+    auto& random = context_.random;
+    const auto id = order.at("order").to_number<std::uint64_t>();
+    std::string email(order.at("customer").at("email").as_string());
+    for (bool again = true; again; again = one_in(random, 3)) {
+        Exchange edit = about(one_in(random, 4) ? Kind::erase_customer : Kind::correct_customer, id);
+        if (edit.kind == Kind::correct_customer) {
+            edit.body = customer_with(new_key());
+            if (one_in(random, 2)) email = std::string(edit.body.at("email").as_string());
+        }
+        Exchange look =
+            about(sim::pick(random, {Kind::read_order, Kind::list_orders, Kind::find_orders}), id);
+        if (look.kind == Kind::find_orders) look.key = email;
+        co_await send(std::move(edit));
+        co_await read_elsewhere(look);
+    }
+}
+
+awaitable<void> CheckoutClient::refund_again(std::vector<std::uint64_t> orders) {
+    for (const std::uint64_t order : orders) {
+        const Exchange look = about(Kind::read_order, order);
+        const Exchange shown = co_await send(look);
+        if (shown.status != 200) continue;
+        const std::int64_t owed =
+            shown.answer.at("total").as_int64() - shown.answer.at("refunded").as_int64();
+        if (owed <= 0) continue;
+        Exchange change = about(Kind::take_back, order, new_key());
+        change.body["lines"] = json::array();
+        change.body["restock"] = false;
+        change.body["refund"] = owed;
+        co_await send(std::move(change));
+        co_await read_elsewhere(look);
+    }
 }
 
 Exchange CheckoutClient::random_return(const json::object& order) {
@@ -265,16 +322,28 @@ Exchange CheckoutClient::random_return(const json::object& order) {
     return change;
 }
 
-awaitable<void> CheckoutClient::resolve_payment() {
-    Exchange list = about(Kind::list_payments, 0);
-    list = co_await send(std::move(list));
+awaitable<void> CheckoutClient::resolve_payments() {
+    const Exchange look = about(Kind::list_payments, 0);
+    const Exchange list = co_await send(look);
     if (list.status != 200) co_return;
     for (const json::value& payment : list.answer.at("payments").as_array()) {
         if (payment.at("status") != "unmatched") continue;
-        Exchange change = about(one_in(context_.random, 3) ? Kind::settle_payment : Kind::refund_payment, 0,
+        Exchange change = about(one_in(context_.random, 2) ? Kind::settle_payment : Kind::refund_payment, 0,
                                 std::string(payment.at("payment_id").as_string()));
         co_await send(std::move(change));
+        co_await read_elsewhere(look);
     }
+}
+
+awaitable<void> CheckoutClient::read_event_back(HostId frontend, http::Request event) {
+    const json::object subject = json::parse(event.body).at("data").at("object").as_object();
+    if (!subject.contains("payment_status") || subject.at("payment_status") != "paid") co_return;
+    succeeded_.emplace(frontend, SentRequest{cluster::Role::frontend, event.verb, event.path});
+    const std::string id(subject.at("metadata").at("checkout").as_string());
+    const Exchange look = about(Kind::read_checkout, std::stoull(id));
+    json::object shown = co_await read_elsewhere(look);
+    if (shown["status"] == "open" && !context_.seen.may_forget())
+        context_.fail("checkout " + id + " is open after the event of its payment was answered");
 }
 
 awaitable<void> CheckoutClient::read_everything(std::vector<std::uint64_t> orders) {
@@ -289,7 +358,13 @@ awaitable<void> CheckoutClient::read_everything(std::vector<std::uint64_t> order
 
 // ---- Requests ----
 
-awaitable<Exchange> CheckoutClient::send(Exchange exchange) {
+awaitable<json::object> CheckoutClient::read_elsewhere(Exchange wanted) {
+    const auto ask = [&](HostId frontend) -> awaitable<void> { wanted = co_await send(wanted, frontend); };
+    co_await read_back(ask);
+    co_return std::move(wanted.answer);
+}
+
+awaitable<Exchange> CheckoutClient::send(Exchange exchange, std::optional<HostId> frontend) {
     if (exchange.call == 0) exchange.call = now();
     exchange.returned.reset();
     exchange.status = 0;
@@ -298,7 +373,8 @@ awaitable<Exchange> CheckoutClient::send(Exchange exchange) {
         http::Request sent = request_of(exchange);
         sent.client = "192.0.2." + std::to_string(number_);
         exchange.last_call = now();
-        const auto response = co_await request(random_frontend(), std::move(sent), is_staff_);
+        const HostId server = frontend && attempts == 0 ? *frontend : random_frontend();
+        const auto response = co_await request(server, std::move(sent), is_staff_);
         if (!response || response->status == 503) {
             co_await pause(retry_pause);
             continue;

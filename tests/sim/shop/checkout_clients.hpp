@@ -9,11 +9,11 @@
 
 namespace bookstore::shopsim {
 
-class CheckoutClient : private Caller {
+class CheckoutClient : private Client {
 public:
     /// Both outlive the client.
     CheckoutClient(ClientContext& context, SimStripe& stripe, std::uint64_t number)
-        : Caller(context, number), stripe_(stripe) {}
+        : Client(context, number), stripe_(stripe) {}
 
     /// Checks out again and again, without a credential, until `stopped`.
     boost::asio::awaitable<void> run_customer(const bool& stopped);
@@ -21,6 +21,12 @@ public:
     boost::asio::awaitable<void> run_staff(const bool& stopped);
     /// Reads all orders, checkouts and payments without an order.
     boost::asio::awaitable<void> read_everything(std::vector<std::uint64_t> orders);
+    /// Refunds or settles the unmatched payments.
+    boost::asio::awaitable<void> resolve_payments();
+    /// Repeats the failed refunds of cancelled orders.
+    boost::asio::awaitable<void> refund_again(std::vector<std::uint64_t> orders);
+    /// `frontend` has accepted `event` of Stripe. If it tells of a payment, its checkout must have ended.
+    boost::asio::awaitable<void> read_event_back(HostId frontend, http::Request event);
 
 private:
     using Kind = Exchange::Kind;
@@ -36,11 +42,15 @@ private:
     boost::asio::awaitable<void> close_reservation();
     boost::asio::awaitable<void> change_order();
     boost::asio::awaitable<void> force_release();
-    boost::asio::awaitable<void> resolve_payment();
+    /// `order` is an answer that shows a customer.
+    boost::asio::awaitable<void> edit_customer(boost::json::object order);
     Exchange random_return(const boost::json::object& order);
 
     /// Retries until there is an outcome, at most Scenario::attempts_max times, and records it.
-    boost::asio::awaitable<Exchange> send(Exchange exchange);
+    /// The first attempt goes to `frontend`, if that is given.
+    boost::asio::awaitable<Exchange> send(Exchange exchange, std::optional<HostId> frontend = std::nullopt);
+    /// Caller::read_back() with this request. Returns the answer; empty: there is none.
+    boost::asio::awaitable<boost::json::object> read_elsewhere(Exchange wanted);
     Exchange about(Kind kind, std::uint64_t id, std::string key = {}) const;
     std::string new_key();
 
@@ -49,8 +59,8 @@ private:
     std::vector<std::string> reservations_; ///< their keys
 };
 
-/// The personal data that is sent under the key of a checkout.
-std::string customer_name(const std::string& key);
+/// The name and the e-mail address that are sent under the key of a checkout or a correction.
+boost::json::object customer_with(const std::string& key);
 std::vector<shop::Line> lines_in(const boost::json::object& body);
 std::int64_t shipping_for(const boost::json::object& body);
 std::string describe(const Exchange& exchange);

@@ -147,7 +147,7 @@ awaitable<void> Client::buy() {
     }
     for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
         const bool answered = co_await attempt_purchase(key, lines);
-        if (answered) co_return;
+        if (answered) co_return co_await read_books_back();
         co_await pause(retry_pause);
     }
 }
@@ -169,6 +169,9 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
         plain ? make_request(http::Verb::post, "/buy", {{"item", item}})
               : make_request(http::Verb::post, "/v1/orders", {}, order_body(sequence, known.expected_total));
     sent.headers.emplace_back("Idempotency-Key", key);
+    if (plain && context_.scenario.all_routes && one_in(context_.random, 2)) sent.verb = http::Verb::get;
+    const auto replica = known.expected_total ? std::nullopt : maybe_replica(cluster::Role::order);
+    const HostId server = replica ? *replica : random_frontend();
 
     verify::Buy buy{key, {}, verify::Buy::Outcome::unknown};
     for (const auto& line : lines)
@@ -176,8 +179,9 @@ awaitable<bool> Client::attempt_purchase(std::string key, Lines lines) {
     const bool must_be_refused = known.bought && *known.bought != lines;
     known.requested.insert(lines);
     const auto call = now();
-    const auto response = co_await request(random_frontend(), std::move(sent));
+    const auto response = co_await request(server, std::move(sent));
     if (response) buy.outcome = outcome_of(*response, buy, lines);
+    if (buy.outcome != verify::Buy::Outcome::bought) succeeded_.reset(); // "Out of Stock" has status 200
     const bool answered = buy.outcome != verify::Buy::Outcome::unknown;
     const bool accepted =
         buy.outcome == verify::Buy::Outcome::bought || buy.outcome == verify::Buy::Outcome::out_of_stock;
@@ -370,6 +374,10 @@ awaitable<void> Client::list_books(HostId frontend) {
                 existing([](std::uint64_t, const std::string&) { return true; }));
 }
 
+awaitable<void> Client::read_books_back() {
+    return read_back([this](HostId frontend) { return list_books(frontend); });
+}
+
 awaitable<void> Client::select_books(HostId frontend) {
     auto& random = context_.random;
     http::Headers query;
@@ -485,12 +493,32 @@ awaitable<Caller::Result> Caller::request(HostId frontend, http::Request request
         request.headers.emplace_back("Authorization", "Bearer " + staff.front().token);
     const std::string what = context_.trace ? describe(request) : std::string();
     const std::string who = "client " + std::to_string(number_) + " ";
-    if (context_.trace) context_.trace(who + "-> frontend " + std::to_string(frontend) + ": " + what);
+    const auto replica = context_.replicas.find(frontend);
+    SentRequest sent{replica == context_.replicas.end() ? cluster::Role::frontend : replica->second,
+                     request.verb, request.path};
+    if (context_.trace)
+        context_.trace(who + "-> " + std::string(to_string(sent.role)) + " " + std::to_string(frontend) +
+                       ": " + what);
     auto response = co_await fetch(context_.network, context_.self, frontend, std::move(request),
                                    context_.scenario.config.http.request_time,
                                    context_.self->loop->now() + context_.scenario.client_timeout);
     if (context_.trace) context_.trace(who + "<- " + what + ": " + describe(response));
+    succeeded_.reset();
+    if (response && response->status < 300) succeeded_.emplace(frontend, std::move(sent));
     co_return response;
+}
+
+awaitable<void> Caller::read_back(std::function<awaitable<void>(HostId)> read) {
+    const auto change = std::exchange(succeeded_, std::nullopt);
+    if (!change || !context_.scenario.all_routes) co_return;
+    std::vector<HostId> others = context_.frontends;
+    if (others.size() > 1) std::erase(others, change->first);
+    const HostId frontend = others.at(context_.random.below(others.size()));
+    // The checkers leave out some answers from before the journal and before a recovery.
+    const bool is_checked = context_.seen.journal_started && context_.scenario.recovered.empty();
+    co_await read(frontend);
+    if (is_checked && succeeded_ && succeeded_->first != change->first)
+        context_.seen.read_back.push_back(change->second);
 }
 
 awaitable<void> Caller::pause(sim::DurationRange duration) {
@@ -516,6 +544,14 @@ Caller::Lines Caller::random_lines() {
 
 HostId Caller::random_frontend() {
     return context_.frontends[static_cast<std::size_t>(context_.random.below(context_.frontends.size()))];
+}
+
+std::optional<HostId> Caller::maybe_replica(cluster::Role role) {
+    std::vector<HostId> hosts;
+    for (const auto& [host, its_role] : context_.replicas)
+        if (its_role == role) hosts.push_back(host);
+    if (hosts.empty() || !context_.seen.journal_started || !one_in(context_.random, 3)) return std::nullopt;
+    return hosts.at(context_.random.below(hosts.size()));
 }
 
 /// Mostly one of three popular books; sometimes one that does not exist yet.

@@ -38,6 +38,8 @@ struct ClientContext {
     Observations& seen;
     std::function<void(const std::string&)> trace; ///< may be empty
     std::function<void(const std::string&)> fail;  ///< a promise was broken
+    /// The catalogs and order servers that clients may call directly.
+    std::map<HostId, cluster::Role> replicas = {};
 };
 
 /// The means that all kinds of clients share.
@@ -51,20 +53,26 @@ protected:
 
     /// `as_staff`: with the administrator's token, if the shop has one.
     boost::asio::awaitable<Result> request(HostId frontend, http::Request request, bool as_staff = true);
+    /// If the last request has succeeded, calls `read` with a frontend other than its server. `read` must
+    /// record an answer that shows the change. Does nothing without Scenario::all_routes.
+    boost::asio::awaitable<void> read_back(std::function<boost::asio::awaitable<void>(HostId)> read);
     boost::asio::awaitable<void> pause(sim::DurationRange duration);
 
     std::int64_t random_number(std::int64_t min, std::int64_t max);
     Lines random_lines();
     HostId random_frontend();
+    /// Sometimes one of ClientContext::replicas.
+    std::optional<HostId> maybe_replica(cluster::Role role);
     std::uint64_t random_item();
     verify::Instant now() const { return context_.schedule.now().time_since_epoch().count(); }
 
     ClientContext& context_;
     std::uint64_t number_;
-    std::uint64_t keys_ = 0; ///< used by this client
+    std::uint64_t keys_ = 0;                                  ///< used by this client
+    std::optional<std::pair<HostId, SentRequest>> succeeded_; ///< the last request, and its server
 };
 
-class Client : private Caller {
+class Client : protected Caller {
 public:
     Client(ClientContext& context, std::uint64_t number) : Caller(context, number) {}
 
@@ -72,6 +80,9 @@ public:
     boost::asio::awaitable<void> run(const bool& stopped);
     /// Reads all books, orders and entries through one frontend.
     boost::asio::awaitable<void> read_everything(HostId frontend);
+
+protected:
+    boost::asio::awaitable<void> read_books_back();
 
 private:
     struct ShownBook {

@@ -116,13 +116,13 @@ public:
     bool ready() const;
     roles::Directory& directory() { return *directory_; }
     std::string describe_readiness() const;
+    std::vector<http::Route> routes();
 
     Loop loop;
 
 private:
     roles::NodeContext make_context();
     roles::Disks make_disks(HostDisk& disk);
-    std::vector<http::Route> routes();
     boost::asio::awaitable<base::result<cluster::Heartbeat>> request_heartbeat(net::Endpoint to,
                                                                                base::TimePoint deadline);
     boost::asio::awaitable<void> stop_nodes();

@@ -13,10 +13,19 @@
 
 #include <boost/json/object.hpp>
 
+#include <bookstore/cluster/config.hpp>
+#include <bookstore/http/message.hpp>
 #include <bookstore/shop/order.hpp>
 #include <bookstore/verify/history.hpp>
 
 namespace bookstore::shopsim {
+
+/// The parts of a request that choose its route.
+struct SentRequest {
+    cluster::Role role{}; ///< of the server
+    http::Verb verb{};
+    std::string path;
+};
 
 /// An answered GET /v1/journal.
 struct JournalRead {
@@ -75,6 +84,10 @@ struct Exchange {
         ship,
         cancel,
         take_back,
+        correct_customer,
+        erase_customer,
+        list_orders, ///< those from `id` on
+        find_orders, ///< by the e-mail address in `key`, which order `id` has or had
         list_payments,
         refund_payment,
         settle_payment,
@@ -129,6 +142,7 @@ struct Observations {
     std::vector<BookRead> book_reads;
     std::vector<UnknownItemAnswer> unknown_items;
     std::vector<JournalRead> journal_reads;
+    std::vector<SentRequest> read_back; ///< successful changes with a checked read at another process
     std::optional<verify::Instant> journal_started; ///< when the order group was seen to have an entry
     bool catalog_upgraded = false;                  ///< every catalog host has today's feature level
     /// When a group was recovered from one replica.

@@ -19,6 +19,10 @@ std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe&
 void check_decisions(const Entries& entries, const Ledger& ledger, const SimStripe& stripe,
                      const Observations& seen);
 
+/// No answer may show personal data that was corrected or erased before its request, or that of another
+/// customer. Throws sim::Failure. In customer_checker.cpp.
+void check_customers(const Ledger& ledger, const Observations& seen);
+
 /// The answers to Observations::exchanges, for check_books(). They refer to all arguments. In
 /// checkout_answers.cpp.
 std::vector<Claim> claims_of(const Ledger& ledger, const SimStripe& stripe, const Observations& seen);

@@ -41,16 +41,18 @@ void Simulation::start_checkout_clients() {
 
 boost::asio::awaitable<void> Simulation::post_event(http::Request event, std::function<void(int)> done) {
     const auto& frontends = client_context_->frontends;
-    const std::string body = options_.trace ? event.body : "";
     const base::Duration request_time = scenario_.config.http.request_time;
-    const auto response = co_await fetch(
-        network_, client_context_->self, frontends.at(random_.below(frontends.size())), std::move(event),
-        request_time, clients_loop_->now() + 2 * request_time); // Stripe waits longer than the shop works
+    const HostId frontend = frontends.at(random_.below(frontends.size()));
+    const auto deadline = clients_loop_->now() + 2 * request_time; // Stripe waits longer than the shop works
+    const auto response =
+        co_await fetch(network_, client_context_->self, frontend, event, request_time, deadline);
     const int status = response ? response->status : 0;
-    trace("Stripe: event " + body + ": " + std::to_string(status));
+    trace("Stripe: event " + event.body + ": " + std::to_string(status));
     const bool may_be_too_old = seen_.clocks_jump || seen_.day_passed; // its signature
     if (status != 0 && status != 200 && status != 503 && (status != 400 || !may_be_too_old))
         fail("status " + std::to_string(status) + " for an event of Stripe: " + response->body);
+    CheckoutClient reader(*client_context_, *stripe_, 0);
+    if (status == 200) co_await reader.read_event_back(frontend, std::move(event));
     done(status);
 }
 
@@ -85,8 +87,28 @@ void Simulation::wait_until_settled() {
     }
 }
 
+/// Few refunds fail early enough for the staff to see that among the faults.
+void Simulation::fail_and_repeat_refunds() {
+    const Entries entries = replica_checker_.entries();
+    std::vector<std::uint64_t> cancelled;
+    for (const shop::Entry& entry : entries | std::views::values) {
+        const bool cancels =
+            entry.type == shop::entry_type::order_cancelled && !entry.payment_id.empty() && cancelled.empty();
+        if (cancels) cancelled.push_back(number(entry.order));
+        if (cancels || entry.type == shop::entry_type::payment_refunded)
+            stripe_->fail_refunds(entry.payment_id);
+    }
+    if (stripe_->idle()) return;
+    wait_until_settled();
+    spawn_client([this] { return checkout_clients_.at(0)->resolve_payments(); });
+    spawn_client([this, cancelled] { return checkout_clients_.at(1)->refund_again(cancelled); });
+    run_until([this] { return clients_running_ == 0; }, base::seconds(30), "the staff to repeat refunds");
+    wait_until_settled();
+}
+
 void Simulation::settle_payments() {
     wait_until_settled();
+    fail_and_repeat_refunds();
     if (!one_in(2)) return;
     trace("Stripe repeats its events");
     stripe_->repeat_events();
@@ -107,6 +129,7 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     if (const auto problem = find_unsettled(ledger, *stripe_, seen_, clients_clock_.wall(schedule_.now())))
         throw sim::Failure("in a quiet shop, " + *problem);
     check_decisions(entries, ledger, *stripe_, seen_);
+    check_customers(ledger, seen_);
 
     stats.with_payments = 1;
     stats.paid_orders = ledger.paid.size();
@@ -117,6 +140,10 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     }
     for (const SimStripe::Session& session : stripe_->sessions())
         stats.refunds += session.refunds.size();
+    for (const shop::Entry& entry : entries | std::views::values)
+        if (entry.type == shop::entry_type::order_returned && ledger.orders.contains(number(entry.order)))
+            stats.repeated_refunds +=
+                ledger.orders.at(number(entry.order)).states.last().status == "cancelled" ? 1U : 0U;
     // A journal that lacks entries explains neither the copies in the catalog nor its answers.
     const auto lacks_end = [&](std::uint64_t hold) { return ledger.lacks_end(hold); };
     if (seen_.may_have_gap() && std::ranges::any_of(ledger.holds | std::views::keys, lacks_end)) return 0;

@@ -81,6 +81,9 @@ struct Scenario {
     base::Duration client_timeout{};  ///< for one response
     unsigned corrections_percent = 0; ///< of operations: corrections, stock changes and imports
     unsigned attempts_max = 4;        ///< per purchase or change
+    /// Clients read their changes back at another frontend, and also use the routes of catalogs and order
+    /// servers.
+    bool all_routes = false;
 
     std::optional<Upgrade> upgrade;
     std::optional<Payments> payments;

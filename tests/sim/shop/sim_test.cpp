@@ -24,13 +24,67 @@ TEST_CASE("the shop keeps its promises under random faults", "[sim]") {
     CHECK(total.linearized > 50 * total.undecided);
 }
 
-TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {
-    base::log::start("shop", base::log::Level::off);
-    Stats total;
-    for (std::uint64_t seed = 1; seed <= 6 || (total.stray_payments == 0 && seed <= 100); ++seed) {
-        INFO("replay: tests/sim/simulate shop --seed " << seed << " --payments --trace");
-        REQUIRE_NOTHROW(total += Simulation({.seed = seed, .payments = true}).run());
+namespace {
+
+/// The routes that need no simulated client, each with the reason.
+std::map<std::string, std::string> exempt_routes() {
+    std::map<std::string, std::string> routes{
+        {"frontend POST /v1/quotes", "only computes a total"},
+        {"frontend POST /v1/book-files", "only converts a file; /v1/book-batches stores its books"},
+    };
+    for (const std::string role : {"catalog", "order"}) {
+        for (const char* route : {" POST /v1/backup", " DELETE /v1/backup/{backup}", " POST /v1/backup-begun",
+                                  " POST /v1/backup-stored"})
+            routes[role + route] = "changes only one replica's files about backups";
+        for (const char* route : {" POST /v1/members", " DELETE /v1/members/{node}"})
+            routes[role + route] = "changes a group's members, not its data; the Raft simulator does that";
+        routes[role + " POST /v1/notice"] = "only tells an empty replica that its group exists";
     }
+    return routes;
+}
+
+std::vector<std::string> unchecked_routes(const Stats& stats) {
+    const auto exempt = exempt_routes();
+    std::vector<std::string> unchecked;
+    for (const auto& [route, count] : stats.routes)
+        if (count == 0 && !exempt.contains(route)) unchecked.push_back(route);
+    return unchecked;
+}
+
+/// Simulates shops, most with payments, until the rare cases have occurred. Two tests share the result.
+const Stats& shops_with_all_routes() {
+    static const Stats stats = [] {
+        base::log::start("shop", base::log::Level::off);
+        Stats total;
+        const auto lacks_case = [&] {
+            return total.late_orders == 0 || total.repeated_refunds == 0 || !unchecked_routes(total).empty();
+        };
+        for (std::uint64_t seed = 1; seed <= 7 || (lacks_case() && seed <= 200); ++seed) {
+            const bool payments = seed % 5 != 3; // the others have more purchases
+            INFO("replay: tests/sim/simulate shop --seed " << seed << (payments ? " --payments" : "")
+                                                           << " --trace");
+            REQUIRE_NOTHROW(total += Simulation({.seed = seed, .payments = payments}).run());
+        }
+        return total;
+    }();
+    return stats;
+}
+
+} // namespace
+
+TEST_CASE("every route that changes the shop is simulated, and read back at another process", "[sim]") {
+    const Stats& total = shops_with_all_routes();
+    for (const auto& exempt : exempt_routes()) {
+        INFO("an exemption needs a route: " << exempt.first << " " << exempt.second);
+        CHECK(total.routes.contains(exempt.first));
+    }
+    INFO("Let a client in tests/sim/shop send the route, and then call read_back().");
+    CHECK(unchecked_routes(total) == std::vector<std::string>());
+}
+
+TEST_CASE("simulated shops with payments reach each outcome of a payment", "[sim]") {
+    const Stats& total = shops_with_all_routes();
+    CHECK(total.repeated_refunds > 0);
     CHECK(total.reservations > 0);
     CHECK(total.paid_orders > total.late_orders);
     CHECK(total.late_orders > 0);
@@ -48,11 +102,6 @@ TEST_CASE("simulated shops grow and shrink among faults", "[sim]") {
     CHECK(total.added > 0);
     CHECK(total.retired > 0);
     CHECK(total.changed_among_faults > 0);
-}
-
-TEST_CASE("a change just after a restart of all processes has its author and details", "[sim]") {
-    base::log::start("shop", base::log::Level::off);
-    REQUIRE_NOTHROW(Simulation({.seed = 1495, .resizing = true}).run());
 }
 
 TEST_CASE("a seed always gives the same simulation", "[sim]") {

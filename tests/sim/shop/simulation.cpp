@@ -18,36 +18,36 @@ using base::seconds;
 /// Limit for each phase without faults, in virtual time.
 constexpr base::Duration recovery_timeout = seconds(30);
 
+/// A {name} in `pattern` matches one segment of `path`.
+bool matches_pattern(std::string_view pattern, std::string_view path) {
+    for (auto name = pattern.find('{'); name != std::string_view::npos; name = pattern.find('{')) {
+        if (!path.starts_with(pattern.substr(0, name))) return false;
+        path.remove_prefix(std::min(path.find('/', name), path.size()));
+        pattern.remove_prefix(pattern.find('}') + 1);
+    }
+    return pattern == path;
+}
+
 } // namespace
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count : {&Stats::events,
-                             &Stats::purchases,
-                             &Stats::reads,
-                             &Stats::operations,
-                             &Stats::unknown,
-                             &Stats::journal_reads,
-                             &Stats::corrections,
-                             &Stats::compared_reads,
-                             &Stats::linearized,
-                             &Stats::undecided,
-                             &Stats::upgraded,
-                             &Stats::upgraded_among_faults,
-                             &Stats::recovered,
-                             &Stats::gaps,
-                             &Stats::with_payments,
-                             &Stats::checkouts,
-                             &Stats::reservations,
-                             &Stats::paid_orders,
-                             &Stats::refunds,
-                             &Stats::late_orders,
-                             &Stats::stray_payments,
-                             &Stats::resized,
-                             &Stats::added,
-                             &Stats::retired,
-                             &Stats::changed_among_faults})
+    for (const auto count : {&Stats::events,         &Stats::purchases,
+                             &Stats::reads,          &Stats::operations,
+                             &Stats::unknown,        &Stats::journal_reads,
+                             &Stats::corrections,    &Stats::compared_reads,
+                             &Stats::linearized,     &Stats::undecided,
+                             &Stats::upgraded,       &Stats::upgraded_among_faults,
+                             &Stats::recovered,      &Stats::gaps,
+                             &Stats::with_payments,  &Stats::checkouts,
+                             &Stats::reservations,   &Stats::paid_orders,
+                             &Stats::refunds,        &Stats::late_orders,
+                             &Stats::stray_payments, &Stats::repeated_refunds,
+                             &Stats::resized,        &Stats::added,
+                             &Stats::retired,        &Stats::changed_among_faults})
         this->*count += other.*count;
+    for (const auto& [route, count] : other.routes)
+        routes[route] += count;
     return *this;
 }
 
@@ -67,6 +67,7 @@ Simulation::Simulation(const Options& options)
           [this](const std::string& reason) { fail(reason); }},
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
     if (scenario_.resizing) options_.fault_time *= 2;
+    scenario_.all_routes = scenario_.payments || options.seed % 5 == 3;
     if (scenario_.payments) add_stripe();
     add_hosts();
     choose_former_hosts();
@@ -118,6 +119,10 @@ void Simulation::add_clients() {
     client_context_ = std::make_unique<ClientContext>(
         ClientContext{schedule_, random_, scenario_, network_, self, frontends, seen_, trace_request,
                       [this](const std::string& reason) { fail(reason); }});
+    if (scenario_.all_routes && !scenario_.upgrade && !scenario_.resizing)
+        for (const auto& host : hosts_)
+            if (host->config().role != Role::frontend)
+                client_context_->replicas[host->id()] = host->config().role;
     for (unsigned number = 1; number <= scenario_.clients + scenario_.readers; ++number)
         clients_.push_back(std::make_unique<Client>(*client_context_, number));
 }
@@ -137,7 +142,10 @@ Stats Simulation::run() {
     complete_history(journal, seen_);
     const auto [violations, search] = check_history(seen_, orders);
     if (violations) fail(*violations);
+    // It is the job of audit to report the losses in a gap of the journal.
+    if (!seen_.may_have_gap() || !replica_checker_.was_restored()) replica_checker_.audit(stripe_.get());
     if (failure_) throw_failure();
+    if (scenario_.all_routes) count_routes(stats);
     stats.linearized = search == verify::Result::correct;
     stats.undecided = search == verify::Result::undecided;
     stats.resized = scenario_.resizing.has_value();
@@ -266,6 +274,22 @@ void Simulation::read_everything() {
     run_until([this] { return clients_running_ == 0; }, recovery_timeout, "the final reads of orders");
     if (seen_.unknown > unknown) fail("a read failed although there are no faults");
     wait_until_converged();
+}
+
+void Simulation::count_routes(Stats& stats) {
+    for (const auto& host : hosts_) {
+        if (!host->running()) continue;
+        const Role role = host->config().role;
+        for (const http::Route& route : host->process()->routes()) {
+            if (route.verb == http::Verb::get && route.safe) continue;
+            const std::string pattern = route.pattern.substr(0, route.pattern.find('?'));
+            const auto count = std::ranges::count_if(seen_.read_back, [&](const SentRequest& sent) {
+                return sent.role == role && sent.verb == route.verb && matches_pattern(pattern, sent.path);
+            });
+            stats.routes[std::string(to_string(role)) + " " + std::string(to_string(route.verb)) + " " +
+                         pattern] = static_cast<std::uint64_t>(count);
+        }
+    }
 }
 
 void Simulation::spawn_client(std::function<boost::asio::awaitable<void>()> task) {

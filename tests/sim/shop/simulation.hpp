@@ -48,8 +48,12 @@ struct Stats {
         0; ///< shops in which a group finished a change before the faults ended
     // In shops with payments.
     std::uint64_t checkouts = 0, reservations = 0, paid_orders = 0, refunds = 0;
-    std::uint64_t late_orders = 0;    ///< paid after their release
-    std::uint64_t stray_payments = 0; ///< they became no order
+    std::uint64_t late_orders = 0;      ///< paid after their release
+    std::uint64_t stray_payments = 0;   ///< they became no order
+    std::uint64_t repeated_refunds = 0; ///< of cancelled orders
+    /// Each route that may change something, such as "frontend POST /v1/books", with the number of its
+    /// successful requests that were read back at another process.
+    std::map<std::string, std::uint64_t> routes = {};
 
     Stats& operator+=(const Stats& other);
 };
@@ -83,6 +87,7 @@ private:
     void finish_upgrade();
     void wait_until_converged();
     void read_everything();
+    void count_routes(Stats& stats);
 
     // Faults: faults.cpp.
     void schedule_faults();
@@ -134,6 +139,7 @@ private:
     boost::asio::awaitable<void> post_event(http::Request event, std::function<void(int)> done);
     void pass_a_day();
     void settle_payments();
+    void fail_and_repeat_refunds();
     void wait_until_settled();
     std::optional<std::string> unsettled();
     boost::asio::awaitable<void> read_all_checkouts();
@@ -183,7 +189,7 @@ private:
     std::unique_ptr<Loop> clients_loop_;
     std::unique_ptr<ClientContext> client_context_;
     std::vector<std::unique_ptr<Client>> clients_;
-    std::vector<std::unique_ptr<CheckoutClient>> checkout_clients_; ///< the first one is of the staff
+    std::vector<std::unique_ptr<CheckoutClient>> checkout_clients_; ///< the first two are of the staff
     std::uint64_t events_ = 0;
 };
 

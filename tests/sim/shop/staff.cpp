@@ -60,6 +60,7 @@ awaitable<void> Client::update_book() {
         update.outcome = change.status == 200 ? done : change.status == 409 ? refused : unknown_item;
     if (update.outcome == done) update.after = books.at(0).read.shown;
     record(change.call, change.returned.has_value(), update);
+    co_await read_books_back();
 }
 
 awaitable<void> Client::add_book() {
@@ -84,6 +85,7 @@ awaitable<void> Client::add_book() {
         context_.seen.topics[add.item] = topic;
     }
     record(change.call, change.returned.has_value(), add);
+    co_await read_books_back();
 }
 
 /// Only the journal tells the history the effect of a stock change or an import, so these wait for its start.
@@ -194,6 +196,7 @@ awaitable<void> Client::correct(SentChange change) {
     if (!seen.catalog_upgraded)
         context_.fail("the change " + change.key + " was decided before the catalog was upgraded");
     if (change.status == 200) ++seen.corrections;
+    co_await read_books_back();
     if (looks) co_await look();
 }
 
@@ -203,7 +206,15 @@ awaitable<std::vector<Client::ShownBook>> Client::send_change(SentChange& change
     for (unsigned attempts = 0; attempts < context_.scenario.attempts_max; ++attempts) {
         change.last_call = now();
         auto sent = request_for(change);
-        const auto response = co_await request(random_frontend(), std::move(sent));
+        const bool is_update = change.kind == SentChange::Kind::edit && change.in_history;
+        const auto replica = is_update ? maybe_replica(cluster::Role::catalog) : std::nullopt;
+        if (replica) {
+            sent.verb = http::Verb::post;
+            sent.path = "/update";
+            sent.query.emplace_back("item", std::to_string(change.item));
+        }
+        const HostId server = replica ? *replica : random_frontend();
+        const auto response = co_await request(server, std::move(sent));
         if (!response || response->status == 503) {
             co_await pause(retry_pause);
             continue;

@@ -115,6 +115,12 @@ void SimStripe::fail_refund_later(const std::string& session, const std::string&
     });
 }
 
+void SimStripe::fail_refunds(const std::string& payment_id) {
+    for (const Session& session : sessions())
+        for (const auto& refund : session.refunds)
+            if (session.payment_id == payment_id) fail_refund_later(session.id, refund.id);
+}
+
 std::optional<SimStripe::Session> SimStripe::random_paid_session() {
     std::vector<Session> paid = sessions();
     std::erase_if(paid, [](const Session& session) { return !session.paid; });

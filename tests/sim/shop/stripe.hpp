@@ -34,6 +34,8 @@ public:
     void pay_after(base::Duration delay, std::string url, bool delayed);
     void refund_in_dashboard();
     void dispute();
+    /// The bank fails all refunds of a payment.
+    void fail_refunds(const std::string& payment_id);
 
     void go_down(base::Duration duration) { down_until_ = schedule_.now() + duration; }
     /// No request is under way for as long as Stripe keeps its key.
