@@ -129,8 +129,9 @@ PROBABILITIES = (0, 20, 40, 60, 80)     # of a purchase, in percent
 
 def bench(ctl, address, mix, clients, seconds, items, seed):
     """kind of request -> figures, times in µs; 'all' sums them up."""
-    said = subprocess.run([ctl, f'--endpoints={address}', '--output=json', 'bench', f'--mix={mix}', f'--clients={clients}', f'--seconds={seconds}',
-                           '--warm-up=1', f'--items={items}', f'--seed={seed}'], capture_output=True, text=True)
+    length = [f'--seconds={seconds}', '--warm-up=1'] if seconds else ['--requests=200', '--warm-up=0']
+    said = subprocess.run([ctl, f'--endpoints={address}', '--output=json', 'bench', f'--mix={mix}', f'--clients={clients}',
+                           *length, f'--items={items}', f'--seed={seed}'], capture_output=True, text=True)
     if said.returncode:
         raise RuntimeError(f'bench: {said.stderr or said.stdout}')
     return json.loads(said.stdout)
