@@ -27,5 +27,20 @@ foreach(file ${system_tests})
   set_tests_properties(system_${name} PROPERTIES LABELS system TIMEOUT 1800
     ENVIRONMENT "${system_environment}")
 endforeach()
-# It fills the machine, and notices what else does.
-set_tests_properties(system_overload_test PROPERTIES RUN_SERIAL TRUE)
+# It needs the programs of the last release in RELEASED_BIN.
+set_tests_properties(system_upgrade_test PROPERTIES LABELS "system;long")
+
+# A core has four slots. These tests keep a core busy, or half of one; the others mostly wait.
+foreach(name bench_growth bench_orders bench_reads bench_writes generated_client overload)
+  set_tests_properties(system_${name}_test PROPERTIES PROCESSORS 4)
+endforeach()
+foreach(name postgres_example releases tools torture)
+  set_tests_properties(system_${name}_test PROPERTIES PROCESSORS 2)
+endforeach()
+
+# Long tests start first. The cost is about a test's seconds.
+foreach(test fault_scripts=90 resize=80 bench_orders=60 demo=60 overload=60 rolling=60 releases=50 faults=45 alerts=40
+             reproduce=40 restore=40 audit=35 certificates=35 chaos=35 exactly_once=35 process=35 openapi=30 upgrade=30)
+  string(REGEX MATCH "(.*)=(.*)" matched ${test})
+  set_tests_properties(system_${CMAKE_MATCH_1}_test PROPERTIES COST ${CMAKE_MATCH_2})
+endforeach()

@@ -1,0 +1,173 @@
+"""Three hosts are upgraded from the last release, one by one, while customers check out and the staff works on orders.
+
+RELEASED_BIN is the folder with the programs of that release. `scripts/test --all` builds them.
+"""
+import itertools
+import os
+import subprocess
+import threading
+import unittest
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from pathlib import Path
+
+from support.entries import all_orders, explained_journal, read, stock_of
+from support.shop import BIN, TIMEOUT_S, Shop, wait_until
+from support.stripe import StripeStandIn, events_of
+
+COST, STOCK = 1070, 100_000
+TOTAL = 2 * COST + 390
+BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': COST, 'stock': STOCK}]
+SETTINGS = '''[shop]
+currency = EUR
+[checkout]
+payment = later, stripe
+delivery = post 3.90 DE
+tax = books 7
+url = http://127.0.0.1
+mails-per-address-max = 0
+'''
+# How a customer pays, and whether the order is cancelled. Otherwise it is shipped, and one of its two copies returns.
+STORIES = list(itertools.product(('later', 'stripe'), (False, True)))
+
+
+class RollingUpgrade(unittest.TestCase):
+    def setUp(self):
+        self.assertTrue(os.environ.get('RELEASED_BIN'), 'RELEASED_BIN is not set; run scripts/test --all')
+        self.shop = shop = self.enterContext(Shop(3, 3, 3, SETTINGS, books=BOOKS, credentials=True))
+        self.stripe = self.enterContext(StripeStandIn(events_of(shop), rate=100))
+        shop.config.write_text(shop.config.read_text() + self.stripe.section(shop.folder))
+        for process in shop.processes.values():
+            process.programs = Path(os.environ['RELEASED_BIN'])
+        shop.start()
+        self.frontends = itertools.cycle(shop.of('frontend'))
+        self.finished = {story: [] for story in STORIES}    # of checkouts
+        self.stopping = threading.Event()
+
+    def send(self, method, target, body=None, key=None):
+        """To the next frontend that runs. With a key as the customer, otherwise as the staff."""
+        headers = {'Idempotency-Key': key or str(uuid.uuid4()), **({} if key else self.shop.administrator)}
+
+        def answered():
+            with suppress(ConnectionError):
+                return next(self.frontends).request(method, target, body, headers)
+        answer = wait_until(answered, what=f'an answer to {method} {target}')
+        self.assertIn(answer.status, (200, 201), f'{method} {target}: {answer.text}')
+        return answer.json()
+
+    def check_out(self, payment):
+        key = str(uuid.uuid4())
+        customer = {'name': key, 'email': f'{key}@books.example',
+                    'address': {'line1': 'Quay 1', 'city': 'Kiel', 'postal_code': '24103', 'country': 'DE'}}
+        wanted = {'lines': [{'item': 1, 'quantity': 2}], 'delivery': 'post', 'payment': payment, 'customer': customer}
+        return {**self.send('POST', '/v1/checkouts', wanted, key), 'key': key}
+
+    def finish(self, checkout, payment, cancelled):
+        if payment == 'stripe':
+            self.assertTrue(self.stripe.pay(checkout['payment_url']))
+            target = f'/v1/checkouts/{checkout["checkout"]}'
+            checkout['order'] = wait_until(lambda: self.send('GET', target, key=checkout['key']).get('order'),
+                                           what='the order of a paid checkout')
+        order = f'/v1/orders/{checkout["order"]}'
+        if payment == 'later':
+            self.send('POST', f'{order}/payment')
+        self.send('PATCH', f'{order}/customer', {'address': {'line1': 'Quay 2'}})
+        if cancelled:
+            self.send('POST', f'{order}/cancellation')
+        else:
+            self.send('POST', f'{order}/shipment', {'tracking': checkout['key']})
+            self.send('POST', f'{order}/returns', {'lines': [{'item': 1, 'quantity': 1}], 'refund': COST})
+        self.finished[payment, cancelled].append(checkout)
+
+    def trade(self, payment, cancelled):
+        while not self.stopping.wait(0.2):
+            self.finish(self.check_out(payment), payment, cancelled)
+
+    def wait_for_trade(self):
+        """Until each story has run from its beginning to its end."""
+        goals = {story: len(checkouts) + 2 for story, checkouts in self.finished.items()}
+
+        def reached():
+            for trader in self.traders:
+                if trader.done():
+                    trader.result()     # raises its failure
+            return all(len(self.finished[story]) >= goal for story, goal in goals.items())
+        wait_until(reached, what='further orders of each kind')
+
+    def upgrade(self, host):
+        processes = [p for p in self.shop.processes.values() if p.id == host]
+        for process in processes:
+            self.assertEqual(0, process.stop(), process.log_tail())
+        self.wait_for_trade()
+        for process in processes:
+            process.programs = BIN
+            process.start()
+        self.shop.wait_settled()
+
+    def let_lead(self, role, hosts):
+        """Restarts leaders until the group's leader is on one of `hosts`."""
+        def leads():
+            leader = self.shop.wait_leader(role)
+            if leader.id in hosts:
+                return True
+            self.assertEqual(0, leader.stop(), leader.log_tail())
+            leader.start()
+            self.shop.wait_settled()
+        wait_until(leads, what=f'a {role} leader on one of the hosts {hosts}')
+
+    def test_no_order_is_lost_or_doubled(self):
+        begun = {story: self.check_out(story[0]) for story in STORIES[1:3]}     # these end after the upgrade
+        with ThreadPoolExecutor(len(STORIES)) as pool:
+            self.traders = [pool.submit(self.trade, *story) for story in STORIES]
+            try:
+                self.wait_for_trade()
+                self.upgrade(0)
+                # Each program leads each group, beside each program as the other group's leader.
+                for catalog, order in itertools.product(((1, 2), (0,)), repeat=2):
+                    self.let_lead('catalog', catalog)
+                    self.let_lead('order', order)
+                    self.wait_for_trade()
+                for host in (1, 2):
+                    self.upgrade(host)
+                    self.wait_for_trade()
+            finally:
+                self.stopping.set()
+        for trader in self.traders:
+            trader.result()
+        for story, checkout in begun.items():
+            self.finish(checkout, *story)
+        self.check_payments()
+        self.check_shop()
+
+    def check_payments(self):
+        expected = {checkout['payment_url']: (TOTAL, [TOTAL if cancelled else COST])
+                    for cancelled in (False, True) for checkout in self.finished['stripe', cancelled]}
+
+        def at_stripe():
+            return {session['url']: (session['amount'], [refund['amount'] for refund in session['refunds']])
+                    for session in self.stripe.sessions() if session['paid']}
+        wait_until(lambda: all(refunds for _, refunds in at_stripe().values()), what='the refunds')
+        self.assertEqual(expected, at_stripe())
+        self.assertEqual([], read(self.shop, '/v1/payments')['payments'])
+
+    def check_shop(self):
+        audit = subprocess.run([BIN / 'bookstorectl', f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'],
+                               capture_output=True, text=True, timeout=3 * TIMEOUT_S)
+        self.assertEqual(0, audit.returncode, audit.stdout + audit.stderr)
+        print(audit.stdout)
+        sales = [(checkout, cancelled) for (_, cancelled), done in self.finished.items() for checkout in done]
+        self.assertEqual(sorted(checkout['order'] for checkout, _ in sales),
+                         [order['order'] for order in all_orders(self.shop)])
+        for checkout, cancelled in sales:
+            order = self.send('GET', f'/v1/orders/{checkout["order"]}', key=checkout['key'])
+            self.assertEqual(('cancelled', TOTAL) if cancelled else ('completed', COST),
+                             (order['status'], order['refunded']), order)
+            self.assertEqual((checkout['key'], 'Quay 2'),
+                             (order['customer']['name'], order['customer']['address']['line1']))
+        self.assertEqual({1: STOCK - sum(not cancelled for _, cancelled in sales)}, stock_of(self.shop))
+        explained_journal(self, self.shop)
+
+
+if __name__ == '__main__':
+    unittest.main()
