@@ -9,11 +9,9 @@ import time
 import unittest
 
 from support import breakage
-from support.shop import TIMEOUT_S, TOP, Shop, wait_until, whole
+from support.shop import LONG_LEASE, TIMEOUT_S, TOP, Shop, wait_until
 
 RULES = TOP / 'etc' / 'alerts.yml'
-# A busy machine must not cause an election just before a scrape.
-CALM = '[consensus]\nelection-ms = 1000\n[health]\nfall = 30\n'
 SCRAPE_S = 15
 BREAKS_AT_S = 150   # in promtool's time, just after a scrape
 # These depend on the machine, or on a clock that runs.
@@ -73,7 +71,7 @@ class Alerts(unittest.TestCase):
         self.promtool(TOP / 'tests' / 'system' / 'alerts_test.yml')
 
     def test_outages(self):
-        with Shop(catalogs=3, orders=3, frontends=1, settings=CALM + breakage.SETTINGS) as shop:
+        with Shop(catalogs=3, orders=3, frontends=1, settings='[http]\nrequest-ms = 3500\n' + breakage.SETTINGS) as shop:
             shop.start()
             settle(shop)
             with self.subTest('a healthy shop'):
@@ -94,7 +92,7 @@ class Alerts(unittest.TestCase):
                              360: ['ReplicaFailed', 'NoLeader', 'ShopDown', 'NotReady']})
 
     def test_harm_that_buyers_do_not_notice(self):
-        with Shop(catalogs=3, orders=1, frontends=1, settings=CALM + breakage.SETTINGS) as shop:
+        with Shop(catalogs=3, orders=1, frontends=1, settings=LONG_LEASE + breakage.SETTINGS) as shop:
             shop.start()
             settle(shop)
             with self.subTest('a failed backup'):
@@ -110,7 +108,7 @@ class Alerts(unittest.TestCase):
             self.assertEqual(0, target.stop())
             breakage.change_a_title(target)
             shop.restart('catalog', 2)
-        with Shop(catalogs=3, orders=1, frontends=1, settings=CALM) as shop:
+        with Shop(catalogs=3, orders=1, frontends=1, settings=LONG_LEASE) as shop:
             shop.start()
             settle(shop)
             self.expect(shop, settled_after(harm), {30: ['DataDamaged']})
@@ -121,7 +119,7 @@ def readiness(shop):
 
 
 def settle(shop):
-    whole(shop)
+    shop.wait_settled()
     wait_until(lambda: all(readiness(shop).values()), what='the metric of readiness')
 
 

@@ -4,7 +4,7 @@ import re
 import subprocess
 import unittest
 
-from support.shop import STEADY, TIMEOUT_S, TOP, Shop, wait_until, whole
+from support.shop import QUICK_ELECTIONS, TIMEOUT_S, TOP, Shop
 
 # A command with its continuation lines, and the lines of its output.
 EXAMPLE = re.compile(r'^    \$ ((?:.*\\\n)*.*)\n((?:    (?!\$ ).*\n)*)', re.M)
@@ -12,22 +12,16 @@ EXAMPLE = re.compile(r'^    \$ ((?:.*\\\n)*.*)\n((?:    (?!\$ ).*\n)*)', re.M)
 
 class ApiGuide(unittest.TestCase):
     def setUp(self):
-        self.shop = self.enterContext(Shop(1, 1, 1, STEADY, credentials=True))
+        self.shop = self.enterContext(Shop(1, 1, 1, QUICK_ELECTIONS, credentials=True))
         self.shop.start()
-        self.wait_for_quotes()
         self.variables = {'PATH': os.environ['PATH'], 'SHOP': f'http://{self.shop.frontend().address}',
                           'TOKEN': self.shop.administrator['Authorization'].removeprefix('Bearer ')}
-
-    def wait_for_quotes(self):
-        wait_until(lambda: self.shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200,
-                   what='the newest feature level')
 
     def restart_with(self, settings):
         self.shop.config.write_text(self.shop.config.read_text() + settings)
         for role in ('frontend', 'order', 'catalog'):
             self.shop.kill(role, 0)
         self.shop.start()
-        self.wait_for_quotes()
 
     def output_of(self, command):
         """Keeps the variables that the command sets for the next one."""
@@ -42,7 +36,7 @@ class ApiGuide(unittest.TestCase):
         self.shop.kill('order', 0)
         output = self.output_of(command)
         self.shop.restart('order', 0)
-        whole(self.shop)
+        self.shop.wait_settled()
         return output
 
     def test_each_command_prints_what_the_guide_shows(self):

@@ -7,8 +7,7 @@ import subprocess
 import unittest
 
 from support.clients import Clients
-from support.readers import last_entry
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 
 
 def audit(shop, wait=TIMEOUT_S):
@@ -31,9 +30,8 @@ class Audit(unittest.TestCase):
         with Shop(catalogs=3, orders=3, frontends=2, books=[{'id': i, 'title': f'B{i}', 'topic': 'ds', 'cost': 5, 'stock': 10_000}
                                                             for i in (1, 2)]) as shop:
             shop.start()
-            wait_until(lambda: last_entry(shop) >= 2, what='the opening stock')
             self.assertEqual(0, audit(shop)[0])
-            with Clients(shop, buyers=4, items=(1, 2)) as buyers:
+            with Clients(shop, buyers=4, items=(1, 2), pace=0.02) as buyers:
                 buyers.wait_for(50)
                 shop.wait_leader('order').kill()
                 buyers.wait_for(50)
@@ -65,7 +63,7 @@ class Audit(unittest.TestCase):
             self.assertEqual(0, audit(shop)[0])
 
     def test_a_sale_that_is_about_to_be_confirmed_is_no_disagreement(self):
-        with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=1, orders=1, frontends=1) as shop:
             shop.start()
             for wait in (0.1, 0.2, 0.3):
                 shop.bought((3, 1))
@@ -78,7 +76,7 @@ class Audit(unittest.TestCase):
                    ('order', "update recorded set numbers = '1-2'",
                     lambda target: target.get('/v1/orders/1').json()['key'], 'the-key'))
         for role, statement, shown, right in cases:
-            with self.subTest(role), Shop(catalogs=3, orders=3, frontends=1, settings=STEADY) as shop:
+            with self.subTest(role), Shop(catalogs=3, orders=3, frontends=1) as shop:
                 shop.start()
                 shop.bought((3, 1), key='the-key')
                 self.assertEqual(0, audit(shop)[0])
@@ -93,7 +91,7 @@ class Audit(unittest.TestCase):
 
     def test_books_and_orders_that_do_not_meet_are_named(self):
         """A catalog of one replica, put back to what it was before a sale: no digest can tell."""
-        with Shop(catalogs=1, orders=1, frontends=1) as shop:
+        with Shop(catalogs=1, orders=1, frontends=1, settings=QUICK_ELECTIONS) as shop:
             shop.start()
             target = shop['catalog', 0]
             target.stop()
@@ -116,7 +114,7 @@ class Audit(unittest.TestCase):
 
 class Pages(unittest.TestCase):
     def test_the_orders_of_a_replica_page_by_page(self):
-        with Shop(catalogs=1, orders=2, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=1, orders=2, frontends=1) as shop:
             shop.start()
             for i in range(5):
                 shop.bought((1, 1), key=f'key-{i}')
@@ -135,9 +133,8 @@ class Pages(unittest.TestCase):
                     self.assertEqual(400, p.get(f'/v1/orders?{wrong}').status, wrong)
 
     def test_the_journal_of_a_replica_page_by_page(self):
-        with Shop(catalogs=1, orders=2, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=1, orders=2, frontends=1) as shop:
             shop.start()
-            wait_until(lambda: last_entry(shop) >= 7, what='the opening stock')
             shop.bought((1, 1))
             entries = shop['frontend', 0].get('/v1/journal').json()['entries']
             for p in shop.of('order'):
@@ -160,9 +157,8 @@ class Pages(unittest.TestCase):
 
     def test_a_catalogue_of_many_pages(self):
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 5, 'stock': 10} for i in range(1, 20_002)]
-        with Shop(catalogs=2, orders=1, frontends=1, settings=STEADY, books=books) as shop:
+        with Shop(catalogs=2, orders=1, frontends=1, books=books) as shop:
             shop.start()
-            wait_until(lambda: last_entry(shop) >= len(books), what='the opening stock')
             shop.bought((20_001, 2))
             self.assertEqual(20_001, len(shop['catalog', 0].get('/resync').json()))
             status, said = audit(shop)

@@ -9,13 +9,13 @@ from pathlib import Path
 
 from support.clients import Clients
 from support.entries import explained_journal, journal_of
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 
 
 class Backup(unittest.TestCase):
     def setUp(self):
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 5, 'stock': 100_000} for i in (1, 2)]
-        self.shop = Shop(catalogs=2, orders=3, frontends=1, settings=STEADY, books=books).__enter__()
+        self.shop = Shop(catalogs=2, orders=3, frontends=1, books=books).__enter__()
         self.addCleanup(self.shop.__exit__, None, None, None)
         self.file = self.shop.folder / 'shop.backup'
 
@@ -38,7 +38,7 @@ class Backup(unittest.TestCase):
 
     def test_a_shop_under_load_is_saved_lost_and_opened_again(self):
         self.shop.start()
-        with Clients(self.shop, buyers=4, items=(1, 2)) as buyers:
+        with Clients(self.shop, buyers=4, items=(1, 2), pace=0.02) as buyers:
             buyers.wait_for(100)
             before = dict(buyers.orders)
             self.assertEqual(200, self.shop.patch('/v1/books/1', {'cost': 7}, headers={'Idempotency-Key': 'price'}).status)

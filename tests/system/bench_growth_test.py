@@ -2,14 +2,14 @@
 import subprocess
 import unittest
 
-from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, environment
+from support.shop import BIN, TIMEOUT_S, TOP, environment
 
 
 class BenchGrowth(unittest.TestCase):
     def test_a_table_can_be_pasted(self):
         done = subprocess.run([TOP / 'tests' / 'bench' / 'growth', f'--bin={BIN}', '--sizes=7,60', '--seconds=0.3', '--layout=1+1',
                                '--search-rounds=5'],
-                              capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment(UNHURRIED))
+                              capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment())
         self.assertEqual(0, done.returncode, done.stderr)
         rows = [line.strip('| ').split(' | ') for line in done.stdout.splitlines() if line.startswith('| ')]
         self.assertEqual(['books', '7', '60'], rows[0])

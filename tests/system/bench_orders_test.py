@@ -2,14 +2,14 @@
 import subprocess
 import unittest
 
-from support.shop import BIN, STEADY, TIMEOUT_S, TOP, environment
+from support.shop import BIN, TIMEOUT_S, TOP, environment
 
 
 class BenchOrders(unittest.TestCase):
     def test_every_row_has_a_figure_for_every_shop(self):
         done = subprocess.run([TOP / 'tests' / 'bench' / 'orders', f'--bin={BIN}', '--sizes=100', '--keys=2000', '--refusals=3000',
                                '--clients=4', '--rounds=5', '--seconds=0.2', '--pause=0'],
-                              capture_output=True, text=True, timeout=5 * TIMEOUT_S, env=environment(STEADY))
+                              capture_output=True, text=True, timeout=5 * TIMEOUT_S, env=environment())
         self.assertEqual(0, done.returncode, done.stderr)
         rows = [line.strip('| ').split(' | ') for line in done.stdout.splitlines() if line.startswith('| ')]
         self.assertEqual(['orders', '100', '2,000 with keys', '100 and 3,000 refusals'], rows[0])

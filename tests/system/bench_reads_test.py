@@ -4,18 +4,19 @@ import shutil
 import subprocess
 import unittest
 
-from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, environment
+from support.shop import BIN, TEST_ALL, TIMEOUT_S, TOP, environment
 
 
 @unittest.skipUnless(shutil.which('wrk'), 'there is no wrk here; scripts/setup installs it')
 class BenchReads(unittest.TestCase):
     def test_a_table_can_be_pasted(self):
-        done = subprocess.run([TOP / 'tests' / 'bench' / 'reads', f'--bin={BIN}', '--only=bookstored,epoll', '--clients=1,8',
-                               '--at-once=1,4', '--seconds=1', '--rounds=1'], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment(UNHURRIED))
+        counts = ['1', '8'] if TEST_ALL else ['8']
+        done = subprocess.run([TOP / 'tests' / 'bench' / 'reads', f'--bin={BIN}', '--only=bookstored,epoll', '--clients=' + ','.join(counts),
+                               '--at-once=1,4', '--seconds=1', '--rounds=1'], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment())
         self.assertEqual(0, done.returncode, done.stderr)
         for peer in 'bookstored', 'a bare epoll loop':
             rows = re.findall(rf'^\| (\d+) \| {peer} \| [\d.]+ \| ([\d,]+) \| [\d,–]+ \| [\d,–]+ \|  \|', done.stdout, re.MULTILINE)
-            self.assertEqual(['1', '8', '1', '8'], [clients for clients, _ in rows], done.stdout)
+            self.assertEqual(2 * counts, [clients for clients, _ in rows], done.stdout)
             self.assertTrue(all(int(rate.replace(',', '')) > 0 for _, rate in rows), rows)
 
 

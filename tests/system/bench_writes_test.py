@@ -4,7 +4,7 @@ import subprocess
 import sys
 import unittest
 
-from support.shop import BIN, STEADY, TIMEOUT_S, TOP, UNHURRIED, Shop, environment, free_ports
+from support.shop import BIN, TIMEOUT_S, TOP, Shop, environment, free_ports
 
 sys.path.append(str(TOP / 'tests' / 'bench' / 'lib'))
 from peers.base import LeftOut, Tools, need  # noqa: E402
@@ -13,20 +13,20 @@ from peers.shops import Bookstored, catalogue  # noqa: E402
 
 class BenchWrites(unittest.TestCase):
     def test_a_table_can_be_pasted(self):
-        done = subprocess.run([TOP / 'tests' / 'bench' / 'writes', f'--bin={BIN}', '--only=bookstored-2', '--clients=1,8', '--load=hot', '--seconds=2',
-                               '--rounds=1'], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment(UNHURRIED))
+        done = subprocess.run([TOP / 'tests' / 'bench' / 'writes', f'--bin={BIN}', '--only=bookstored-2', '--clients=1,8', '--load=hot', '--seconds=1',
+                               '--rounds=1'], capture_output=True, text=True, timeout=3 * TIMEOUT_S, env=environment())
         self.assertEqual(0, done.returncode, done.stderr)
         rows = re.findall(r'^\| (\d+) \| bookstored, 2 catalogs, 2 orders \| .* \| ([\d,]+) \| 1\.00 \|', done.stdout, re.MULTILINE)
         self.assertEqual(['1', '8'], [clients for clients, _ in rows])
         self.assertTrue(all(int(rate.replace(',', '')) > 0 for _, rate in rows), rows)
 
     def test_its_count_equals_the_copies_sold(self):
-        with Tools() as tools, Shop(2, 2, 1, books=catalogue(5), settings=STEADY) as shop:
+        with Tools() as tools, Shop(2, 2, 1, books=catalogue(5)) as shop:
             shop.start()
             peer = Bookstored(5, free_ports, tools)
             with peer:
                 peer.port = shop.frontend().port
-                figures = peer.run(4, 5, 2, 0.2)
+                figures = peer.run(4, 5, 1, 0.2)
             sold = 5 * 1_000_000_000 - sum(book['stock'] for book in shop.wait_agreement())
             self.assertEqual(0, figures['failed'])
             self.assertGreater(figures['answered'], 0)

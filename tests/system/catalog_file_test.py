@@ -5,21 +5,14 @@ import shutil
 import subprocess
 import unittest
 
-from support.shop import TIMEOUT_S, Shop, wait_until
+from support.shop import QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 
 BOOK = {'title': 'Tide Tables for Beginners', 'topic': 'sea', 'cost': 1250, 'stock': 9}
 
 
-def says(process, text):
-    try:
-        return text in process.get('/readyz').text
-    except OSError:
-        return False
-
-
 class CatalogFile(unittest.TestCase):
     def test_a_replica_starts_with_or_without_its_disk_whatever_the_file_has_become(self):
-        with Shop(catalogs=2, orders=1, frontends=1, books=[BOOK]) as shop:
+        with Shop(catalogs=2, orders=1, frontends=1, books=[BOOK], settings=QUICK_ELECTIONS) as shop:
             shop.start()
             file, target = shop.folder / 'books.jsonl', shop['catalog', 1]
             for what, make in (('empty', file.touch), ('invalid', lambda: file.write_text('{"title": 1}\n')),
@@ -45,7 +38,7 @@ class CatalogFile(unittest.TestCase):
                 self.assertEqual(2, done.returncode, done.stderr)
             for p in shop.processes.values():
                 p.start()
-            wait_until(lambda: any(says(p, 'line 3001') for p in shop.of('catalog')), what='the reason in /readyz')
+            wait_until(lambda: any('line 3001' in p.readiness() for p in shop.of('catalog')), what='the reason in /readyz')
             corrected = shop.folder / 'corrected'
             corrected.write_text(''.join(json.dumps(book) + '\n' for book in books[1:]))
             corrected.replace(shop.folder / 'books.jsonl')
@@ -57,7 +50,7 @@ class CatalogFile(unittest.TestCase):
         with Shop(catalogs=2, orders=1, frontends=1, books=[book]) as shop:
             for p in shop.processes.values():
                 p.start(*(['--consensus.feature-level-max=6'] if p is shop.frontend() else []))
-            wait_until(lambda: any(says(p, 'need feature level 7') for p in shop.of('catalog')),
+            wait_until(lambda: any('need feature level 7' in p.readiness() for p in shop.of('catalog')),
                        what='the reason in /readyz')
             shop.frontend().stop()
             shop.restart('frontend', 0)

@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, free_ports, wait_until, whole
+from support.shop import BIN, LONG_LEASE, TIMEOUT_S, Shop, free_ports, wait_until
 
 ECDSA = ('ec', '-pkeyopt', 'ec_paramgen_curve:P-256')
 RSA, WEAK_RSA, ED25519 = ('rsa:2048',), ('rsa:1024',), ('ed25519',)
@@ -70,7 +70,7 @@ class WithFiles(unittest.TestCase):
         cls.root = Pair(extensions=AUTHORITY)
 
     def setUp(self):
-        self.shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, settings=STEADY))
+        self.shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, settings=LONG_LEASE))
         self.frontend = self.shop.frontend()
 
     def put(self, **files):
@@ -252,7 +252,6 @@ class PublicCertificates(WithFiles):
         own = Pair(self.root)
         self.use_tls(own, self.root.certificate)
         self.start()
-        whole(self.shop)
         http.tls[self.public] = trusting(self.public_root.certificate)
         self.assertEqual(200, http.request(self.public, 'GET', '/lookup?item=1').status)
         self.assertIn('timestamp_seconds{file="public-cert-file"}', self.frontend.get('/metrics').text)

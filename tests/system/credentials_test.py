@@ -4,7 +4,7 @@ import json
 import unittest
 
 from support import http
-from support.shop import STEADY, TOP, Shop, free_ports, wait_until
+from support.shop import LONG_LEASE, TOP, Shop, free_ports, wait_until
 
 NODE = '0123456789abcdef'       # nobody's
 BOOK = {'title': 'A', 'topic': 'b', 'cost': 1, 'stock': 1}
@@ -111,11 +111,10 @@ class Credentials(unittest.TestCase):
     def setUpClass(cls):
         books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 1000} for i in (1, 2)]
         cls.public = f'127.0.0.1:{free_ports(1)[0]}'
-        cls.shop = Shop(catalogs=2, orders=2, frontends=1, host='[::1]', settings=STEADY, credentials=True, books=books,
+        cls.shop = Shop(catalogs=2, orders=2, frontends=1, host='[::1]', settings=LONG_LEASE, credentials=True, books=books,
                         arguments=[f'--frontend.public={cls.public}']).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
-        wait_until(lambda: cls.shop.post('/v1/quotes', LINES).status == 200, what='the newest feature level')
 
     def ask(self, role, operation, headers, address=None):
         method, path = operation.split(' ')
@@ -123,7 +122,7 @@ class Credentials(unittest.TestCase):
         target = target.replace('{key}', 'none').replace('{payment_id}', 'none')
         if path in QUERIES:
             target += '?' + QUERIES[path]
-        return http.request(address or self.shop[role, 0].address, method, target, BODIES.get(operation), headers)
+        return http.request(address or self.shop[role, 0].address, method, target, BODIES.get(operation), headers, repeat=True)
 
     def test_every_route_has_its_access(self):
         none, cluster, administrator = {}, self.shop.credential, self.shop.administrator
@@ -222,8 +221,9 @@ class Credentials(unittest.TestCase):
 
     def test_a_killed_replica_comes_back(self):
         self.shop.kill('catalog', 1)
-        wait_until(lambda: self.shop.order((2, 1)).status in (201, 409), what='a purchase')
+        self.shop.bought((2, 1))
         self.shop.restart('catalog', 1)
+        self.shop.wait_settled()
 
 
 if __name__ == '__main__':

@@ -8,7 +8,7 @@ import unittest
 
 from support.http import request
 from support.mail_server import MailServer
-from support.shop import BIN, STEADY, TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop, free_ports
 
 # A zone in which it is about noon, so that no test runs at midnight.
 NOW = datetime.datetime.now(datetime.timezone.utc)
@@ -46,7 +46,7 @@ class DailyTest(unittest.TestCase):
 
 class Daily(DailyTest):
     def open(self, replicas=1, **more):
-        self.shop = self.enterContext(Shop(replicas, replicas, 1, settings=UNHURRIED, **more))
+        self.shop = self.enterContext(Shop(replicas, replicas, 1, **more))
         self.shop.start()
 
     def test_one_host_takes_the_backup_while_another_is_down_and_together_they_keep_the_number(self):
@@ -133,7 +133,7 @@ class Daily(DailyTest):
 class RestoreHosts(DailyTest):
     def setUp(self):
         """Two hosts, so that the first frontend has data, too."""
-        self.shop = self.enterContext(Shop(2, 2, 2, settings=STEADY))
+        self.shop = self.enterContext(Shop(2, 2, 2))
         text = self.shop.config.read_text()
         for process in self.shop.processes.values():
             if process.id == 1:
@@ -166,8 +166,6 @@ class RestoreHosts(DailyTest):
         self.assertIn('clean', self.ctl('verify', first['moved'][0]))
         self.assertEqual([], list(self.shop.folder.glob('*.restoring')))
         self.shop.start()
-        for role in ('catalog', 'order'):
-            wait_until(lambda role=role: self.shop.voters(role), what=f'every {role} having its vote')
         self.assertEqual(saved, self.shop.bought((1, 1), key='before-the-backup'))
         self.assertEqual(stock, self.shop.get('/v1/books/1').json()['stock'])
 

@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, TIMEOUT_S, free_ports, wait_until
+from support.shop import BIN, LONG_LEASE, TIMEOUT_S, environment, free_ports, wait_until
 
 # Timings with which a busy host changes no leader and ends no lease.
 STEADY = {**os.environ, 'BOOKSTORED_CONSENSUS_ELECTION_MS': '1200', 'BOOKSTORED_CACHE_LEASE_MS': '5000', 'BOOKSTORED_HTTP_REQUEST_MS': '6000',
@@ -135,7 +135,7 @@ class DemoTest(unittest.TestCase):
             self.assertNotIn('socket', files)
 
     def test_a_killed_leader_is_replaced_and_returns(self):
-        with Demo(env=STEADY) as demo:
+        with Demo(env=environment(LONG_LEASE)) as demo:
             demo.wait_sales()
             killed = demo.leader('catalog')
             demo.type('kill catalog-leader')
@@ -197,7 +197,7 @@ class DemoTest(unittest.TestCase):
         def logged(process, text):
             return any(e.get('process') == process and e['text'].startswith(text) for moment in demo.all_moments() for e in moment['events'])
 
-        with Demo('--customers=3', layout='1+1+1', spare_ports=2) as demo:
+        with Demo('--customers=3', layout='1+1+1', spare_ports=2, env=environment()) as demo:
             demo.wait_rosters()
             self.assertIn('the last replica of its group', demo.refusal('retire catalog-0'))
             with socket.create_server(('127.0.0.1', demo.port + 4)):
@@ -239,7 +239,7 @@ class DemoTest(unittest.TestCase):
         key = {'Idempotency-Key': 'a-checkout-in-the-demo'}
         wanted = {'lines': [{'item': 1, 'quantity': 1}], 'delivery': 'pickup', 'payment': 'stripe',
                   'customer': {'name': 'A Reader', 'email': 'reader@example.org'}}
-        checkout = wait_until(lambda: (a := http.request(shop, 'POST', '/v1/checkouts', wanted, key)).status != 503 and a.json())
+        checkout = http.request(shop, 'POST', '/v1/checkouts', wanted, key, repeat=True).json()
         stand_in, page = checkout['payment_url'].removeprefix('http://').split('/', 1)
         self.assertIn('Test payment', http.request(stand_in, 'GET', f'/{page}').text)
         paid = http.request(stand_in, 'POST', f'/{page}', 'choice=pay')
@@ -250,7 +250,7 @@ class DemoTest(unittest.TestCase):
         with Demo('--catalog=classics', layout='1+1+1') as demo:
             demo.wait_sales(3)
             shop = f'127.0.0.1:{demo.port + 1}'
-            books = http.request(shop, 'GET', '/v1/books?limit=1000').json()['books']
+            books = http.request(shop, 'GET', '/v1/books?limit=1000', repeat=True).json()['books']
             self.assertEqual((100, ['Jane Austen']), (len(books), books[0]['authors']))
             self.pay_for_a_book(shop)
             for book in books:

@@ -4,8 +4,8 @@ import re
 import subprocess
 import unittest
 
-from demo_test import STEADY as STEADY_ENVIRONMENT, Demo
-from support.shop import BIN, STEADY, TIMEOUT_S, TOP, Shop, wait_until, whole
+from demo_test import Demo
+from support.shop import BIN, LONG_LEASE, TIMEOUT_S, TOP, Shop, environment, wait_until
 
 
 def run(shop, *arguments):
@@ -15,9 +15,8 @@ def run(shop, *arguments):
 
 class Doctor(unittest.TestCase):
     def test_a_healthy_shop_needs_nothing_but_a_backup(self):
-        with Shop(catalogs=2, orders=1, frontends=2, settings=STEADY, credentials=True) as shop:
+        with Shop(catalogs=2, orders=1, frontends=2, settings=LONG_LEASE, credentials=True) as shop:
             shop.start()
-            whole(shop)
             before = run(shop, 'doctor')
             self.assertEqual(1, before.returncode, before.stdout + before.stderr)
             self.assertIn('no replica knows of a backup', before.stdout)
@@ -26,7 +25,6 @@ class Doctor(unittest.TestCase):
             for p in shop.processes.values():       # they remember it
                 p.stop()
             shop.start()
-            whole(shop)
             after = run(shop, 'doctor')
             self.assertEqual(0, after.returncode, after.stdout + after.stderr)
             self.assertIn('\nhealthy\n', after.stdout)
@@ -41,12 +39,11 @@ class Doctor(unittest.TestCase):
                 self.assertNotIn(file.read_text().split()[-1], support_file.stdout)
 
     def test_each_thing_that_is_wrong_is_found_with_its_remedy(self):
-        with Shop(catalogs=3, orders=1, frontends=1, settings=STEADY, tls=True) as shop:     # its certificates are valid for two days
+        with Shop(catalogs=3, orders=1, frontends=1, settings=LONG_LEASE, tls=True) as shop:     # its certificates are valid for two days
             other = shop['catalog', 1]
             other.config = shop.folder / 'other.conf'
             other.config.write_text(shop.config.read_text() + '[http]\nidle-ms = 5000\n')
             shop.start()
-            whole(shop)
             shop.kill('catalog', 2)
             wait_until(lambda: run(shop, 'status').stdout.count('down') == 1, what='the frontend missing catalog-2')
             shop.bought((1, 1))     # waits for the election, if catalog-2 was the leader
@@ -73,7 +70,7 @@ class Doctor(unittest.TestCase):
             self.assertEqual([], [name for name in used if not re.search(f'^{name}[{{ ]', exposed, re.MULTILINE)], file)
 
     def test_the_demo_is_healthy(self):
-        with Demo('--customers=1', layout='2+1+2', env=STEADY_ENVIRONMENT) as demo:
+        with Demo('--customers=1', layout='2+1+2', env=environment(LONG_LEASE)) as demo:
             demo.wait_sales(1)
             command = [BIN / 'bookstorectl', f'--endpoints=127.0.0.1:{demo.port + 1}', 'doctor']
             wait_until(lambda: subprocess.run(command, capture_output=True, timeout=TIMEOUT_S).returncode == 0, what='a demo without findings')

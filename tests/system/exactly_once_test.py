@@ -8,7 +8,7 @@ import unittest
 import uuid
 
 from support import http
-from support.shop import TIMEOUT_S, Shop, wait_until
+from support.shop import QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 from support.promises import order_book
 
 STOCK = 1000
@@ -72,7 +72,7 @@ class Volley:
 
 class OneKeyManyTimes(unittest.TestCase):
     def setUp(self):
-        self.shop = Shop(3, 3, 2, books=BOOKS).__enter__()
+        self.shop = Shop(3, 3, 2, books=BOOKS, settings=QUICK_ELECTIONS).__enter__()
         self.addCleanup(self.shop.__exit__, None, None, None)
         self.shop.start()
 
@@ -175,10 +175,7 @@ class AGroupStopped(unittest.TestCase):
             self.assertGreater(int(answer.headers['Retry-After']), 0)
 
     def check_one_order_each(self, keys):
-        def accepted(key):
-            answer = self.shop.order((1, 1), key=key)
-            return answer.json()['order'] if answer.status == 201 else None
-        numbers = {wait_until(lambda k=k: accepted(k), what=f'an order for {k}') for k in keys}
+        numbers = {self.shop.bought((1, 1), key=key)['order'] for key in keys}
         self.assertEqual(len(keys), len(numbers))
         total = 1 + len(keys)
         self.assertEqual(total, len(order_book(self.shop)), 'what was sent again was executed again')

@@ -8,9 +8,10 @@ import unittest
 from pathlib import Path
 
 from support.paths import odd_folder
-from support.shop import BIN, TIMEOUT_S, SANITIZERS_SAY, TOP, free_ports
+from support.shop import BIN, SANITIZERS_SAY, TEST_ALL, TIMEOUT_S, TOP, environment, free_ports
 
 FAULT = TOP / 'scripts' / 'fault'
+SETTINGS = '[consensus]\nelection-ms = 800\n'     # the drills wait for many elections
 # The host is this one; a unit is a process of the local cluster.
 SSH = '#!/bin/sh\nshift\nexec sh -c "$*"\n'
 SYSTEMCTL = '''#!/bin/sh
@@ -28,8 +29,9 @@ esac
 class DrillsTest(unittest.TestCase):
     def setUp(self):
         self.folder = odd_folder(self)
-        self.environment = {**{k: v for k, v in os.environ.items() if not k.startswith('FAULT_')}, 'SHOP_BIN': str(BIN),
-                            'SHOP_RUN': str(self.folder / 'run'), 'SHOP_TOP': str(TOP), 'TMPDIR': str(self.folder), 'FAULT_BOUND': str(TIMEOUT_S)}
+        self.environment = {**{k: v for k, v in environment(SETTINGS).items() if not k.startswith('FAULT_')}, 'SHOP_BIN': str(BIN),
+                            'SHOP_RUN': str(self.folder / 'run'), 'SHOP_TOP': str(TOP), 'TMPDIR': str(self.folder), 'FAULT_BOUND': str(TIMEOUT_S),
+                            'FAULT_PAUSE': '0.02' if TEST_ALL else '0.05'}
         port = iter(free_ports(5))
         config = self.folder / 'wanted.conf'
         config.write_text(''.join(f'[{role}]\n' + ''.join(f'replica = 127.0.0.1:{next(port)}\n' for _ in range(count))
@@ -62,7 +64,7 @@ class DrillsTest(unittest.TestCase):
             self.assertGreater(int(row[1]), 0, 'a gap in buys cannot be none')
 
     def test_a_leader_with_a_slow_disk_steps_down_and_no_purchase_fails(self):
-        said = self.run_script(FAULT / 'slow-disk')
+        said = self.run_script(FAULT / 'slow-disk', FAULT_SLOW_MS='600')     # above half of election-ms
         self.assertEqual(2, len(re.findall(r'after \d+ ms catalog-0 leads', said)), said)
         self.assertRegex(said, r'purchases answered, 0 never;')
 
@@ -70,7 +72,7 @@ class DrillsTest(unittest.TestCase):
         self.assertRegex(self.run_script(FAULT / 'damaged-log'), r'damaged-log: OK: whole again')
 
     def test_a_gap_beyond_the_limit_fails(self):
-        said = self.run_script(FAULT / 'kill-leader', FAULT_ROUNDS='1', FAULT_GAP_MAX='1', status=1)
+        said = self.run_script(FAULT / 'kill-leader', FAULT_ROUNDS='1' if TEST_ALL else '0', FAULT_GAP_MAX='1', status=1)
         self.assertRegex(said, r'BROKEN: no purchase for \d+ ms, more than 1')
 
     def test_through_ssh_and_systemctl(self):

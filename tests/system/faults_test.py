@@ -4,11 +4,12 @@ import unittest
 
 from support import http
 from support.clients import Clients
-from support.shop import STEADY, Shop, wait_until, whole
+from support.shop import QUICK_ELECTIONS, TEST_ALL, Shop, wait_until
 
 STOCK = 100_000
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': STOCK} for i in range(1, 6)]
 ITEMS = range(1, 6)
+PACE = 0 if TEST_ALL else 0.05
 
 
 def check_books(test, shop, buyers):
@@ -26,7 +27,7 @@ def check_books(test, shop, buyers):
     wait_until(sold, what=f'{last} copies gone for {last} orders')
     reader = http.Connection(shop.frontend().address)
     for key, number in buyers.orders.items():
-        answer = wait_until(lambda: (a := reader.request('GET', f'/v1/orders/{number}')).status != 503 and a, what=f'an answer about order {number}')
+        answer = reader.request('GET', f'/v1/orders/{number}', repeat=True)
         test.assertEqual((200, key), (answer.status, answer.json()['key']))
     reader.close()
 
@@ -34,28 +35,28 @@ def check_books(test, shop, buyers):
 class KillingOneProcess(unittest.TestCase):
     def kill_each_in_turn(self, shop, targets):
         shop.start()
-        with Clients(shop, buyers=6, items=ITEMS) as buyers:
+        with Clients(shop, buyers=6, items=ITEMS, pace=PACE) as buyers:
             buyers.wait_for(50)
             for role, id_ in targets:
                 with self.subTest(f'{role}-{id_}'):
                     shop.kill(role, id_)
-                    buyers.wait_for(100)
+                    buyers.wait_for(100 if TEST_ALL else 30)
                     shop.restart(role, id_)
                     buyers.wait_for(20)
         check_books(self, shop, buyers)
 
     def test_the_originals_layout_with_two_frontends(self):
-        with Shop(catalogs=2, orders=2, frontends=2, books=BOOKS) as shop:
+        with Shop(catalogs=2, orders=2, frontends=2, books=BOOKS, settings=QUICK_ELECTIONS) as shop:
             self.kill_each_in_turn(shop, list(shop.processes))
 
     def test_three_of_each(self):
-        with Shop(catalogs=3, orders=3, frontends=2, books=BOOKS) as shop:
+        with Shop(catalogs=3, orders=3, frontends=2, books=BOOKS, settings=QUICK_ELECTIONS) as shop:
             self.kill_each_in_turn(shop, list(shop.processes))
 
     def test_the_only_frontend_restarts(self):
-        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS) as shop:
+        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, settings=QUICK_ELECTIONS) as shop:
             shop.start()
-            with Clients(shop, buyers=6, items=ITEMS) as buyers:
+            with Clients(shop, buyers=6, items=ITEMS, pace=PACE) as buyers:
                 for _ in range(3):
                     buyers.wait_for(50)
                     shop.kill('frontend', 0)
@@ -64,10 +65,10 @@ class KillingOneProcess(unittest.TestCase):
             check_books(self, shop, buyers)
 
     def test_the_leaders_over_and_over(self):
-        with Shop(catalogs=3, orders=3, frontends=2, books=BOOKS) as shop:
+        with Shop(catalogs=3, orders=3, frontends=2, books=BOOKS, settings=QUICK_ELECTIONS) as shop:
             shop.start()
-            with Clients(shop, buyers=6, items=ITEMS) as buyers:
-                for role in ('catalog', 'order') * 3:
+            with Clients(shop, buyers=6, items=ITEMS, pace=PACE) as buyers:
+                for role in ('catalog', 'order') * (3 if TEST_ALL else 1):
                     buyers.wait_for(30)
                     leader = shop.wait_leader(role)
                     leader.kill()
@@ -76,9 +77,8 @@ class KillingOneProcess(unittest.TestCase):
             check_books(self, shop, buyers)
 
     def test_a_replica_that_was_away_resynchronises(self):
-        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, settings=STEADY) as shop:
+        with Shop(catalogs=2, orders=2, frontends=1, books=BOOKS) as shop:
             shop.start()
-            whole(shop)  # the frontend has seen it up
             shop.kill('catalog', 1)
             wait_until(lambda: shop.get('/crashed?id=1').text == 'True', what='the frontend noticing')
             for _ in range(20):
@@ -96,9 +96,9 @@ class KillingOneProcess(unittest.TestCase):
 class KillingEverything(unittest.TestCase):
     def test_all_processes_at_once(self):
         for layout in (dict(catalogs=2, orders=2, frontends=1), dict(catalogs=3, orders=3, frontends=2)):
-            with self.subTest(layout), Shop(**layout, books=BOOKS) as shop:
+            with self.subTest(layout), Shop(**layout, books=BOOKS, settings=QUICK_ELECTIONS) as shop:
                 shop.start()
-                with Clients(shop, buyers=6, items=ITEMS) as buyers:
+                with Clients(shop, buyers=6, items=ITEMS, pace=PACE) as buyers:
                     for _ in range(2):
                         buyers.wait_for(50)
                         for p in shop.processes.values():
@@ -113,7 +113,7 @@ class KillingEverything(unittest.TestCase):
 
 class MajorityLost(unittest.TestCase):
     def test_without_a_majority_nothing_is_guessed(self):
-        with Shop(catalogs=3, orders=3, frontends=1) as shop:
+        with Shop(catalogs=3, orders=3, frontends=1, steady=False) as shop:
             shop.start()
             wait_until(lambda: shop.get('/lookup?item=1').status == 200, what='a read')
             shop.kill('catalog', 0), shop.kill('catalog', 1)

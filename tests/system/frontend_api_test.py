@@ -3,7 +3,7 @@ import unittest
 import uuid
 
 from support import http
-from support.shop import STEADY, Shop, wait_until, whole
+from support.shop import LONG_LEASE, Shop, wait_until
 
 TITLES = {1: 'How to get a good grade in 677 in 20 minutes a day', 2: 'RPCs for Dummies', 5: 'How to finish Project 3 on time'}
 PAGE = 'http://localhost:5173'      # serves a web shop of its own
@@ -12,7 +12,7 @@ PAGE = 'http://localhost:5173'      # serves a web shop of its own
 class FrontendApi(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        settings = STEADY + f'[frontend]\nallowed-origins = {PAGE}\n'
+        settings = LONG_LEASE + f'[frontend]\nallowed-origins = {PAGE}\n'
         cls.shop = Shop(catalogs=2, orders=2, frontends=1, settings=settings).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
@@ -142,7 +142,6 @@ class FrontendApi(unittest.TestCase):
         self.assertEqual(404, http.request(frontend, 'GET', '/v1/books/99', headers={'Origin': PAGE}).status)
 
     def test_getcatalog_and_getorder_go_round(self):
-        whole(self.shop)
         for path in ('/getcatalog', '/getorder'):
             answers = [self.shop.get(path) for _ in range(4)]
             self.assertEqual({200}, {a.status for a in answers})
@@ -352,10 +351,8 @@ class FrontendApi(unittest.TestCase):
         self.assertEqual(200, connection.request('GET', '/v1/books/5', headers={'If-None-Match': tag}).status)
 
     def test_status_shows_every_replica(self):
-        def all_up():
-            shown = self.shop.get('/v1/status').json()
-            return shown if {r['state'] for r in shown['replicas']} == {'up'} else None
-        status = wait_until(all_up, what='every replica being seen up')
+        status = self.shop.get('/v1/status').json()
+        self.assertEqual({'up'}, {r['state'] for r in status['replicas']})
         replicas = {(r['role'], r['id']): r for r in status['replicas']}
         self.assertEqual(set(self.shop.processes), set(replicas))
         for r in replicas.values():

@@ -7,7 +7,7 @@ import tempfile
 import time
 import unittest
 
-from support.shop import TIMEOUT_S, STEADY, Shop, wait_until
+from support.shop import TIMEOUT_S, Shop, wait_until
 
 
 class SmallDisk:
@@ -60,7 +60,7 @@ class FullDisk(unittest.TestCase):
         return target, disk
 
     def test_a_replica_serves_reads_and_follows(self):
-        with Shop(catalogs=3, orders=3, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=3, orders=3, frontends=1) as shop:
             shop.start()
             shop.patch('/v1/books/1', {'delta': 100})
             for role in ('catalog', 'order'):
@@ -81,7 +81,7 @@ class FullDisk(unittest.TestCase):
                         self.assertTrue(target.running(), target.log_tail())
 
     def test_a_disk_that_fills_up_just_before_rows_are_stored(self):
-        with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=1, orders=1, frontends=1) as shop:
             target = shop['catalog', 0]
             target.data.mkdir(mode=0o700)
             disk = SmallDisk(target)

@@ -1,13 +1,14 @@
 """A client that is generated from the frontend's /openapi.json: a linter accepts the document, a generator makes a TypeScript client, and
 that client buys a book. Needs Node 18 or later with npm, and the packages below from npm's registry; skipped without them."""
 import json
+import os
 import shutil
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-from support.shop import STEADY, Shop, wait_until
+from support.shop import Shop
 
 PACKAGES = ('@redocly/cli@2.83.0', 'oazapfts@7.5.0', '@oazapfts/runtime@1.2.0', 'typescript@5.9.3')
 BUYER = '''
@@ -40,7 +41,8 @@ void buy();
 class GeneratedClient(unittest.TestCase):
     def run_node(self, *command):
         """The output of the command, which must succeed."""
-        done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=600)
+        offline = {**os.environ, 'REDOCLY_TELEMETRY': 'off', 'REDOCLY_SUPPRESS_UPDATE_NOTICE': 'true'}
+        done = subprocess.run(command, env=offline, cwd=self.folder, capture_output=True, text=True, timeout=600)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
         return done.stdout
 
@@ -50,14 +52,13 @@ class GeneratedClient(unittest.TestCase):
         self.folder = Path(tempfile.mkdtemp(prefix='bookstored-client-'))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         (self.folder / 'package.json').write_text('{"private": true}')
-        install = subprocess.run(['npm', 'install', '--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts', *PACKAGES],
+        install = subprocess.run(['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts', *PACKAGES],
                                  cwd=self.folder, capture_output=True, text=True, timeout=600)
         if install.returncode != 0:
             self.skipTest(f'npm cannot install {" ".join(PACKAGES)}: {install.stderr.strip()[-300:]}')
 
-        with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY, credentials=True) as shop:
+        with Shop(catalogs=1, orders=1, frontends=1, credentials=True) as shop:
             shop.start()
-            wait_until(lambda: shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200, what='the newest feature level')
             (self.folder / 'openapi.json').write_bytes(shop.get('/openapi.json').body)
             (self.folder / 'buyer.ts').write_text(BUYER)
             tools = self.folder / 'node_modules' / '.bin'

@@ -8,7 +8,7 @@ import types
 import unittest
 from pathlib import Path
 
-from support.shop import BIN, ROLES, TIMEOUT_S, UNHURRIED, Process, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, ROLES, TIMEOUT_S, Process, Shop, wait_until
 
 WAIT = 'bookstorectl --config=bookstore/bookstored.conf host wait'
 
@@ -120,7 +120,7 @@ class RunningShop(HostTest):
                 process.signal(signal.SIGHUP)
 
     def test_a_shop_moves_to_another_host_and_is_restored_there(self):
-        self.shop = self.enterContext(Shop(1, 1, 1, settings=UNHURRIED))
+        self.shop = self.enterContext(Shop(1, 1, 1, settings=QUICK_ELECTIONS))
         self.folder, self.config = self.shop.folder, self.shop.config
         self.shop.start()
         order = self.shop.bought((1, 1), key='on-the-first-host')

@@ -34,6 +34,7 @@ class Names(unittest.TestCase):
             for p in names:
                 self.assertIn(f'listening address="0.0.0.0:{p.port}, [::]:{p.port}"', p.log.read_text())
 
+    @needs_network      # the frontend sends health checks to that address
     def test_a_host_that_does_not_have_the_address_that_others_use(self):
         """Behind NAT, or in a cloud: --listen says where to listen."""
         secrets = Path(tempfile.mkdtemp(prefix='bookstored-hosts-'))

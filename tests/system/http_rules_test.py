@@ -2,7 +2,7 @@
 import unittest
 
 from support import http
-from support.shop import STEADY, Shop
+from support.shop import Shop
 
 END = b'\0'    # in no response, so that raw() reads until the server closes
 
@@ -10,7 +10,7 @@ END = b'\0'    # in no response, so that raw() reads until the server closes
 class HttpRules(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = cls.enterClassContext(Shop(1, 1, 1, STEADY))
+        cls.shop = cls.enterClassContext(Shop(1, 1, 1))
         cls.shop.start()
 
     def raw(self, data):

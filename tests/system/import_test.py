@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support.shop import BIN, TIMEOUT_S, STEADY, Shop
+from support.shop import BIN, TIMEOUT_S, Shop
 
 
 class Import(unittest.TestCase):
@@ -14,7 +14,7 @@ class Import(unittest.TestCase):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         first = cls.folder / 'first.CSV'        # saved by Excel where the comma is a decimal sign
         first.write_bytes('\ufeffID;TITLE;TOPIC;PRICE;STOCK\r\n1;Gezeiten für Anfänger;see;12,50;9\r\n'.encode())
-        cls.shop = cls.enterClassContext(Shop(catalogs=2, orders=2, frontends=1, settings=STEADY, arguments=[f'--catalog-file={first}']))
+        cls.shop = cls.enterClassContext(Shop(catalogs=2, orders=2, frontends=1, arguments=[f'--catalog-file={first}']))
         cls.shop.start()
 
     def ctl(self, *arguments, status=0, **options):
@@ -110,7 +110,7 @@ class Import(unittest.TestCase):
         self.ctl('buy', 5000, status=1)
         self.assertIn('Dracula', self.ctl('search', '--unlisted'))
         self.assertRegex(self.ctl('journal', '--item=5000'), r'(?s)\+5, reason "note 47".*-1, reason "count".*unlisted')
-        self.assertIn('clean', self.ctl(f'--config={self.shop.config}', 'audit'))
+        self.assertIn('clean', self.ctl(f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'))
 
     def test_an_export_fills_an_empty_shop_with_the_same_books(self):
         books = [{'id': 6000, 'title': '=1+1, "quoted"', 'topic': '-', 'cost': 123456, 'stock': 0, 'listed': False,
@@ -122,7 +122,7 @@ class Import(unittest.TestCase):
         exported = {name: self.ctl('export', 'books', f'--format={name}') for name in ('jsonl', 'csv')}
         self.assertEqual(books, [b for b in map(json.loads, exported['jsonl'].splitlines()) if 6000 <= b['id'] <= 6002])
         self.assertRegex(self.ctl('import', '-', input=exported['jsonl'].encode()), r'\n0 books added, \d+ were there already\n')
-        with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY, arguments=['--shop.start-empty=yes']) as self.shop:
+        with Shop(catalogs=1, orders=1, frontends=1, arguments=['--shop.start-empty=yes']) as self.shop:
             self.shop.start()
             self.ctl('import', '-', input=exported['csv'].encode())
             self.assertEqual(exported['jsonl'], self.ctl('export', 'books', '--format=jsonl'))

@@ -2,13 +2,13 @@
 import unittest
 
 from support import http
-from support.shop import STEADY, Shop, wait_until
+from support.shop import Shop, wait_until
 
 
 class InternalApi(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = Shop(catalogs=2, orders=2, frontends=1, settings=STEADY).__enter__()
+        cls.shop = Shop(catalogs=2, orders=2, frontends=1).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
 

@@ -3,7 +3,7 @@ import subprocess
 import unittest
 
 from support.breakage import state_of
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 
 
 def stored_version(process):
@@ -23,7 +23,7 @@ class LockedState(unittest.TestCase):
         wait_until(lambda: 'locked' not in process.get('/readyz').text)
 
     def test_leaders_hand_over_and_continue_by_themselves(self):
-        with Shop(catalogs=3, orders=3, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=3, orders=3, frontends=1) as shop:
             shop.start()
             leaders = [shop.wait_leader('catalog'), shop.wait_leader('order')]
             with state_of(leaders[0]) as catalog, state_of(leaders[1]) as order:
@@ -41,7 +41,7 @@ class LockedState(unittest.TestCase):
             self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def test_a_single_replica_sells_stops_and_starts_meanwhile(self):
-        with Shop(catalogs=1, orders=1, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=1, orders=1, frontends=1, settings=QUICK_ELECTIONS) as shop:
             shop.start()
             target = shop['order', 0]
             with state_of(target) as state:

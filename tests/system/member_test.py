@@ -5,11 +5,11 @@ import subprocess
 import unittest
 
 from support import http
-from support.shop import BIN, TIMEOUT_S, STEADY, UNHURRIED, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 
 
 class Members(unittest.TestCase):
-    settings = UNHURRIED
+    settings = ''
 
     def setUp(self):
         self.shop = Shop(catalogs=3, orders=3, frontends=1, settings=self.settings).__enter__()
@@ -39,6 +39,8 @@ class Members(unittest.TestCase):
 
 
 class ANewcomer(Members):
+    settings = QUICK_ELECTIONS      # a member counts as lost after many election time-outs
+
     def test_a_wiped_disk_comes_back_as_another_node_and_gets_its_vote(self):
         old = wait_until(self.whole)[2][0]['node']
         lost = self.shop['catalog', 2]
@@ -60,14 +62,11 @@ class ANewcomer(Members):
 
 
 class Member(Members):
-    settings = STEADY
-
     def follower(self):
         return next(slot for slot, (member,) in sorted(wait_until(self.whole).items()) if not member['leader'])
 
     def test_all_are_shown_with_one_leader_a_group(self):
         for group in ('catalog', 'order'):
-            wait_until(lambda group=group: self.shop.voters(group), what=f'every {group} answering')
             slots = self.members(group)
             self.assertEqual([0, 1, 2], sorted(slots))
             self.assertEqual(1, sum(m['leader'] for (m,) in slots.values()))

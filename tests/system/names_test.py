@@ -3,14 +3,13 @@ import socket
 import unittest
 
 from support.names import NEVER_MS, NamedShop
-from support.shop import wait_until, whole
+from support.shop import QUICK_ELECTIONS, wait_until
 
 
 class Names(unittest.TestCase):
     def test_the_shop_outlives_the_name_of_a_dead_host(self):
-        with NamedShop(lookup_ms=700) as shop:     # longer than an attempt to connect may take
+        with NamedShop(QUICK_ELECTIONS, lookup_ms=700) as shop:     # longer than an attempt to connect may take
             shop.start()
-            whole(shop)
             shop.bought((1, 1))
             dead = shop.wait_leader('catalog').id
             alive, other = (host for host in range(3) if host != dead)

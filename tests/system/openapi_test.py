@@ -9,7 +9,7 @@ import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 from support import http
-from support.shop import STEADY, TOP, Shop, wait_until
+from support.shop import TOP, Shop, wait_until
 from support.stripe import WEBHOOK_SECRET, StripeStandIn, events_of
 
 DOCUMENT = json.loads((TOP / 'docs' / 'openapi.json').read_text())
@@ -19,7 +19,7 @@ BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_
          {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
-SETTINGS = STEADY + '[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
+SETTINGS = '[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
 LINES = {'lines': [{'item': 1}]}
 CUSTOMER = {'name': 'Test', 'email': 'test@books.example', 'address': {'line1': 'Quay 1', 'city': 'Kiel', 'country': 'DE'}}
 CHECKOUT = {**LINES, 'payment': 'later', 'customer': CUSTOMER}
@@ -182,6 +182,8 @@ OPERATIONS = {o.name: o for o in (Operation(path, method, item) for path, item i
 
 
 class OpenApi(unittest.TestCase):
+    has_majority = True
+
     def example(self, operation, name):
         if (operation, name) in self.examples:
             return self.examples[operation, name]
@@ -217,7 +219,8 @@ class OpenApi(unittest.TestCase):
         target = path + (f'?{query}' if query else '')
         if isinstance(body, str):
             headers.setdefault('Content-Type', 'application/json')
-        answer = http.request(self.shop[role, 0].address, operation.method.upper(), target, BODIES.get(name) if body is None else body, headers)
+        answer = http.request(self.shop[role, 0].address, operation.method.upper(), target, BODIES.get(name) if body is None else body, headers,
+                              repeat=self.has_majority)
         self.check(operation, answer)
         self.seen.add((name, answer.status))
         return answer
@@ -262,7 +265,6 @@ class OpenApi(unittest.TestCase):
             self.stripe = self.enterContext(StripeStandIn(events=events_of(self.shop)))
             self.shop.arguments += self.stripe.options(self.shop.folder)
             self.shop.start()
-            wait_until(lambda: self.ask('createQuote', 'frontend').status == 200, what='the newest feature level')
             self.assertEqual(1, self.ask('createOrder', 'frontend', **{'Idempotency-Key': 'the-first'}).json()['order'])
             self.assertEqual(DOCUMENT, self.shop.get('/openapi.json').json())
             self.try_backup()
@@ -357,29 +359,22 @@ class OpenApi(unittest.TestCase):
 
     def try_without_a_majority(self):
         """Then everybody says 503, with Retry-After."""
-        def refuses(name, role):
-            return self.ask(name, role).status == 503
+        def wait_refusals(calls):
+            def wait(call):
+                wait_until(lambda: self.ask(*call).status == 503, what=f'{call} refusing')
+            with ThreadPoolExecutor(len(calls)) as together:    # some wait for their deadline
+                list(together.map(wait, calls))
+        self.has_majority = False
+        refusing = [o for o in OPERATIONS.values() if '503' in o.document['responses'] and (o.name, 503) not in UNTRIED]
         self.examples |= {(name, 'number'): 1 for name in ORDER_CHANGES}
         for gone in (('catalog', 1), ('order', 1), ('frontend', 0)):
             self.shop.kill(*gone)
-        for role in ('catalog', 'order'):
-            for operation in OPERATIONS.values():
-                if role in operation.roles and 'frontend' not in operation.roles and '503' in operation.document['responses']:
-                    if (operation.name, 503) not in UNTRIED:
-                        wait_until(lambda o=operation, r=role: refuses(o.name, r), what=f'{operation.name} at {role} refusing')
+        wait_refusals([(o.name, role) for o in refusing if 'frontend' not in o.roles for role in o.roles])
         self.shop.kill('catalog', 0)
         self.shop.kill('order', 0)
         self.shop.frontend().start()
-
-        def listens():
-            try:
-                return self.shop.frontend().get('/healthz').status == 200
-            except OSError:
-                return False
-        wait_until(listens, what='the frontend listening')
-        names = [o.name for o in OPERATIONS.values() if 'frontend' in o.roles and '503' in o.document['responses'] and (o.name, 503) not in UNTRIED]
-        with ThreadPoolExecutor(len(names)) as together:    # some wait for their deadline
-            list(together.map(lambda name: wait_until(lambda: refuses(name, 'frontend'), what=f'{name} refusing'), names))
+        wait_until(self.shop.frontend().readiness, what='the frontend listening')
+        wait_refusals([(o.name, 'frontend') for o in refusing if 'frontend' in o.roles])
 
     def test_every_405_names_the_documented_methods(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:

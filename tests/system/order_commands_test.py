@@ -3,9 +3,9 @@ import json
 import subprocess
 import unittest
 
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, TIMEOUT_S, Shop
 
-SETTINGS = STEADY + '''[frontend]
+SETTINGS = '''[frontend]
 client-header = X-Forwarded-For
 [checkout]
 payment = later
@@ -21,8 +21,6 @@ class OrderCommands(unittest.TestCase):
     def setUpClass(cls):
         cls.shop = cls.enterClassContext(Shop(1, 1, 1, SETTINGS, books=BOOKS, credentials=True))
         cls.shop.start()
-        wait_until(lambda: cls.shop.post('/v1/quotes', {'lines': [{'item': 1}]}).status == 200,
-                   what='the newest feature level')
 
     def ctl(self, *arguments, status=0, staff=True):
         token = [f'--admin-secret-file={self.shop.admin_secret_file}'] if staff else []

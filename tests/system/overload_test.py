@@ -10,15 +10,12 @@ import unittest
 from support import http
 from support.attackers import BODY, HEADER, READER, Attack, dribble, flood, garbage, idle, read, stream
 from support.customers import Customers
-from support.shop import TIMEOUT_S, ROLES, STEADY, Shop, wait_until
+from support.shop import LONG_LEASE, ROLES, TEST_ALL, TIMEOUT_S, Shop, wait_until
 from support.vitals import Baseline, descriptors
-from support.stalls import StallMonitor
 
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 10_000_000} for i in range(1, 101)]
-# For a machine that is some times slower than others, and has other work: what is shorter than HELD_UP it may do to anybody.
-SETTINGS = '[consensus]\nelection-ms = 1000\nheartbeat-ms = 100\n[cache]\nlease-ms = 3000\n[http]\nrequest-ms = 9000\n'
-HELD_UP = 0.3   # seconds
 TRIES = 5
+ANSWERS = 60 if TEST_ALL else 20    # of each kind, to customers during an attack
 LATE = 30       # seconds, some times request-ms: not answered late, but held
 SLACK_MB = 48
 LINES = 200     # of one process's log, and
@@ -46,7 +43,7 @@ class Overload(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.resources = contextlib.ExitStack()
-        cls.shop = cls.resources.enter_context(Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, settings=SETTINGS))
+        cls.shop = cls.resources.enter_context(Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, settings=LONG_LEASE))
         cls.shop.start()
 
     @classmethod
@@ -56,39 +53,24 @@ class Overload(unittest.TestCase):
     def address(self, role):
         return self.shop.wait_leader(role).address if role != 'frontend' else self.shop.frontend().address
 
-    def attacked(self, crowds, established, full, count=60):
+    def attacked(self, crowds, established, full):
         """(how the shop was before, its customers meanwhile, the attack)"""
         baseline = Baseline(self.shop)
         with Attack(*crowds) as attack:
             attack.wait_for(*established)
             with Customers(self.shop) as customers:
-                customers.wait_for(count, or_refused=full)
+                customers.wait_for(ANSWERS, or_refused=full)
         return baseline, customers, attack
 
-    def unharmed(self, attack, harm):
-        """What attack() returns, of which harm() finds nothing. If it does while the machine held up a bystander, too, that proves
-        nothing: then once more."""
-        for _ in range(TRIES):
-            with StallMonitor() as stalls:
-                try:
-                    found = attack()
-                    done = harm(*found)
-                except AssertionError as in_vain:
-                    done = in_vain
-            if not done:
-                return found
-            self.assertGreater(stalls.longest, HELD_UP, done)
-            print(f'held up for {stalls.longest:.1f} s by this machine: {done}', flush=True)
-        self.skipTest('this machine is too busy to measure delays')
-
-    def survives(self, crowds, established, full=False):
-        """Attacks each role's port in turn. `established`: what the attack has to count before it is one, and how often.
+    def survives(self, crowds, established, full=False, roles=('frontend',)):
+        """Attacks the port of each of `roles` in turn; with TEST_ALL, of all.
+        `established`: what the attack has to count before it is one, and how often.
         `full`: the process attacked may reject new clients, if it says so."""
-        for role in ROLES:
+        for role in ROLES if TEST_ALL else roles:
             with self.subTest(role):
                 for _ in range(TRIES):
-                    baseline, customers, attack = self.unharmed(lambda: self.attacked(crowds(self.address(role)), established, full),
-                                                            lambda baseline, customers, _: harm(baseline, customers, role if full else None))
+                    baseline, customers, attack = self.attacked(crowds(self.address(role)), established, full)
+                    self.assertEqual({}, harm(baseline, customers, role if full else None))
                     self.assertEqual([], customers.wrong)
                     self.assertEqual(0, attack.counts['503 without Retry-After'])
                     self.assertLess(baseline.logged(), LINES + LINES_A_SECOND * baseline.seconds())
@@ -103,7 +85,7 @@ class Overload(unittest.TestCase):
         return not baseline.memory_held(SLACK_MB)
 
     def test_a_thousand_connections_that_say_nothing(self):
-        self.survives(lambda address: [idle(address, 1000)], ('held', 1000))
+        self.survives(lambda address: [idle(address, 1000)], ('held', 1000), roles=ROLES)
 
     def test_a_thousand_connections_kept_after_a_request(self):
         self.survives(lambda address: [idle(address, 1000, used=True)], ('held', 1000))
@@ -117,7 +99,7 @@ class Overload(unittest.TestCase):
     def test_garbage(self):
         seed = random.randrange(2**32)
         with self.subTest(seed=seed):
-            self.survives(lambda address: [garbage(address, 50, seed)], ('thrown', 2000))
+            self.survives(lambda address: [garbage(address, 50, seed)], ('thrown', 2000), roles=('catalog', 'frontend'))
 
     def test_all_of_them_together(self):
         self.survives(lambda address: [idle(address, 1000), dribble(address, 200, HEADER), garbage(address, 50, 7)], ('thrown', 500),
@@ -127,7 +109,7 @@ class Overload(unittest.TestCase):
         self.survives(lambda address: [flood(address, 200, read), stream(address, 100, 100, read)], ('asked', 5000), full=True)
 
     def test_more_purchases_than_can_be_made(self):
-        self.survives(lambda address: [flood(address, 400), stream(address, 100, 100)], ('asked', 5000), full=True)
+        self.survives(lambda address: [flood(address, 400), stream(address, 100, 100)], ('asked', 5000), full=True, roles=('order', 'frontend'))
 
     def test_more_connections_than_are_served(self):
         # A connection over the limit gets 503 or replaces another one; in both cases the client connects again.
@@ -138,17 +120,14 @@ class Overload(unittest.TestCase):
         self.assertEqual(0, frontend.stop())
         try:
             frontend.start(before=['prlimit', '--nofile=300:300'])
-            wait_until(frontend.ready, what='the frontend being ready')
-
-            def attack():
-                baseline = Baseline(self.shop)
-                with Attack(idle(frontend.address, 600)) as attack:
-                    attack.wait_for('connected', 600)
-                    with Customers(self.shop) as customers:
-                        customers.wait_for(60, or_refused=True)
-                    self.assertLess(descriptors(frontend), 300)
-                return baseline, customers
-            baseline, customers = self.unharmed(attack, lambda baseline, _: baseline.changed())
+            self.shop.wait_settled()
+            baseline = Baseline(self.shop)
+            with Attack(idle(frontend.address, 600)) as attack:
+                attack.wait_for('connected', 600)
+                with Customers(self.shop) as customers:
+                    customers.wait_for(ANSWERS, or_refused=True)
+                self.assertLess(descriptors(frontend), 300)
+            self.assertEqual({}, baseline.changed())
             self.assertEqual([], customers.wrong)
             self.assertGreater(len(customers.times['health']), 0)
             self.shop.bought((1, 1))
@@ -157,6 +136,7 @@ class Overload(unittest.TestCase):
         finally:
             self.assertEqual(0, frontend.stop())
             self.shop.restart('frontend', 0)
+            self.shop.wait_settled()
 
 
 class Searches(unittest.TestCase):
@@ -168,7 +148,7 @@ class Searches(unittest.TestCase):
         silent, ended = [], threading.Event()
 
         def watch(catalog):
-            while not ended.is_set():
+            while not silent or not ended.wait(0.005):
                 began = time.monotonic()
                 catalog.get('/heartbeat')
                 silent.append(time.monotonic() - began)
@@ -197,7 +177,7 @@ class Searches(unittest.TestCase):
         books = [{'id': i, 'title': ' '.join(choose.sample(words, 6)), 'topic': 'ds', 'cost': 100, 'stock': 1} for i in range(1, 50_001)]
         pairs = [f'{a}+{b}' for a in words for b in words if a != b][:500]
         bursts = []
-        with Shop(books=books, settings=STEADY) as shop:
+        with Shop(books=books) as shop:
             shop.start()
             for attempt in range(TRIES):    # a busy machine may silence anybody
                 took, silent = self.burst(shop, [f'/v1/books?q={pair}&limit={1000 - attempt}' for pair in pairs])

@@ -13,7 +13,7 @@ from contextlib import suppress
 from support import postgres
 from support.entries import all_orders, journal_of, stock_of
 from support.promises import bookstorectl
-from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TEST_ALL, TIMEOUT_S, TOP, Shop, wait_until
 
 EXAMPLE = TOP / 'etc' / 'examples' / 'journal-to-postgres.py'
 
@@ -72,7 +72,7 @@ class Example(unittest.TestCase):
         seed = int(os.environ.get('SEED', random.randrange(1 << 32)))
         print(f'SEED={seed}')
         chance = random.Random(seed)
-        shop = self.enterContext(Shop(catalogs=3, orders=3, frontends=2))      # scripts/run-local starts it
+        shop = self.enterContext(Shop(catalogs=3, orders=3, frontends=2, steady=False))      # scripts/run-local starts it
         local = {'env': {**os.environ, 'SHOP_RUN': str(shop.folder / 'run'), 'SHOP_BIN': str(BIN)}}
         run_local = TOP / 'scripts' / 'run-local'
         self.addCleanup(subprocess.run, [run_local, '--stop'], timeout=2 * TIMEOUT_S, **local)
@@ -84,8 +84,9 @@ class Example(unittest.TestCase):
         report = shop.folder / 'torture.log'
         with open(report, 'wb') as out:
             torture = subprocess.Popen(
-                [BIN / 'bookstorectl', f'--config={shop.config}', 'torture', f'--seconds={seconds}', '--clients=8',
-                 f'--seed={seed}', '--fault-interval=1', f'--wait={TIMEOUT_S}', f'--kill-command={kill} -9',
+                [BIN / 'bookstorectl', f'--config={shop.config}', 'torture', f'--seconds={seconds}', f'--seed={seed}',
+                 f'--clients={8 if TEST_ALL else 2}',
+                 '--fault-interval=1', f'--wait={TIMEOUT_S}', f'--kill-command={kill} -9',
                  f'--start-command={restart}', f'--pause-command={kill} -STOP', f'--continue-command={kill} -CONT'],
                 stdout=out, stderr=out, **local)
         self.addCleanup(self.kill, torture)
@@ -103,7 +104,7 @@ class Example(unittest.TestCase):
         print(f'{seconds} s, {self.started - 2} kills of the example:', self.check_equal(shop, *examples))
 
     def test_it_survives_failures_and_follows_restores(self):
-        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=2, settings=UNHURRIED, credentials=True))
+        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=2, settings=QUICK_ELECTIONS, credentials=True))
         shop.start()
 
         def ctl(*arguments):

@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, free_ports, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Process, Shop, free_ports, wait_until
 
 
 def bookstored(*arguments, environment=None):
@@ -165,7 +165,7 @@ class FirstStarts(unittest.TestCase):
                     (folder / name).unlink()
 
     def test_a_lost_disk_resynchronises_and_cannot_fork_the_shop(self):
-        with Shop(catalogs=3, orders=3, frontends=1, settings=UNHURRIED) as shop:
+        with Shop(catalogs=3, orders=3, frontends=1) as shop:
             shop.start()
             shop.bought((1, 2))
             for flag in ('--first-start=0', None):
@@ -182,7 +182,7 @@ class FirstStarts(unittest.TestCase):
             self.assertEqual(3, shop.get('/lookup?item=1').json()['books'][0]['stock'])
 
     def test_a_lost_disk_gets_its_vote_back(self):
-        with Shop(catalogs=3, orders=3, frontends=1) as shop:
+        with Shop(catalogs=3, orders=3, frontends=1, settings=QUICK_ELECTIONS) as shop:
             shop.start()
             lost = {role: wait_until(lambda role=role: shop.voters(role), what=f'every {role} answering')[2] for role in ('catalog', 'order')}
             for role in ('catalog', 'order'):
@@ -210,7 +210,7 @@ class FirstCatalogues(unittest.TestCase):
 
     def test_a_replica_that_lost_its_disk_needs_no_catalogue_file(self):
         """The file of the first catalogue is gone by then, or has become something else."""
-        with Shop(catalogs=2, orders=2, frontends=1, books=[self.BOOK]) as shop:
+        with Shop(catalogs=2, orders=2, frontends=1, books=[self.BOOK], settings=QUICK_ELECTIONS) as shop:
             shop.start()
             file = shop.folder / 'books.jsonl'
             for change, flags in ((file.unlink, ['--first-start=0']), (lambda: file.write_text('no book'), ['--first-start=0']), (file.unlink, [])):
@@ -221,7 +221,7 @@ class FirstCatalogues(unittest.TestCase):
                 self.assertEqual(9, shop.wait_agreement()[0]['stock'])
 
     def test_a_damaged_log_needs_no_catalogue_file(self):
-        with Shop(catalogs=2, orders=2, frontends=1, books=[self.BOOK]) as shop:
+        with Shop(catalogs=2, orders=2, frontends=1, books=[self.BOOK], settings=QUICK_ELECTIONS) as shop:
             shop.start()
             (shop.folder / 'books.jsonl').unlink()
             self.assertEqual(0, shop['catalog', 1].stop())
@@ -248,22 +248,15 @@ class FirstCatalogues(unittest.TestCase):
                     self.assertEqual({'lock'}, {f.name for f in catalog.data.rglob('*')})
 
     def test_the_first_leader_says_that_the_file_is_missing_and_waits_for_it(self):
-        with Shop(catalogs=2, orders=2, frontends=1, books=[self.BOOK]) as shop:
+        with Shop(catalogs=2, orders=2, frontends=1, books=[self.BOOK], settings=QUICK_ELECTIONS) as shop:
             file = shop.folder / 'books.jsonl'
             file.rename(shop.folder / 'elsewhere')
             for p in shop.processes.values():
                 p.start()
-            wait_until(lambda: any('no catalogue yet' in text and str(file) in text for text in map(reason, shop.of('catalog'))), what='the reason in /readyz')
+            wait_until(lambda: any('no catalogue yet' in text and str(file) in text for text in map(Process.readiness, shop.of('catalog'))), what='the reason in /readyz')
             (shop.folder / 'elsewhere').rename(file)
             shop.wait_ready()
             self.assertEqual(9, shop.wait_agreement()[0]['stock'])
-
-
-def reason(process):
-    try:
-        return process.get('/readyz').text
-    except OSError:
-        return ''
 
 
 class HealthCheck(unittest.TestCase):
@@ -291,7 +284,7 @@ class Signals(unittest.TestCase):
                 self.assertEqual(0, p.stop(), p.log_tail())
 
     def test_a_leader_transfers_leadership_before_it_stops(self):
-        with Shop(catalogs=3, orders=3, frontends=1, settings=UNHURRIED) as shop:
+        with Shop(catalogs=3, orders=3, frontends=1) as shop:
             shop.start()
             for role in ('catalog', 'order'):
                 leader = shop.wait_leader(role)

@@ -15,9 +15,9 @@ import uuid
 from pathlib import Path
 
 from support import http
-from support.shop import BIN, STEADY, TIMEOUT_S, Shop, free_ports, wait_until
+from support.shop import BIN, TEST_ALL, TIMEOUT_S, Shop, free_ports, wait_until
 
-PURCHASES = int(os.environ.get('PROXY_PURCHASES', '400'))
+PURCHASES = int(os.environ.get('PROXY_PURCHASES', 400 if TEST_ALL else 120))
 CLIENTS = 8
 STOCK = 1_000_000
 ITEMS = (1, 2, 3)
@@ -63,7 +63,7 @@ class Counts:
 class Proxies(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = Shop(2, 2, 1, books=BOOKS, settings=STEADY).__enter__()
+        cls.shop = Shop(2, 2, 1, books=BOOKS).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
 
@@ -107,7 +107,7 @@ class Proxies(unittest.TestCase):
         self.sell(self.proxy('caddy', ['caddy', 'run', '--adapter', 'caddyfile', '--config', '{folder}/config'], CADDY))
 
     def test_the_doctor_finds_a_proxy_that_keeps_connections_for_too_long(self):
-        with Shop(1, 1, 1, settings='[http]\nidle-ms = 200\n') as self.shop:
+        with Shop(1, 1, 1, settings='[http]\nidle-ms = 2000\n') as self.shop:
             self.shop.start()
             address = self.proxy('nginx', ['nginx', '-g', 'daemon off;', '-p', '{folder}', '-c', '{folder}/config'], NGINX_KEEPALIVE)
             wait_until(lambda: 'bookstored_http_closed_idle_total 0' not in self.shop.get('/metrics').text, what='an idle connection being closed')
@@ -169,7 +169,7 @@ class Proxies(unittest.TestCase):
         """The stock shown lies between the stock without all purchases that were sent and that without those answered before."""
         counts = self.bought[item]
         most = self.start[item] - counts.answered
-        answer = connection.request('GET', target)
+        answer = connection.request('GET', target, repeat=True)
         shown = answer.json()
         stock = next(book['stock'] for book in shown.get('books', [shown]) if book['id'] == item)
         with self.lock:

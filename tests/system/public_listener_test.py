@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from support import http
-from support.shop import Shop, free_ports, wait_until
+from support.shop import LONG_LEASE, Shop, free_ports, wait_until
 
 
 class PublicListener(unittest.TestCase):
@@ -13,10 +13,10 @@ class PublicListener(unittest.TestCase):
         self.public = f'127.0.0.1:{free_ports(1)[0]}'
 
     def lookup(self):
-        return http.request(self.public, 'GET', '/lookup?item=1').status
+        return http.request(self.public, 'GET', '/lookup?item=1', repeat=True).status
 
     def test_frontends_share_it_and_the_ready_ones_serve(self):
-        with Shop(catalogs=1, orders=1, frontends=2, arguments=[f'--frontend.public={self.public}']) as shop:
+        with Shop(catalogs=1, orders=1, frontends=2, settings=LONG_LEASE, arguments=[f'--frontend.public={self.public}']) as shop:
             self.assertFalse(http.accepts(self.public))
             shop.start()
             for p in shop.of('frontend'):
@@ -27,7 +27,7 @@ class PublicListener(unittest.TestCase):
             shop.restart('frontend', 0)
 
     def test_it_is_closed_while_the_shop_cannot_serve(self):
-        with Shop(catalogs=1, orders=1, frontends=1, arguments=[f'--frontend.public={self.public}']) as shop:
+        with Shop(catalogs=1, orders=1, frontends=1, settings=LONG_LEASE, arguments=[f'--frontend.public={self.public}']) as shop:
             shop.start()
             wait_until(lambda: http.accepts(self.public), what='the public listener')
             shop['catalog', 0].signal(signal.SIGSTOP)
@@ -35,7 +35,7 @@ class PublicListener(unittest.TestCase):
             self.assertEqual(200, shop.frontend().get('/healthz').status)      # its own listener stays
             shop['catalog', 0].signal(signal.SIGCONT)
             wait_until(lambda: http.accepts(self.public), what='the public listener again')
-            wait_until(lambda: self.lookup() == 200, what='an answer')
+            self.assertEqual(200, self.lookup())
 
     @unittest.skipUnless(shutil.which('systemd-socket-activate'), 'systemd-socket-activate is not installed')
     def test_a_socket_of_systemd_for_ports_below_1024(self):
@@ -45,7 +45,7 @@ class PublicListener(unittest.TestCase):
             frontend = shop.frontend()
             frontend.start(before=['systemd-socket-activate', f'--listen={self.public}', '--fdname=public'])
             wait_until(lambda: http.accepts(self.public), what='the activator listening')       # and so begins
-            shop.wait_ready()
+            shop.wait_settled()
             self.assertEqual(200, self.lookup())
             self.assertEqual(404, http.request(self.public, 'GET', '/metrics').status)
             self.assertEqual(200, frontend.get('/metrics').status)

@@ -8,9 +8,9 @@ import unittest
 from http.client import HTTPConnection
 
 from support import http
-from support.shop import STEADY, TIMEOUT_S, Shop, free_ports, wait_until
+from support.shop import LONG_LEASE, TIMEOUT_S, Shop, free_ports, wait_read, wait_until
 
-SETTINGS = STEADY + '''[frontend]
+SETTINGS = LONG_LEASE + '''[frontend]
 public-office = yes
 cover-origins = https://covers.example
 upload-mb = 1
@@ -63,7 +63,12 @@ class PublicOffice(unittest.TestCase):
         connection = http.Connection(self.public)
         connection.connection = HTTPConnection(*http.split(self.public), timeout=TIMEOUT_S, source_address=(client, 0))
         self.addCleanup(connection.close)
-        return connection.request('GET' if body is None else 'POST', target, body, headers)
+        return connection.request('GET' if body is None else 'POST', target, body, headers, repeat=True)
+
+    def head_of(self, item: int) -> Head:
+        """A frontend sends the plain page if the catalog is slow."""
+        plain = self.ask('/').text
+        return Head(wait_until(lambda: (page := self.ask(f'/?book={item}').text) != plain and page, what='the book'))
 
     def add(self, **members: object) -> int:
         book = {'title': 'Emma', 'topic': 'novels', 'cost': 899, 'stock': 5, **members}
@@ -150,7 +155,7 @@ class PublicOffice(unittest.TestCase):
         title, cover = '</title><script>"A" & {{name}}', 'https://covers.example/1.jpg?a&b'
         item = self.add(title=title, description='One "line"\n' + 'é' * 300, cover=cover)
         for _ in range(3):      # the cache has the book, and must not take it for the page
-            head = Head(self.ask(f'/?book={item}').text)
+            head = self.head_of(item)
             self.assertEqual(f'{title} – Tide & Time', head.values['title'])
         self.assertEqual((title, cover, 1), (head.values['og:title'], head.values['og:image'], head.scripts))
         for name in ('description', 'og:description'):
@@ -158,7 +163,7 @@ class PublicOffice(unittest.TestCase):
 
         self.shop.patch(f'/v1/books/{item}', {'title': 'Emma', 'authors': ['Jane Austen'], 'description': None,
                                               'cover': 'https://covers.example.net/1.jpg'})
-        head = Head(self.ask(f'/?book={item}').text)
+        head = self.head_of(item)
         self.assertEqual('Emma – Jane Austen', head.values['description'])
         self.assertNotIn('og:image', head.values)
 
@@ -185,6 +190,7 @@ class Disturbed(unittest.TestCase):
         with socket.create_connection(http.split(frontend.address), TIMEOUT_S) as client:
             client.sendall(f'POST /v1/book-files HTTP/1.1\r\nHost: shop\r\nAuthorization: Bearer {token}\r\n'
                            f'Content-Length: {len(file)}\r\n\r\n'.encode() + file)
+            wait_read(client)
             frontend.signal(signal.SIGTERM)
             self.assertRegex(client.makefile('rb').read()[:12], b'HTTP/1.1 (503|200)')
         self.assertEqual(0, frontend.popen.wait(TIMEOUT_S))

@@ -5,18 +5,16 @@ import unittest
 
 from support.entries import all_orders, explained_journal, journal_of, read, stock_of, types
 from support.promises import bookstorectl
-from support.shop import BIN, TIMEOUT_S, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 
 
 def orders_at(replica):
-    """Repeats the request while the answer is 503."""
-    answer = wait_until(lambda: (sent := replica.get('/v1/orders')).status != 503 and sent, what=f'the orders at {replica.name}')
-    return answer.json()['orders']
+    return replica.get('/v1/orders').json()['orders']
 
 
 class Recover(unittest.TestCase):
     def setUp(self):
-        self.shop = Shop(catalogs=3, orders=3, frontends=1).__enter__()
+        self.shop = Shop(catalogs=3, orders=3, frontends=1, settings=QUICK_ELECTIONS).__enter__()
         self.addCleanup(self.shop.__exit__, None, None, None)
         self.shop.start()
 
@@ -57,7 +55,7 @@ class Recover(unittest.TestCase):
             self.shop[role, 0].start()
         self.shop.bought((2, 1), key='after')
         # Far above all that those who are lost can have used.
-        shown = wait_until(lambda: (answer := self.shop.get('/v1/books/2')).status != 503 and answer, what='the frontend serving reads')
+        shown = self.shop.get('/v1/books/2')
         self.assertGreater(shown.json()['version'], version + 1_000_000)
         for role in ('catalog', 'order'):
             self.rejoin(role, 1, 2)
@@ -81,7 +79,7 @@ class Recover(unittest.TestCase):
             shop.bought((1, 2), key=key)
         self.assertEqual(200, self.restock().status)
         book = {'id': 99, 'title': 'Late', 'topic': 'ds', 'cost': 5, 'stock': 3}
-        wait_until(lambda: shop.post('/v1/books', book, headers={'Idempotency-Key': 'book'}).status == 201)
+        self.assertEqual(201, shop.post('/v1/books', book, headers={'Idempotency-Key': 'book'}).status)
         before = all_orders(shop), journal_of(shop)
         wait_until(lambda: shop['catalog', 1].get('/resync').headers.get('Bookstore-Unconfirmed') == '0',
                    what='the entries being confirmed')
@@ -91,13 +89,11 @@ class Recover(unittest.TestCase):
         return before
 
     def restock(self):
-        def send():
-            return self.shop.patch('/v1/books/2', {'delta': 10, 'cost': 77}, headers={'Idempotency-Key': 'delivery'})
-        return wait_until(lambda: (answer := send()).status != 503 and answer, what='an answer to the change')
+        return self.shop.patch('/v1/books/2', {'delta': 10, 'cost': 77}, headers={'Idempotency-Key': 'delivery'})
 
     def check_nothing_is_lost(self, role, orders):
         shop = self.shop
-        sold_out = wait_until(lambda: (answer := shop.order((1, 1), key='one-more')).status != 503 and answer)
+        sold_out = shop.order((1, 1), key='one-more')
         self.assertEqual(409, sold_out.status, sold_out.text)
         self.assertEqual(orders[-1], shop.bought((1, 2), key='late-1'))
         self.assertEqual(orders, all_orders(shop))
@@ -144,13 +140,7 @@ class Recover(unittest.TestCase):
         wait_until(self.shop['order', 0].ready, what='the one that is left')
         former = self.shop['order', 1]
         former.start()
-
-        def told():
-            try:
-                return 'recovered as a new cluster without this replica' in former.get('/readyz').text
-            except OSError: # it does not listen yet
-                return False
-        wait_until(told, what='it being told')
+        wait_until(lambda: 'recovered as a new cluster without this replica' in former.readiness(), what='it being told')
         self.assertFalse(former.ready())
         former.stop()
         shutil.rmtree(former.data)

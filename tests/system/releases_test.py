@@ -11,10 +11,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from support import http, releases
+from support import releases
 from support.entries import explained_journal, read, types
 from support.releases import RELEASES, books_of, orders_of
-from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TEST_ALL, TIMEOUT_S, Shop, wait_until
 
 GROUPS = ('catalog', 'order')
 OLD_BACKUP = RELEASES / 'c3dabca' / 'backup.shop'
@@ -36,10 +36,6 @@ def without_version(books):
     return [{name: value for name, value in book.items() if name != 'version'} for book in books]
 
 
-def decided(send):
-    return wait_until(lambda: (answer := send()).status != 503 and answer, what='an answer')
-
-
 class ReleaseTest(unittest.TestCase):
     def run_ctl(self, *arguments):
         return subprocess.run([BIN / 'bookstorectl', *map(str, arguments)], capture_output=True, text=True,
@@ -51,7 +47,7 @@ class ReleaseTest(unittest.TestCase):
         return done.stderr if status else done.stdout
 
     def restored(self, file, settings=''):
-        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, settings=UNHURRIED + settings))
+        shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, settings=QUICK_ELECTIONS + settings))
         for role in GROUPS:
             self.ctl(f'--config={shop.config}', 'restore', file, shop[role, 0].data, f'--role={role}')
         shop.start()
@@ -65,12 +61,12 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders[:len(shown['orders'])])
         self.assertEqual(list(later_keys), [order['key'] for order in orders[len(shown['orders']):]])
         for purchase in shown['purchases']:
-            answer = decided(lambda: shop.order(*purchase['lines'], key=purchase['key']))
+            answer = shop.order(*purchase['lines'], key=purchase['key'])
             self.assertEqual(purchase['status'], answer.status, purchase)
             if answer.status == 201:
                 self.assertEqual({'status': 'completed', **purchase['answer']}, answer.json())
             self.assertEqual(purchase['answer'].get('short'), answer.json().get('short'))
-            self.assertEqual(422, decided(lambda: shop.order((4, 1), key=purchase['key'])).status, purchase)
+            self.assertEqual(422, shop.order((4, 1), key=purchase['key']).status, purchase)
         for key, order in zip(later_keys, orders[len(shown['orders']):]):
             self.assertEqual(order, shop.bought((1, 1), key=key))
         self.assertEqual(without_version(shown['books']), without_version(books_of(shop)))
@@ -87,7 +83,7 @@ class Ce5ceac(ReleaseTest):
 
     def unpacked(self, name):
         shop = self.enterContext(Shop(catalogs=2, orders=3, frontends=1,
-                                      settings=UNHURRIED + releases.SETTINGS[self.release]))
+                                      settings=QUICK_ELECTIONS + releases.SETTINGS[self.release]))
         return shop, releases.unpack(self.release, name, shop.folder)
 
     def check_digests(self, shop, shown):
@@ -106,8 +102,8 @@ class Ce5ceac(ReleaseTest):
 
     def check_shop(self, shop, shown, later_keys=()):
         for change in shown['changes']:
-            answer = decided(lambda: http.request(shop.frontend().address, change['method'], change['target'],
-                                                  change['body'], {'Idempotency-Key': change['key']}))
+            answer = shop.frontend().request(change['method'], change['target'], change['body'],
+                                             {'Idempotency-Key': change['key']})
             self.assertEqual(change['status'], answer.status, change)
             if answer.status < 300:
                 self.assertEqual(change['answer'], answer.json())
@@ -165,7 +161,7 @@ class Level8(Level7):
         unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']
         for target, body in ((f'/v1/orders/{unpaid["order"]}/cancellation', None),
                              ('/v1/orders', {'reservation': 'held'})):
-            answer = decided(lambda: shop.post(target, body, headers={'Idempotency-Key': 'afterwards'}))
+            answer = shop.post(target, body, headers={'Idempotency-Key': 'afterwards'})
             self.assertIn(answer.status, (200, 201), answer.text)
         self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
         return new_types
@@ -318,7 +314,7 @@ class C3dabca(ReleaseTest):
         backup = Path(shutil.copy(OLD_BACKUP, self.folder))
         states = [file for file in sorted(self.old.glob('*/*/state.db*')) if not file.name.endswith('-shm')]
         files = [backup] * 10 + states + sorted(self.old.glob('*/*/log/0000000001.log'))
-        for _ in range(int(os.environ.get('DAMAGES', 40))):
+        for _ in range(int(os.environ.get('DAMAGES', 40 if TEST_ALL else 10))):
             file = rng.choice(files)
             whole = file.read_bytes()
             at = rng.randrange(max(1, len(whole.rstrip(b'\0'))))

@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from support import http
-from support.shop import BIN, STEADY, TIMEOUT_S, TOP, Shop, free_ports, wait_until
+from support.shop import BIN, TIMEOUT_S, TOP, Shop, free_ports, wait_until
 
 
 APPLIED, REFUSED = 'applied the configuration again', 'cannot apply the configuration: nothing is changed'
@@ -40,7 +40,7 @@ def reload_address(pid):
 class Reload(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = Shop(catalogs=2, orders=2, frontends=1, settings=STEADY, credentials=True).__enter__()
+        cls.shop = Shop(catalogs=2, orders=2, frontends=1, credentials=True).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
 
@@ -122,6 +122,7 @@ class Reload(unittest.TestCase):
         self.shop.bought((1, 1))
         self.shop.kill('catalog', 1)
         self.shop.restart('catalog', 1)     # knows only the new one, and is let in
+        self.shop.wait_settled()
 
     def test_limits_and_log_level(self):
         frontend = self.shop.frontend()
@@ -163,7 +164,7 @@ class Warnings(unittest.TestCase):
 
 class Moved(unittest.TestCase):
     def test_the_others_find_a_replica_at_its_new_address(self):
-        with Shop(catalogs=1, orders=2, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=1, orders=2, frontends=1) as shop:
             shop.start()
             order = shop['order', 1]
             former = order.address
@@ -174,7 +175,7 @@ class Moved(unittest.TestCase):
                 if p is not order:
                     self.assertIn(APPLIED, reload(p))
             shop.restart('order', 1)
-            wait_until(lambda: all(r['state'] == 'up' for r in shop.get('/v1/status').json()['replicas']), what='all replicas up')
+            shop.wait_settled()
             self.assertEqual(0, shop['order', 0].stop())        # the moved one and the tie-breaker are a majority
             shop.bought((2, 1))
 

@@ -8,18 +8,17 @@ import unittest
 import xml.dom.minidom
 from pathlib import Path
 
-from support.shop import BIN, TIMEOUT_S, TOP, UNHURRIED, Shop, environment
+from support.shop import BIN, LONG_LEASE, TEST_ALL, TIMEOUT_S, TOP, Shop, environment
 
 sys.path.append(str(TOP / 'tests' / 'bench' / 'lib'))
 from reproduction.experiments import BOOKS  # noqa: E402
 
-FEW = ('--requests=12', '--seconds=1')
-WHAT_IS_CACHED_STAYS = f'{UNHURRIED}[cache]\nlease-ms = 5000\n'
+FEW = ('--requests=12', f'--seconds={1 if TEST_ALL else 0}')
 
 
 def reproduce(*arguments):
     done = subprocess.run([TOP / 'scripts' / 'reproduce', f'--bin={BIN}', *FEW, *arguments], capture_output=True, text=True,
-                          timeout=5 * TIMEOUT_S, env=environment(WHAT_IS_CACHED_STAYS))
+                          timeout=5 * TIMEOUT_S, env=environment(LONG_LEASE))
     assert done.returncode == 0, done.stdout + done.stderr
     return done
 
@@ -58,7 +57,7 @@ class Reproduce(unittest.TestCase):
         self.assertEqual(2, len(figures['faults']['copies']))
 
     def test_at_a_shop_that_runs_other_parts_are_skipped(self):
-        with Shop(catalogs=1, orders=1, books=BOOKS, settings=UNHURRIED) as shop:
+        with Shop(catalogs=1, orders=1, books=BOOKS) as shop:
             shop.start()
             done = reproduce(f'--endpoint={shop.frontend().address}', f'--report={self.report}', '--only=tables,miss,faults')
             self.assertIn('skipped', done.stderr)

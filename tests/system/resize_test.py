@@ -4,6 +4,7 @@ import re
 import shutil
 import socket
 import unittest
+from contextlib import suppress
 from pathlib import Path
 
 from reload_test import APPLIED, reload
@@ -11,7 +12,7 @@ from support.history import History
 from support.network import Network, needs_network
 from support.promises import audited_orders, bookstorectl, check_promises
 from support.recorders import Recorders
-from support.shop import BIN, ROLES, STEADY, TIMEOUT_S, UNHURRIED, Process, Shop, free_ports, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, ROLES, TIMEOUT_S, Process, Shop, free_ports, wait_until
 from support.vitals import metrics
 
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100 * i, 'stock': 100_000} for i in range(1, 13)]
@@ -81,7 +82,7 @@ class Operator:
     def voters(self, name, standing='voter'):
         """slot -> node"""
         def listed():
-            answer = [p for p in self.shop.of(name) if p.running()][-1].get('/v1/members')
+            answer = [p for p in self.shop.of(name) if p.running()][-1].get('/v1/members', repeat=False)
             return answer.status == 200 and answer.json()['members']
         return {m['slot']: m['node'] for m in wait_until(listed) if m['standing'] == standing}
 
@@ -94,7 +95,6 @@ class UnderLoad(unittest.TestCase):
         shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, steady=False))
         shop.start()
         operator, history = Operator(shop), History(BOOKS)
-        operator.wait_until_done()
 
         def check(slots, frontends):
             operator.wait_until_done()
@@ -147,10 +147,9 @@ class UnderLoad(unittest.TestCase):
 
 class TieBreaker(unittest.TestCase):
     def test_it_votes_only_after_the_replica_that_makes_the_number_even(self):
-        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, settings=STEADY))
+        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1))
         shop.start()
         operator = Operator(shop)
-        operator.wait_until_done()
         fourth, = operator.append(['catalog'])
         operator.reload()
         wait_until(lambda: 128 in operator.voters('catalog', 'learner'), what='the tie-breaker as a learner')
@@ -162,10 +161,9 @@ class TieBreaker(unittest.TestCase):
 
 class Refusals(unittest.TestCase):
     def test_one_file_removes_nobody_and_no_change_costs_the_majority(self):
-        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, settings=UNHURRIED))
+        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1))
         shop.start()
         operator = Operator(shop)
-        operator.wait_until_done()
         voters, lines = operator.voters('catalog'), operator.lines['catalog']
 
         leader = shop.wait_leader('catalog')
@@ -206,16 +204,16 @@ class NoSecondShop(unittest.TestCase):
         network = Network()
         self.addCleanup(network.close)
         shop = self.enterContext(Shop(catalogs, orders=1, frontends=1, host='10.99.0.1', credentials=True,
-                                      settings=UNHURRIED))
+                                      settings=QUICK_ELECTIONS))
         shop.start()
         operator = Operator(shop, network)
-        operator.wait_until_done()
         (shop.folder / 'outdated.conf').write_text(operator.text() + outdated_settings)
         added = operator.append(roles)
         operator.reload()
         for process in added:
             process.start()
         operator.wait_until_done()
+        shop.wait_settled()
         return shop, operator
 
     def start_anew(self, process, *arguments):
@@ -267,7 +265,7 @@ class NoSecondShop(unittest.TestCase):
             stranger.settimeout(TIMEOUT_S)
             request = b''
             while not request.startswith(b'POST /v1/notice '):      # former peers connect for another minute
-                with stranger.accept()[0] as connection:
+                with stranger.accept()[0] as connection, suppress(ConnectionError):
                     connection.settimeout(TIMEOUT_S)
                     request = connection.recv(4096)
         self.assertNotIn(b'authorization', request.lower())
@@ -295,7 +293,7 @@ class NoSecondShop(unittest.TestCase):
 class Upgraded(unittest.TestCase):
     def test_a_pair_of_an_earlier_release_grows_once_it_is_upgraded(self):
         """LEVEL8_BIN: a folder with a bookstored of feature level 8. Without it, this program acts as one."""
-        shop = self.enterContext(Shop(catalogs=2, orders=1, frontends=2, books=BOOKS, settings=UNHURRIED))
+        shop = self.enterContext(Shop(catalogs=2, orders=1, frontends=2, books=BOOKS, settings=QUICK_ELECTIONS))
         for process in shop.processes.values():
             process.programs = Path(os.environ.get('LEVEL8_BIN', BIN))
         shop.start('--consensus.feature-level-max=8')
@@ -327,7 +325,7 @@ class Upgraded(unittest.TestCase):
         self.assertEqual(len(shop.processes), shop.bought((1, 1))['order'])
 
     def test_new_lines_are_refused_before_the_upgrade_while_the_group_has_no_leader(self):
-        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, books=BOOKS))
+        shop = self.enterContext(Shop(catalogs=3, orders=1, frontends=1, books=BOOKS, settings=QUICK_ELECTIONS))
         shop.start('--consensus.feature-level-max=8')
         operator = Operator(shop)
         left, *others = shop.of('catalog')

@@ -10,7 +10,7 @@ import time
 import unittest
 
 from support.entries import all_orders, explained_journal, journal_of, read, stock_of, types
-from support.shop import BIN, TIMEOUT_S, UNHURRIED, Shop, wait_until
+from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 
 BOOKS = [{'id': 1, 'title': 'Plenty', 'topic': 'ds', 'cost': 5, 'stock': 1000},
          {'id': 7, 'title': 'Five copies', 'topic': 'ds', 'cost': 5, 'stock': 5}]
@@ -25,7 +25,7 @@ def can_change_user():
 
 class ShopTest(unittest.TestCase):
     def open(self, catalogs, orders, frontends):
-        self.shop = Shop(catalogs, orders, frontends, books=BOOKS, settings=UNHURRIED).__enter__()
+        self.shop = Shop(catalogs, orders, frontends, books=BOOKS, settings=QUICK_ELECTIONS).__enter__()
         self.addCleanup(self.shop.__exit__, None, None, None)
         self.file = self.shop.folder / 'shop.backup'
         self.scratch = self.shop.folder / 'scratch'
@@ -50,13 +50,6 @@ class ShopTest(unittest.TestCase):
         for role in GROUPS:
             for i in ids:
                 self.ctl('restore', self.file, self.shop[role, i].data, f'--role={role}', f'--id={i}')
-
-
-def says(process, text):
-    try:
-        return text in process.get('/readyz').text
-    except OSError:
-        return False
 
 
 class Rivals(ShopTest):
@@ -91,8 +84,8 @@ class Rivals(ShopTest):
             replicas = self.shop.of(role)
 
             def waits():
-                return (all(says(p, 'restore or recover only one') for p in replicas[:restored])
-                        and all(says(p, 'has no leader yet') for p in replicas[restored:]))
+                return (all('restore or recover only one' in p.readiness() for p in replicas[:restored])
+                        and all('has no leader yet' in p.readiness() for p in replicas[restored:]))
             found = wait_until(lambda: waits() or self.shop.leader(role), what=f'the {role} group leading or waiting')
             if found in replicas or self.shop.leader(role):     # a group that has had a leader may be electing the next
                 self.assertLess(restored, len(replicas))
@@ -213,7 +206,7 @@ class Journal(ShopTest):
 
     def check_nothing_is_lost(self):
         """Returns the new entries."""
-        sold_out = wait_until(lambda: (answer := self.shop.order((7, 1), key='one-more')).status != 503 and answer)
+        sold_out = self.shop.order((7, 1), key='one-more')
         self.assertEqual(409, sold_out.status, sold_out.text)
         self.assertEqual(self.orders[-1], self.shop.bought((7, 2), key='late-1'))
         self.assertEqual(self.orders, all_orders(self.shop))

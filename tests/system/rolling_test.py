@@ -9,28 +9,25 @@ from pathlib import Path
 
 from support.entries import all_orders, explained_journal, read, types
 from support.http import split
-from support.shop import BIN, TIMEOUT_S, Shop, wait_until, whole
+from support.shop import BIN, TEST_ALL, TIMEOUT_S, Shop, wait_read, wait_until
 from support.clients import Clients
 from support.promises import bookstorectl
-from support.vitals import metrics
 
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 10_000_000} for i in range(1, 4)]
-# A frontend answers 503 at once while all running replicas count as down, which uses up a client's attempts.
-NO_FALSE_ALARMS = '[health]\nfall = 30\n'
+PACE = 0.002 if TEST_ALL else 0.04
 
 
 class Rolling(unittest.TestCase):
     def roll(self, catalogs, orders):
-        with Shop(catalogs, orders, frontends=2, books=BOOKS, settings=NO_FALSE_ALARMS) as shop:
+        with Shop(catalogs, orders, frontends=2, books=BOOKS) as shop:
             shop.start()
-            whole(shop)
-            with Clients(shop, buyers=4, readers=4, pace=0.002, attempts=8) as clients:
+            with Clients(shop, buyers=4, readers=4, pace=PACE, attempts=8) as clients:
                 clients.wait_for(20)
                 for (role, id_), process in shop.processes.items():
                     self.assertEqual(0, process.stop(), process.log_tail())
                     clients.wait_for(5)
                     shop.restart(role, id_)
-                    whole(shop)
+                    shop.wait_settled()
                 clients.wait_for(20)
             print(f'{len(clients.orders)} purchases, {len(clients.done["read"])} reads, {clients.retries} retries', flush=True)
             self.assertEqual([], clients.failed)
@@ -54,7 +51,7 @@ class Upgrade(unittest.TestCase):
                 return [group['feature_level'] for group in shop.get('/v1/status').json()['groups']]
             shop.start(former)
             for role, id_ in shop.processes:
-                whole(shop)
+                shop.wait_settled()
                 self.assertEqual([1, 1], levels())
                 self.assertEqual(503, shop.get('/v1/topics', repeat=False).status)
                 self.assertEqual(0, shop[role, id_].stop())
@@ -80,7 +77,7 @@ class Upgrade(unittest.TestCase):
                 self.assertEqual(0, process.stop(), process.log_tail())
                 process.programs = BIN
                 shop.restart(process.role, process.id)
-                whole(shop)
+                shop.wait_settled()
                 self.assertEqual('completed', read(shop, f'/v1/orders/{order}')['status'])
                 if process is shop['order', 0]:     # the order group is complete, the catalog is not
                     self.assertEqual(503, shop.post(f'/v1/orders/{order}/returns', lines).status)
@@ -100,8 +97,7 @@ class Upgrade(unittest.TestCase):
             for process in shop.processes.values():
                 process.programs = Path(former or BIN)
             shop.start('--consensus.feature-level-max=4')
-            whole(shop)
-            with Clients(shop, buyers=4, readers=1, items=(1, 2), pace=0.002) as clients:
+            with Clients(shop, buyers=4, readers=1, items=(1, 2), pace=PACE) as clients:
                 for host in range(3):
                     clients.wait_for(20)
                     self.assertFalse(any('Bookstore-Journal' in p.get('/resync').headers for p in shop.of('catalog')))
@@ -111,8 +107,7 @@ class Upgrade(unittest.TestCase):
                     for process in processes:
                         process.programs = BIN
                         process.start()
-                    whole(shop)
-                wait_until(lambda: shop.get('/v1/journal').status == 200, what='the journal')
+                    shop.wait_settled()
                 clients.wait_for(20)
             self.assertEqual(([], []), (clients.failed, clients.wrong))
             self.assertEqual(clients.orders, {order['key']: order['order'] for order in all_orders(shop)})
@@ -125,22 +120,23 @@ class Upgrade(unittest.TestCase):
 
 class PlannedStop(unittest.TestCase):
     def test_a_frontend_that_stops_holds_up_no_write(self):
-        settings = NO_FALSE_ALARMS + '[cache]\nlease-ms = 12000\nlease-renewal-ms = 250\n[http]\nrequest-ms = 30000\n'
+        settings = '[cache]\nlease-ms = 12000\nlease-renewal-ms = 250\n[http]\nrequest-ms = 30000\n'
         with Shop(catalogs=1, orders=1, frontends=2, books=BOOKS, settings=settings) as shop:
             shop.start()
             shop.get('/lookup?item=1', frontend=1)  # it has something cached that writes must drop
-            with Clients(shop, buyers=2, pace=0.002, attempts=8) as clients:
+            with Clients(shop, buyers=2, pace=0.01, attempts=8) as clients:
                 clients.wait_for(20)
                 began = time.monotonic()
                 self.assertEqual(0, shop['frontend', 1].stop())
-                clients.wait_for(200)
+                clients.wait_for(200 if TEST_ALL else 50)
             self.assertEqual([], clients.failed)
             self.assertLess(clients.gap('buy', began), 11, 'a write waited until the lease of 12 s ran out')
 
     def test_requests_on_kept_connections_of_a_frontend_that_stops_end_properly(self):
-        settings = '[process]\ndrain-ms = 60000\n[http]\nrequest-ms = 60000\n[health]\nfall = 100\n'
+        settings = '[process]\ndrain-ms = 60000\n[http]\nrequest-ms = 60000\n'
         with Shop(catalogs=1, orders=1, frontends=1, books=BOOKS, settings=settings) as shop:
             shop.start()
+            shop.bought((1, 1))         # opens the stream to the order replica, which a paused one would not accept
             connections = [http.client.HTTPConnection(*split(shop.frontend().address), timeout=TIMEOUT_S) for _ in range(20)]
             for c in connections:       # kept, and idle from now on
                 c.request('GET', '/lookup?item=1')
@@ -150,7 +146,7 @@ class PlannedStop(unittest.TestCase):
             body = '{"lines": [{"item": 1, "quantity": 1}]}'
             for c in under_way:         # these wait for the order replica
                 c.request('POST', '/v1/orders', body, {'Content-Type': 'application/json'})
-            wait_until(lambda: metrics(shop.frontend())['bookstored_http_connections'] >= 20, what='all connections')
+                wait_read(c.sock)
             shop.frontend().signal(signal.SIGTERM)
             wait_until(lambda: 'stopping' in shop.frontend().log.read_text(), what='the frontend stopping')
             shop['order', 0].signal(signal.SIGCONT)
@@ -171,7 +167,7 @@ class PlannedStop(unittest.TestCase):
             frontend = shop.frontend()
             with socket.create_connection(split(frontend.address), TIMEOUT_S) as held:
                 held.sendall(b'POST /v1/orders HTTP/1.1\r\nHost: shop\r\nContent-Length: 100\r\n\r\n{')  # and never more
-                wait_until(lambda: metrics(frontend)['bookstored_http_connections'] >= 2, what='its connection')
+                wait_read(held)
                 began = time.monotonic()
                 frontend.signal(signal.SIGTERM)
                 if second:

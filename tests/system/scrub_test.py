@@ -3,7 +3,7 @@ import re
 import shutil
 import unittest
 
-from support.shop import STEADY, TIMEOUT_S, Shop, wait_until
+from support.shop import QUICK_ELECTIONS, TIMEOUT_S, Shop, wait_until
 
 # Everything within a second, over and over.
 FAST_SCRUB = '[storage]\nscrub-every-s = 1\nscrub-kb-s = 100000\n'
@@ -22,7 +22,7 @@ def overwrite(path, what, by):
 
 class Rot(unittest.TestCase):
     def test_a_state_and_a_log(self):
-        with Shop(catalogs=3, orders=1, frontends=1, settings=FAST_SCRUB) as shop:
+        with Shop(catalogs=3, orders=1, frontends=1, settings=QUICK_ELECTIONS + FAST_SCRUB) as shop:
             shop.start()
             shop.bought((1, 2))
             target = shop['catalog', 2]
@@ -61,7 +61,7 @@ class Rot(unittest.TestCase):
     def test_an_older_copy_of_a_data_directory(self):
         """Its log lacks what the replica has acknowledged, so it does not keep its vote."""
         # Only the leader that got the acknowledgement notices the loss.
-        with Shop(catalogs=3, orders=1, frontends=1, settings=STEADY) as shop:
+        with Shop(catalogs=3, orders=1, frontends=1) as shop:
             shop.start()
             leader = shop.wait_leader('catalog')
             target = next(p for p in shop.of('catalog') if p is not leader)

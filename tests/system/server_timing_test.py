@@ -3,14 +3,14 @@ import time
 import unittest
 
 from support import http
-from support.shop import STEADY, Shop, wait_until
+from support.shop import Shop, wait_until
 from support.http import ASK_TIMING, server_timing
 
 
 class ServerTiming(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = cls.enterClassContext(Shop(catalogs=2, orders=2, frontends=1, settings=STEADY))
+        cls.shop = cls.enterClassContext(Shop(catalogs=2, orders=2, frontends=1))
         cls.shop.start()
 
     def timed(self, method, target, address=None):

@@ -1,14 +1,14 @@
 """A process whose lease settings differ from those of the others is ignored, and does no harm."""
 import unittest
 
-from support.shop import UNHURRIED, Shop, wait_until
+from support.shop import Shop, wait_until
 
 COMPLAINT = 'configured differently'
 
 
 class Timings(unittest.TestCase):
     def test_a_replica_with_another_lease_is_not_listened_to(self):
-        with Shop(catalogs=3, orders=1, frontends=1, settings=UNHURRIED) as shop:
+        with Shop(catalogs=3, orders=1, frontends=1) as shop:
             shop.start()
             odd = shop['catalog', 1]
             self.assertEqual(0, odd.stop())
@@ -32,7 +32,7 @@ class Timings(unittest.TestCase):
 
     def test_the_first_replica_that_is_asked_is_the_odd_one(self):
         # A process that starts knows no leader and asks catalog 0 first. After a refusal it must ask the next one.
-        with Shop(catalogs=3, orders=1, frontends=1, settings=UNHURRIED) as shop:
+        with Shop(catalogs=3, orders=1, frontends=1) as shop:
             shop.start()
             odd = shop['catalog', 0]
             self.assertEqual(0, odd.stop())

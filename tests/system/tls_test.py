@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from support import http
-from support.shop import BIN, TIMEOUT_S, STEADY, Shop, free_ports, wait_until
+from support.shop import BIN, LONG_LEASE, TIMEOUT_S, Shop, free_ports, wait_until
 
 
 def bookstorectl(*arguments):
@@ -23,7 +23,7 @@ class Tls(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.public, cls.behind_proxy = (f'127.0.0.1:{port}' for port in free_ports(2))
-        cls.shop = Shop(catalogs=2, orders=2, frontends=2, settings=STEADY, credentials=True, tls=True).__enter__()
+        cls.shop = Shop(catalogs=2, orders=2, frontends=2, settings=LONG_LEASE, credentials=True, tls=True).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         http.tls[cls.public] = cls.shop.client_tls(certificate=False)
         cls.shop['frontend', 0].start(f'--frontend.public={cls.public}')
@@ -31,7 +31,7 @@ class Tls(unittest.TestCase):
         for p in cls.shop.processes.values():
             if not p.running():
                 p.start()
-        cls.shop.wait_ready()
+        cls.shop.wait_settled()
 
     def test_customers_buy_over_tls_or_through_a_proxy_that_has_it(self):
         for address in (self.public, self.behind_proxy):
@@ -101,7 +101,7 @@ class Tls(unittest.TestCase):
             done = bookstorectl(endpoints, f'--cacert={foreign.folder}/ca.pem', 'lookup', 1)
             self.assertEqual(1, done.returncode)
             self.assertIn('certificate refused', done.stderr)
-        done = bookstorectl(f'--config={self.shop.config}', 'audit')
+        done = bookstorectl(f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}')
         self.assertEqual(0, done.returncode, done.stderr)
 
     def test_certificates_are_renewed_without_dropping_a_connection(self):
@@ -120,6 +120,7 @@ class Tls(unittest.TestCase):
         self.assertIs(opened, kept.connection.sock)
         self.shop.kill('catalog', 1)
         self.shop.restart('catalog', 1)         # peers that have old certificates in memory accept it
+        self.shop.wait_settled()
 
 
 class ClientCertificates(unittest.TestCase):

@@ -12,13 +12,13 @@ import urllib.request
 from pathlib import Path
 
 from support.paths import odd_folder, odd_link
-from support.shop import BIN, TIMEOUT_S, STEADY, TOP, Shop
+from support.shop import BIN, TIMEOUT_S, TOP, Shop, free_ports
 
 
 class Bookstorectl(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.shop = Shop(catalogs=2, orders=2, frontends=2, settings=STEADY).__enter__()
+        cls.shop = Shop(catalogs=2, orders=2, frontends=2).__enter__()
         cls.addClassCleanup(cls.shop.__exit__, None, None, None)
         cls.shop.start()
         cls.endpoints = ','.join(f.address for f in cls.shop.of('frontend'))
@@ -85,6 +85,7 @@ class Bookstorectl(unittest.TestCase):
             self.ctl('restock', '6', str(delta))
             self.assertEqual([{'item': 6, 'delta': delta}], json.loads(follower.stdout.readline())['stock'])
             self.shop.restart('frontend', frontend.id)
+            self.shop.wait_settled()
         follower.send_signal(signal.SIGINT)
         self.assertEqual(('', 0), (follower.stdout.read(), follower.wait()))
 
@@ -100,8 +101,9 @@ class Bookstorectl(unittest.TestCase):
             self.assertIn(p.address, shown)
 
     def test_fail_over_to_the_next_endpoint(self):
-        self.assertIn('RPCs', self.ctl('lookup', '2', endpoints=f'127.0.0.1:1,{self.endpoints}'))
-        self.assertIn('127.0.0.1:1', self.ctl('lookup', '2', endpoints='127.0.0.1:1', status=1))
+        closed = f'127.0.0.1:{free_ports(1)[0]}'
+        self.assertIn('RPCs', self.ctl('lookup', '2', endpoints=f'{closed},{self.endpoints}'))
+        self.assertIn(closed, self.ctl('lookup', '2', endpoints=closed, status=1))
 
     def test_simulate(self):
         shown = self.ctl('simulate', '--interval', '0.02', '--count', '12')

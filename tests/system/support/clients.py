@@ -58,7 +58,7 @@ class Clients(ThreadGroup):
         end = time.monotonic() + seconds
         while any(len(self.done[kind]) < goal for kind, goal in goals.items()):
             assert time.monotonic() < end, f'{more} more answers did not come within {seconds} s: {self.failed[:3]}'
-            time.sleep(0.005)
+            time.sleep(0.02)
 
     def gap(self, kind, since, until=None):
         """Longest time between two answers, in seconds."""

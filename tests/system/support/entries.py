@@ -7,14 +7,13 @@ from .shop import wait_until
 
 
 def read(shop, target, role='frontend'):
-    """Asks the processes of `role` in turn, until one listens and does not answer 503."""
+    """Asks the processes of `role` in turn, until one listens."""
     processes = itertools.cycle(shop.of(role))
 
-    def decided():
+    def answered():
         with suppress(ConnectionError):
-            answer = next(processes).get(target, headers=shop.administrator if role == 'frontend' else None)
-            return answer.status != 503 and answer
-    answer = wait_until(decided, what=f'an answer to {target}')
+            return next(processes).get(target, headers=shop.administrator if role == 'frontend' else None)
+    answer = wait_until(answered, what=f'an answer to {target}')
     assert answer.status == 200, f'{target}: {answer.status} {answer.text}'
     return answer.json()
 

@@ -5,9 +5,9 @@ import time
 
 from . import http
 from .history import write_orders
-from .shop import BIN, TIMEOUT_S, wait_until
+from .shop import BIN, TIMEOUT_S
 
-REQUEST_TIME = 4    # in seconds; more than request-ms: requests that a client has given up end within it
+REQUEST_TIME = 4    # in seconds; more than the request-ms of a shop with steady=False: requests that a client has given up end within it
 
 
 def bookstorectl(*arguments, seconds=3 * TIMEOUT_S):
@@ -23,7 +23,8 @@ def order_book(shop, readers=4):
         number = first
         try:
             while True:
-                answer = wait_until(lambda: _find(connections[number % len(connections)], number, shop.administrator), what=f'an answer about order {number}')
+                answer = connections[number % len(connections)].request('GET', f'/v1/orders/{number}', headers=shop.administrator, repeat=True)
+                assert answer.status in (200, 404), f'order {number}: {answer.status} {answer.text}'
                 if answer.status == 404:
                     return
                 orders[number] = answer.json()
@@ -40,12 +41,6 @@ def order_book(shop, readers=4):
         t.join()
     assert not failures, failures
     return orders
-
-
-def _find(connection, number, administrator):
-    answer = connection.request('GET', f'/v1/orders/{number}', headers=administrator)
-    assert answer.status in (200, 404, 503), f'order {number}: {answer.status} {answer.text}'
-    return answer if answer.status != 503 else None
 
 
 def audited_orders(shop, seconds=TIMEOUT_S):

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .entries import read
-from .shop import TOP, wait_until
+from .shop import TOP
 
 RELEASES = TOP / 'tests' / 'releases'
 # The first byte of each kind of command.
@@ -93,11 +93,8 @@ def books_of(shop):
 
 
 def orders_of(replica):
-    def decided():
-        answer = replica.get(f'/v1/orders?after={after}')
-        return answer.status != 503 and answer
     found, after = [], 0
     while after is not None:
-        page = wait_until(decided, what=f'the orders of {replica.name}').json()
+        page = replica.get(f'/v1/orders?after={after}').json()
         found, after = found + page['orders'], page['next']
     return found

@@ -38,6 +38,8 @@ STEADY_TIMINGS = {'consensus.election-ms': '1500', 'http.request-ms': '10000',
                   'health.interval-ms': '250', 'health.timeout-ms': '250', 'health.fall': '100'}
 # For tests that wait for many elections, and that hold whichever replica leads.
 QUICK_ELECTIONS = '[consensus]\nelection-ms = 300\n'
+# For tests that need a frontend to stay ready, with its public listener and its cache. A killed frontend delays writes for this long.
+LONG_LEASE = '[cache]\nlease-ms = 5000\n'
 STEADY = UNHURRIED = ''
 JOURNAL_LEVEL, ROSTER_LEVEL = 6, 9
 SANITIZERS_SAY = ('ERROR: AddressSanitizer', 'ERROR: LeakSanitizer', 'WARNING: ThreadSanitizer', ': runtime error: ')
@@ -54,6 +56,17 @@ def wait_until(condition, seconds=TIMEOUT_S, what='the condition'):
             raise AssertionError(f'{what} did not come true within {seconds} s')
         time.sleep(pause)
         pause = min(1.3 * pause, 0.1)
+
+
+def wait_read(client):
+    """Until the server has read all that this socket has sent over IPv4 loopback."""
+    ours, theirs = (f'{end[1]:04X}' for end in (client.getsockname(), client.getpeername()))
+
+    def is_read():
+        rows = (line.split() for line in Path('/proc/net/tcp').read_text().splitlines() if ours in line)
+        queues = {(row[1][-4:], row[2][-4:]): row[4] for row in rows}      # unsent:unread
+        return queues.get((ours, theirs), '').startswith('00000000') and queues.get((theirs, ours), '').endswith('00000000')
+    wait_until(is_read, what='the server reading the request')
 
 
 def _keys_of(settings):
