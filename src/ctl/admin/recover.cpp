@@ -103,14 +103,10 @@ void show_losses(const ReplicaInfo& replica, std::ostream& out) {
            "its "
            "log is kept.\n";
     if (replica.group == "catalog")
-        out << "Of the catalog: sales, and changes of stock and prices. It takes back what the order group "
-               "has in\n"
-               "its journal. A purchase is answered before the order group has it, so those of the last\n"
-               "milliseconds may be in neither group: their orders are lost, and their copies are back in "
-               "stock.\n"
-               "A shop without a journal keeps the orders of all lost sales, but their copies are back in "
-               "stock;\n"
-               "bookstorectl audit lists these items.\n";
+        out << "Of the catalog: sales, and changes of stock and prices, unless the order group has them in\n"
+               "its journal. Even answered and paid orders can be lost; their copies are back in stock.\n"
+               "A shop without a journal keeps the orders of all lost sales, but their copies are back in\n"
+               "stock; bookstorectl audit lists these items.\n";
     else
         out << "Of the order book: orders and entries of the journal. It fetches them again, under their "
                "numbers,\n"
@@ -199,9 +195,8 @@ const Command recover_command{
         "whose process is stopped; OTHER-DIRs are copies of those of other remaining replicas, to find the\n"
         "newest. Shows what DIR has, probes the other processes in --config, and explains what may be lost.\n"
         "After a confirmation the replica becomes the only member of its group; the others join it again,\n"
-        "with empty directories. Each group takes back from the other what that has in its journal. When "
-        "the\n"
-        "catalog is recovered, the last milliseconds of answered purchases may be in neither group.\n"
+        "with empty directories. Each group takes back from the other what that has in its journal.\n"
+        "Answered orders and customers' data can be lost; see docs/operations/recover.md.\n"
         "\nRefused when another replica answers, when a majority is left, when an OTHER-DIR has newer data,\n"
         "and, without --others-are-gone, when a replica does not answer: two separated halves could both\n"
         "sell. Former members are never admitted again.\n"
