@@ -13,6 +13,14 @@
 
 namespace bookstore::shop::files {
 
+#if XML_MAJOR_VERSION > 2 || XML_MINOR_VERSION >= 9
+constexpr auto current_line = XML_GetCurrentLineNumber64;
+constexpr auto current_byte = XML_GetCurrentByteIndex64;
+#else
+constexpr auto current_line = XML_GetCurrentLineNumber;
+constexpr auto current_byte = XML_GetCurrentByteIndex;
+#endif
+
 std::string_view XmlElement::attribute(std::string_view key) const {
     for (const auto& [its_key, its_value] : attributes)
         if (its_key == key) return its_value;
@@ -119,8 +127,8 @@ void XmlReader::feed() {
         XML_Parse(parser_.get(), chunk_.data(), static_cast<int>(chunk_.size()), ended_ ? 1 : 0);
     if (status == XML_STATUS_OK) return;
     if (failure_) std::rethrow_exception(failure_);
-    const auto at = std::clamp<std::int64_t>(XML_GetCurrentByteIndex(parser_.get()) - bytes_before_chunk_, 0,
-                                             std::ssize(chunk_));
+    const auto at =
+        std::clamp<std::int64_t>(current_byte(parser_.get()) - bytes_before_chunk_, 0, std::ssize(chunk_));
     const std::string_view all = chunk_;
     std::string_view rest = all.substr(static_cast<std::size_t>(at));
     if (!rest.empty() && !base::take_code_point(rest)) {
@@ -145,7 +153,7 @@ void XmlReader::start(const char* name, const char** attributes) {
     if (depth_ == 1) root_ = element;
     if (open_.empty()) {
         if (!is_among(element.name, wanted_)) return;
-        element.line = XML_GetCurrentLineNumber(parser_.get());
+        element.line = current_line(parser_.get());
         element_bytes_ = 0;
     } else {
         element.offset = open_.back().text.size();
@@ -188,7 +196,7 @@ void XmlReader::charge(std::size_t bytes) {
 }
 
 std::string XmlReader::where() const {
-    return "line " + std::to_string(XML_GetCurrentLineNumber(parser_.get())) + ": ";
+    return "line " + std::to_string(current_line(parser_.get())) + ": ";
 }
 
 } // namespace bookstore::shop::files
