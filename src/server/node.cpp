@@ -7,14 +7,16 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/replication/replica.hpp>
+#include <bookstore/server/process.hpp>
 
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/group/tie_breakers.hpp"
 #include "server/process_gauges.hpp"
 
-namespace bookstore::roles {
+namespace bookstore::server {
 
+using namespace roles;
 using cluster::Role;
 
 namespace {
@@ -189,4 +191,4 @@ void check_catalog_file(const cluster::Config& config) {
         check_first_catalogue(config);
 }
 
-} // namespace bookstore::roles
+} // namespace bookstore::server

@@ -265,8 +265,8 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       transport_(loop_, *scheduler_, metrics_, config_.credentials.cluster, {}, fingerprint_, connect_),
       client_(loop_, *scheduler_, {}, connect_),
       outside_(outside::make_curl_network(*scheduler_)),
-      nodes_(roles::make_nodes(context(), roles::files_in(directory, *scheduler_),
-                               roles::http_probe(client_, config_.credentials.cluster))),
+      nodes_(make_nodes(context(), files_in(directory, *scheduler_),
+                        roles::http_probe(client_, config_.credentials.cluster))),
       router_(routes(), config_.credentials),
       public_router_(http::public_routes(routes(), config_.public_office), config_.credentials),
       server_(loop_, *scheduler_, router_, config_.http, metrics_),
@@ -535,7 +535,7 @@ void Process::open_public_listener() {
 }
 
 cluster::Config with_own_address(cluster::Config config) {
-    if (config.retired()) config.former_address = roles::former_address(config);
+    if (config.retired()) config.former_address = former_address(config);
     return config;
 }
 
@@ -551,7 +551,7 @@ int run(const cluster::Config& configured, Reread reread) {
         base::log::warning("UNSAFE: guarantees are switched off, for measurements only", {{"unsafe", key}});
     Certificates certificates(config);
     const storage::DataDirectory directory(config.data_dir);
-    roles::check_start(config, directory);
+    check_start(config, directory);
     const auto sockets = sockets_of_systemd(config);
     require_credentials_for(sockets, config);
     if (needs_own_listener(sockets)) http::check_address(config.listens_on(), false);

@@ -3,15 +3,15 @@
 /// Puts the nodes of a process together, and checks its files before it starts.
 #include <bookstore/roles/group/node.hpp>
 
-namespace bookstore::roles {
+namespace bookstore::server {
 
 /// Files in the folder `group` of `directory`, each kind with its own thread. Both arguments outlive the
 /// disks. Opening throws std::runtime_error that names the file.
-Disks files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler);
+roles::Disks files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler);
 
 /// The nodes of this process. The last one belongs to the role itself and speaks for the process's readiness.
-std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& context, const Disks& disks,
-                                              cluster::HealthMonitor::Probe probe);
+std::vector<std::unique_ptr<roles::Node>>
+make_nodes(const roles::NodeContext& context, const roles::Disks& disks, cluster::HealthMonitor::Probe probe);
 
 /// For a process whose line is retired: its address in the roster on its disk, because its group may still
 /// need its vote. Throws cluster::ConfigError when no group does.
@@ -26,8 +26,4 @@ net::Endpoint former_address(const cluster::Config& config,
 /// catalogue file.
 void check_start(const cluster::Config& config, const storage::DataDirectory& directory);
 
-/// For --check-config: throws cluster::ConfigError when a catalog replica that has no data yet cannot use the
-/// catalogue file. One that has data needs no file.
-void check_catalog_file(const cluster::Config& config);
-
-} // namespace bookstore::roles
+} // namespace bookstore::server

@@ -25,6 +25,10 @@ void request_reload(int process);
 /// warnings.
 std::vector<std::string> check_certificates(const cluster::Config& config, base::WallTime now);
 
+/// For --check-config: throws cluster::ConfigError when a catalog replica that has no data yet cannot use the
+/// catalogue file. One that has data needs no file.
+void check_catalog_file(const cluster::Config& config);
+
 /// Asks the process that runs with this configuration whether it can serve. Throws std::runtime_error with
 /// the reason when it cannot.
 void check_ready(const cluster::Config& config);

@@ -144,10 +144,10 @@ Process::Process(SimulationContext& context, const cluster::Config& config, cons
       random_(context.random.next()),
       transport_(context.network, context.host_ids, self_),
       outside_(context.stripe, self_),
-      nodes_(roles::make_nodes(make_context(), make_disks(disk),
-                               [this](net::Endpoint to, base::TimePoint deadline) {
-                                   return request_heartbeat(std::move(to), deadline);
-                               })),
+      nodes_(server::make_nodes(make_context(), make_disks(disk),
+                                [this](net::Endpoint to, base::TimePoint deadline) {
+                                    return request_heartbeat(std::move(to), deadline);
+                                })),
       router_(routes(), config.credentials) {
     self_->host = host;
     self_->router = &router_;
@@ -260,7 +260,7 @@ void Host::start() {
         const auto stored = [this](cluster::Role group) {
             return disk.roster(std::string(to_string(group)));
         };
-        config_.former_address = roles::former_address(config_, stored);
+        config_.former_address = server::former_address(config_, stored);
         if (cluster::is_retired(config_.former_address)) return;
     }
     config_.feature_level_max = installed_level_;
