@@ -363,9 +363,9 @@ def main() -> None:
         sys.exit(f'{__doc__}\nRELEASE is one of COMMANDS in tests/system/support/releases.py.')
     folder = releases.RELEASES / sys.argv[1]
     folder.mkdir()
-    settings = shops.STEADY + releases.SETTINGS[folder.name]
+    settings = releases.SETTINGS[folder.name]
     for make in (make_backup_and_killed_shop, make_stopped_shop):
-        with shops.Shop(catalogs=2, orders=3, frontends=1, books=BOOKS, settings=settings, steady=False) as shop:
+        with shops.Shop(catalogs=2, orders=3, frontends=1, books=BOOKS, settings=settings) as shop:
             make(Story(shop, folder))
 
 

@@ -71,7 +71,8 @@ class Alerts(unittest.TestCase):
         self.promtool(TOP / 'tests' / 'system' / 'alerts_test.yml')
 
     def test_outages(self):
-        with Shop(catalogs=3, orders=3, frontends=1, settings='[http]\nrequest-ms = 3500\n' + breakage.SETTINGS) as shop:
+        settings = '[http]\nrequest-ms = 3500\n' + breakage.SETTINGS     # buyers wait this long for their 503
+        with Shop(catalogs=3, orders=3, frontends=1, settings=settings) as shop:
             shop.start()
             settle(shop)
             with self.subTest('a healthy shop'):

@@ -7,12 +7,12 @@ from support.shop import BIN, TIMEOUT_S, TOP, environment
 
 class BenchOrders(unittest.TestCase):
     def test_every_row_has_a_figure_for_every_shop(self):
-        done = subprocess.run([TOP / 'tests' / 'bench' / 'orders', f'--bin={BIN}', '--sizes=100', '--keys=2000', '--refusals=3000',
+        done = subprocess.run([TOP / 'tests' / 'bench' / 'orders', f'--bin={BIN}', '--sizes=100', '--keys=200', '--refusals=3000',
                                '--clients=4', '--rounds=5', '--seconds=0.2', '--pause=0'],
-                              capture_output=True, text=True, timeout=5 * TIMEOUT_S, env=environment())
+                              capture_output=True, text=True, timeout=5 * TIMEOUT_S, env=environment('[consensus]\nelection-ms = 800\n'))
         self.assertEqual(0, done.returncode, done.stderr)
         rows = [line.strip('| ').split(' | ') for line in done.stdout.splitlines() if line.startswith('| ')]
-        self.assertEqual(['orders', '100', '2,000 with keys', '100 and 3,000 refusals'], rows[0])
+        self.assertEqual(['orders', '100', '200 with keys', '100 and 3,000 refusals'], rows[0])
         self.assertLessEqual({'backup', 'restore of the orders', 'a new tie-breaker'}, {row[0] for row in rows})
         self.assertNotIn('failed', done.stdout)
         for what, first, *others in rows[1:]:

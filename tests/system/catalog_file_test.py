@@ -38,7 +38,8 @@ class CatalogFile(unittest.TestCase):
                 self.assertEqual(2, done.returncode, done.stderr)
             for p in shop.processes.values():
                 p.start()
-            wait_until(lambda: any('line 3001' in p.readiness() for p in shop.of('catalog')), what='the reason in /readyz')
+            wait_until(lambda: any('line 3001' in p.readiness() for p in shop.of('catalog')),
+                       what='the reason in /readyz')
             corrected = shop.folder / 'corrected'
             corrected.write_text(''.join(json.dumps(book) + '\n' for book in books[1:]))
             corrected.replace(shop.folder / 'books.jsonl')

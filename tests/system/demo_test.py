@@ -12,10 +12,6 @@ from pathlib import Path
 from support import http
 from support.shop import BIN, LONG_LEASE, TIMEOUT_S, environment, free_ports, wait_until
 
-# Timings with which a busy host changes no leader and ends no lease.
-STEADY = {**os.environ, 'BOOKSTORED_CONSENSUS_ELECTION_MS': '1200', 'BOOKSTORED_CACHE_LEASE_MS': '5000', 'BOOKSTORED_HTTP_REQUEST_MS': '6000',
-          'BOOKSTORED_HEALTH_FALL': '30'}
-
 
 def consecutive_ports(count):
     """The first of them."""

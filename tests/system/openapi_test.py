@@ -19,7 +19,7 @@ BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_
          {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
-SETTINGS = '[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
+SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
 LINES = {'lines': [{'item': 1}]}
 CUSTOMER = {'name': 'Test', 'email': 'test@books.example', 'address': {'line1': 'Quay 1', 'city': 'Kiel', 'country': 'DE'}}
 CHECKOUT = {**LINES, 'payment': 'later', 'customer': CUSTOMER}

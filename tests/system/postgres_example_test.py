@@ -72,7 +72,7 @@ class Example(unittest.TestCase):
         seed = int(os.environ.get('SEED', random.randrange(1 << 32)))
         print(f'SEED={seed}')
         chance = random.Random(seed)
-        shop = self.enterContext(Shop(catalogs=3, orders=3, frontends=2, steady=False))      # scripts/run-local starts it
+        shop = self.enterContext(Shop(catalogs=3, orders=3, frontends=2, steady=False))  # scripts/run-local starts it
         local = {'env': {**os.environ, 'SHOP_RUN': str(shop.folder / 'run'), 'SHOP_BIN': str(BIN)}}
         run_local = TOP / 'scripts' / 'run-local'
         self.addCleanup(subprocess.run, [run_local, '--stop'], timeout=2 * TIMEOUT_S, **local)

@@ -20,10 +20,22 @@ COMMANDS['level9'] = COMMANDS['level8']
 SETTINGS = {release: '' if release == 'c3dabca' else '[shop]\nremembered-mb = 64\n' for release in COMMANDS}
 
 
+def write_sparse(path, data):
+    """Logs are mostly zeros. Writing them would delay the syncs of every test that runs."""
+    zeros = bytes(1 << 16)
+    with open(path, 'wb') as file:
+        for at in range(0, len(data), len(zeros)):
+            if not data.startswith(zeros, at):
+                file.seek(at)
+                file.write(data[at:at + len(zeros)])
+        file.truncate(len(data))
+
+
 def unpack(release, name, folder):
     """Writes the data directories of a shop into `folder`, and returns what that shop showed."""
     with tarfile.open(RELEASES / release / f'{name}.tar.xz') as archive:
         archive.extraction_filter = getattr(tarfile, 'data_filter', None)
+        archive.makefile = lambda member, path: write_sparse(path, archive.extractfile(member).read())
         archive.extractall(folder)
     return shown(release, name)
 

@@ -40,7 +40,6 @@ STEADY_TIMINGS = {'consensus.election-ms': '1500', 'http.request-ms': '10000',
 QUICK_ELECTIONS = '[consensus]\nelection-ms = 300\n'
 # For tests that need a frontend to stay ready, with its public listener and its cache. A killed frontend delays writes for this long.
 LONG_LEASE = '[cache]\nlease-ms = 5000\n'
-STEADY = UNHURRIED = ''
 JOURNAL_LEVEL, ROSTER_LEVEL = 6, 9
 SANITIZERS_SAY = ('ERROR: AddressSanitizer', 'ERROR: LeakSanitizer', 'WARNING: ThreadSanitizer', ': runtime error: ')
 
