@@ -39,8 +39,9 @@ foreach(name postgres_example releases tools torture)
 endforeach()
 
 # Long tests start first. The cost is about a test's seconds.
-foreach(test fault_scripts=90 resize=80 bench_orders=60 demo=60 overload=60 rolling=60 releases=50 faults=45 alerts=40
-             reproduce=40 restore=40 audit=35 certificates=35 chaos=35 exactly_once=35 process=35 openapi=30 upgrade=30)
+foreach(test fault_scripts=90 resize=80 bench_orders=60 demo=60 overload=60 rolling=60 releases=70 faults=45 alerts=40
+             scrub=45 stripe=35 reproduce=40 restore=40 audit=35 certificates=35 chaos=35 exactly_once=35 process=35
+             openapi=30 upgrade=30)
   string(REGEX MATCH "(.*)=(.*)" matched ${test})
   set_tests_properties(system_${CMAKE_MATCH_1}_test PROPERTIES COST ${CMAKE_MATCH_2})
 endforeach()
