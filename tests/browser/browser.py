@@ -67,6 +67,7 @@ class Browser:
         # The shell is Chromium without its user interface and services.
         if not TEST_ALL and (shell := shutil.which('chromium-headless-shell', path='/usr/lib/chromium')):
             options.binary_location = shell
+            options.add_argument('--enable-bfcache')    # Back shows a page as it was left, as in other browsers
         else:
             options.add_argument('--headless=new')
         for option in OPTIONS:
