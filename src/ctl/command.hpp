@@ -106,8 +106,8 @@ struct Command {
     std::string_view synopsis; ///< of the arguments
     std::string_view summary;  ///< one line
     std::string_view details;  ///< for `bookstorectl COMMAND --help`; printed as it is
-    std::span<const CommandOption> options;
-    std::size_t arguments_min, arguments_max;
+    std::span<const CommandOption> options = {};
+    std::size_t arguments_min = 0, arguments_max = arguments_min;
     /// Returns the exit status. Throws UsageError, before anything is sent, and CommandFailed.
     boost::asio::awaitable<int> (*run)(Context& context);
 };

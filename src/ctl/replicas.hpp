@@ -12,6 +12,10 @@
 
 namespace bookstore::ctl {
 
+inline constexpr CommandOption replica_call_options[] = {
+    {"secret-file", "FILE", "The cluster's credential, when it has one."},
+};
+
 struct ReplicaAddress {
     std::string role; ///< "catalog", "order" or "frontend"
     unsigned id = 0;

@@ -259,7 +259,6 @@ const Command backup_command{
         "\nExit status: 0 done; 1 failed, nothing is kept; 2 bad usage.\n",
     .options = backup_options,
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &backup,
 };
 

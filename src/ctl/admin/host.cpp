@@ -421,7 +421,6 @@ constexpr CommandOption host_options[] = {
 
 } // namespace
 
-extern const Command host_command;
 const Command host_command{
     .name = "host",
     .synopsis = "add|remove NAME... | wait",

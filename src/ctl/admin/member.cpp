@@ -144,10 +144,6 @@ awaitable<int> member(Context& context) {
     co_return 0;
 }
 
-constexpr CommandOption member_options[] = {
-    {"secret-file", "FILE", "The cluster's credential, when it has one."},
-};
-
 } // namespace
 
 const Command member_command{
@@ -163,7 +159,7 @@ const Command member_command{
         "the old one by itself when that has been silent for some time. `member add` admits the joining\n"
         "node in a slot at once; `member remove` removes a node for good. Changes that would leave too\n"
         "few healthy voters are refused.\n",
-    .options = member_options,
+    .options = replica_call_options,
     .arguments_min = 1,
     .arguments_max = 3,
     .run = &member,

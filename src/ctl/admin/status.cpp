@@ -225,8 +225,6 @@ const Command status_command{
         "and\n"
         "the frontend's cache.\n",
     .options = status_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &status,
 };
 

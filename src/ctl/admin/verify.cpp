@@ -161,10 +161,6 @@ awaitable<int> verify(Context& context) {
     co_return verification.damaged() ? 1 : 0;
 }
 
-constexpr CommandOption verify_options[] = {
-    {"secret-file", "FILE", "The cluster's credential, when it has one."},
-};
-
 } // namespace
 
 const Command verify_command{
@@ -182,8 +178,7 @@ const Command verify_command{
         "FILE is a backup, which is read as a whole; - is the standard input.\n"
         "Each damage is listed with its remedy.\n"
         "\nExit status: 0 clean; 1 damaged, or not readable; 2 bad usage.\n",
-    .options = verify_options,
-    .arguments_min = 0,
+    .options = replica_call_options,
     .arguments_max = 1,
     .run = &verify,
 };

@@ -138,7 +138,6 @@ const Command export_command{
         "`backup` makes such a copy. Needs the admin credential when the shop has one.\n",
     .options = export_options,
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &export_books,
 };
 

@@ -342,7 +342,6 @@ const Command import_command{
         "Exit status: 0 all books are in the shop; 1 some are not; 2 bad usage.\n",
     .options = import_options,
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &import_books,
 };
 

@@ -223,8 +223,6 @@ const Command journal_command{
         "--follow goes on at another one, or waits until one answers; no entry is lost or shown twice.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = journal_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &journal,
 };
 

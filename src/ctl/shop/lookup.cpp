@@ -18,9 +18,7 @@ const Command lookup_command{
     .synopsis = "ITEM",
     .summary = "Shows a book with its price, stock and details.",
     .details = "ITEM is the book's number, as `search` shows it, or its ISBN.\n",
-    .options = {},
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &lookup,
 };
 

@@ -29,7 +29,6 @@ const Command order_command{
     .details = "NUMBER and K are those that `buy` showed. With --admin-secret-file, shows every order.\n",
     .options = order_options,
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &order,
 };
 

@@ -162,9 +162,7 @@ const Command paid_command{
     .summary = "Marks an order paid.",
     .details = "For money that came by transfer or at the counter, also after the shipment.\n"
                "Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = [](Context& context) { return post_options(context, "payment"); },
 };
 
@@ -175,7 +173,6 @@ const Command ship_command{
     .details = "Completes an open order, paid or not. Needs the admin credential when the shop has one.\n",
     .options = ship_options,
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = [](Context& context) { return post_options(context, "shipment"); },
 };
 
@@ -187,7 +184,6 @@ const Command cancel_command{
                "yourself. Needs the admin credential when the shop has one.\n",
     .options = cancel_options,
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = [](Context& context) { return post_options(context, "cancellation"); },
 };
 
@@ -214,7 +210,6 @@ const Command customer_command{
     .details =
         "Fields: name, email, line1, line2, postal_code, city, state, country. An empty value removes\n"
         "line2, postal_code or state. Amounts stay. Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 2,
     .arguments_max = 9,
     .run = &correct_customer,
@@ -226,9 +221,7 @@ const Command erase_command{
     .summary = "Erases the name, e-mail and address of an order.",
     .details = "This cannot be undone. Books and amounts stay. `orders --email=ADDRESS` finds all orders of\n"
                "a customer. Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &erase_customer,
 };
 

@@ -247,8 +247,6 @@ const Command orders_command{
     .details = "Open orders wait to be shipped or collected. `order NUMBER` shows one of them.\n"
                "Needs the admin credential when the shop has one.\n",
     .options = orders_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &list_orders,
 };
 
@@ -261,8 +259,6 @@ const Command sales_command{
         "is that in the takings, less that in the refunds. A long period may need a longer --timeout.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = sales_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &report_sales,
 };
 
@@ -275,8 +271,6 @@ const Command payments_command{
         "a restore: `payments refund pi_...` gives the money back, and `payments settle pi_...` notes\n"
         "that you have dealt with it otherwise. Both are safe to repeat.\n"
         "Needs the admin credential when the shop has one.\n",
-    .options = {},
-    .arguments_min = 0,
     .arguments_max = 2,
     .run = &handle_payments,
 };

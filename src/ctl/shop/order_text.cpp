@@ -205,9 +205,7 @@ const Command slip_command{
     .details =
         "Plain text in English, without prices; `slip 12 | lp` prints it. The back office prints it in\n"
         "the shop's language. Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &print_paper<&slip_of>,
 };
 
@@ -217,9 +215,7 @@ const Command receipt_command{
     .summary = "Shows the receipt of an order.",
     .details = "Plain text in English, with the tax by rate; `receipt 12 | lp` prints it. The back office\n"
                "prints it in the shop's language. Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &print_paper<&receipt_of>,
 };
 

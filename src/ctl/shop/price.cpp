@@ -38,9 +38,7 @@ const Command price_command{
         "ITEM is the book's number or its ISBN.\n"
         "COST is a whole number of the smallest unit, as the interface has it (250), or an amount with all\n"
         "decimals of the shop's currency (2.50). Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 2,
-    .arguments_max = 2,
     .run = &price,
 };
 

@@ -258,7 +258,6 @@ const Command restock_command{
         "the outcome cannot be established, the command prints its key: repeating the command with it is\n"
         "always safe. Needs the admin credential when the shop has one.\n",
     .options = stock_options,
-    .arguments_min = 0,
     .arguments_max = 2,
     .run = [](Context& context) { return change_stock(context, &StockChange::delta); },
 };
@@ -274,7 +273,6 @@ const Command count_command{
         "it has at most 500 different books. Books that it does not name keep their stock. Needs the\n"
         "admin credential when the shop has one.\n",
     .options = stock_options,
-    .arguments_min = 0,
     .arguments_max = 2,
     .run = [](Context& context) { return change_stock(context, &StockChange::counted); },
 };

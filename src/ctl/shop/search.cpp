@@ -123,7 +123,6 @@ const Command search_command{
                "whole catalogue. With the order by relevance, the shop corrects words that find nothing.\n"
                "Prices are amounts; the interface has the smallest unit.\n",
     .options = search_options,
-    .arguments_min = 0,
     .arguments_max = 1,
     .run = &search,
 };

@@ -128,7 +128,6 @@ const Command set_command{
         "    bookstorectl set 7 title='The Hobbit' authors='J. R. R. Tolkien' price=12.50 cover=\n"
         "\n"
         "Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 2,
     .arguments_max = 1 + record::field_count<Book>,
     .run = &set_members,
@@ -141,9 +140,7 @@ const Command unlist_command{
     .details = "ITEM is the book's number or its ISBN. The book is then in no list or search, and cannot be\n"
                "bought. It keeps its stock, and its orders stay. `search --unlisted` finds it, and\n"
                "`set ITEM listed=yes` lists it again. Needs the admin credential when the shop has one.\n",
-    .options = {},
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &unlist_book,
 };
 

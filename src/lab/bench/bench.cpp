@@ -416,8 +416,6 @@ extern const Command bench_command{
         "\nExit status: 0 no request failed (503 and out of stock are answers), 1 some failed, or were\n"
         "never sent.\n",
     .options = bench_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &bench,
 };
 

@@ -549,7 +549,6 @@ extern const Command demo_command{
         "  stock N           sets the number of copies\n"
         "  stop customers, start customers\n",
     .options = demo::demo_options,
-    .arguments_min = 0,
     .arguments_max = 1 + demo::Network::customers,
     .run = &demo::run_demo,
 };

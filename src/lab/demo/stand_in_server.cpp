@@ -300,8 +300,6 @@ extern const Command stripe_stand_in_command{
         "  fail-refund?value=ID\n"
         "  dispute?value=STATUS\n",
     .options = demo::stand_in_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &demo::serve_stand_in,
 };
 

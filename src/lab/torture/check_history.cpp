@@ -116,7 +116,6 @@ extern const Command check_history_command{
         "outcomes are unknown.\n",
     .options = check_history_options,
     .arguments_min = 1,
-    .arguments_max = 1,
     .run = &check_history,
 };
 

@@ -219,8 +219,6 @@ extern const Command simulate_command{
         "now and then two more copies of a random book. Ends at Ctrl-C, with a summary. Failures are shown\n"
         "and do not end it; the exit status is 1 when every request failed.\n",
     .options = simulate_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &simulate,
 };
 

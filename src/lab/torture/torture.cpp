@@ -424,8 +424,6 @@ extern const Command torture_command{
         "The books stay. Adding and changing them needs --admin-secret-file when the shop has that.\n"
         "\nExit status: 0 clean, 1 something is wrong, 2 bad usage, 3 undecided.\n",
     .options = torture::torture_options,
-    .arguments_min = 0,
-    .arguments_max = 0,
     .run = &torture::torture_shop,
 };
 
