@@ -92,6 +92,10 @@ struct Context {
     void warn(std::string_view text) const { err << "bookstorectl: warning: " << printable(text) << "\n"; }
 };
 
+inline http::ClientRequest request_to(http::Verb verb, std::string target, std::string body = "") {
+    return {verb, std::move(target), {}, std::move(body)};
+}
+
 /// The reader of the standard output has gone, as `head` does. The command ends quietly, with status 0.
 class PipeClosed : public std::exception {};
 

@@ -61,9 +61,7 @@ awaitable<std::vector<ReplicaAddress>> find_replicas(Context& context) {
 
 awaitable<base::result<http::Response>> send_to(Context& context, const net::Endpoint& to, std::string secret,
                                                 http::Verb verb, std::string target) {
-    http::ClientRequest request;
-    request.verb = verb;
-    request.target = std::move(target);
+    auto request = request_to(verb, std::move(target));
     if (!secret.empty()) request.headers.emplace_back("Authorization", "Bearer " + secret);
     const auto deadline = context.scheduler.now() + context.options.timeout;
     co_return co_await context.http.send(to, std::move(request), deadline);

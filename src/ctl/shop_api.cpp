@@ -81,8 +81,7 @@ std::uint64_t header_number(const http::Response& response, std::string_view nam
 }
 
 boost::asio::awaitable<http::Response> fetch(ShopClient& shop, std::string target) {
-    http::ClientRequest request;
-    request.target = std::move(target);
+    auto request = request_to(http::Verb::get, std::move(target));
     http::Response response = co_await shop.send(std::move(request), Repeat::always);
     require_success(response);
     co_return response;
@@ -109,8 +108,7 @@ std::string problem_text(const http::Response& response) {
 }
 
 boost::asio::awaitable<int> fetch_decimals(ShopClient& shop) {
-    http::ClientRequest request;
-    request.target = "/v1/shop";
+    auto request = request_to(http::Verb::get, "/v1/shop");
     const http::Response response = co_await shop.send(request, Repeat::always);
     if (response.status != 404) {
         require_success(response);
@@ -170,11 +168,9 @@ void print_book(Context& context, const http::Response& response, int decimals) 
 
 boost::asio::awaitable<http::Response> change_book(Context& context, ItemId item, std::string member,
                                                    std::int64_t value) {
-    http::ClientRequest request;
-    request.verb = http::Verb::patch;
-    request.target = "/v1/books/" + decimal(item);
+    auto request = request_to(http::Verb::patch, "/v1/books/" + decimal(item),
+                              "{\"" + member + "\":" + std::to_string(value) + "}");
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
-    request.body = "{\"" + member + "\":" + std::to_string(value) + "}";
     try {
         co_return co_await context.shop.send(std::move(request), Repeat::always);
     } catch (const OutcomeUnknown& e) {
@@ -194,11 +190,8 @@ std::string purchase_key(Context& context) {
 }
 
 http::ClientRequest purchase_request(const std::vector<Line>& lines, const std::string& key) {
-    http::ClientRequest request;
-    request.verb = http::Verb::post;
-    request.target = "/v1/orders";
+    auto request = request_to(http::Verb::post, "/v1/orders", R"({"lines":)" + record::to_json(lines) + "}");
     request.headers.emplace_back("Idempotency-Key", key);
-    request.body = R"({"lines":)" + record::to_json(lines) + "}";
     return request;
 }
 

@@ -44,35 +44,16 @@ MemberCommand parse_command(const std::vector<std::string>& arguments) {
                      "remove GROUP NODE");
 }
 
-/// Calls to a group: its replicas are tried in turn, and each forwards to the leader.
-class Group {
-public:
-    Group(Context& context, const std::vector<ReplicaAddress>& replicas, std::string_view name,
-          std::string secret)
-        : client_(context.http, context.scheduler, endpoints(replicas, name), context.options.timeout,
-                  std::move(secret)) {}
-
-    /// All of these requests can be repeated: a change that has been made already is not made twice.
-    awaitable<http::Response> send(http::Verb verb, std::string target, std::string body) {
-        http::ClientRequest request;
-        request.verb = verb;
-        request.target = std::move(target);
-        request.body = std::move(body);
-        co_return co_await client_.send(std::move(request), Repeat::always);
-    }
-
-private:
-    static std::vector<net::Endpoint> endpoints(const std::vector<ReplicaAddress>& replicas,
-                                                std::string_view name) {
-        std::vector<net::Endpoint> found;
-        for (const ReplicaAddress& replica : replicas)
-            if (replica.role == name) found.push_back(replica.endpoint);
-        if (found.empty()) throw CommandFailed("the shop has no " + std::string(name) + " replica");
-        return found;
-    }
-
-    ShopClient client_;
-};
+/// Tries the group's replicas in turn; each forwards to the leader. A repeated change is made only once.
+awaitable<http::Response> ask_group(Context& context, const std::vector<ReplicaAddress>& replicas,
+                                    std::string name, std::string secret, http::ClientRequest request) {
+    std::vector<net::Endpoint> found;
+    for (const ReplicaAddress& replica : replicas)
+        if (replica.role == name) found.push_back(replica.endpoint);
+    if (found.empty()) throw CommandFailed("the shop has no " + name + " replica");
+    ShopClient client(context.http, context.scheduler, found, context.options.timeout, secret);
+    co_return co_await client.send(std::move(request), Repeat::always);
+}
 
 std::string string_member(const json::object& from, std::string_view member) {
     return printable(std::string_view(from.at(member).as_string()));
@@ -103,8 +84,8 @@ awaitable<void> list_members(Context& context, MemberCommand command, std::vecto
                      {"answers", Align::left},
                      {"durable", Align::right}});
     for (const std::string& name : command.groups) {
-        Group group(context, replicas, name, secret);
-        const http::Response response = co_await group.send(http::Verb::get, "/v1/members", "");
+        const auto request = request_to(http::Verb::get, "/v1/members");
+        const http::Response response = co_await ask_group(context, replicas, name, secret, request);
         require_success(response);
         if (context.json())
             context.out << response.body << "\n";
@@ -116,12 +97,11 @@ awaitable<void> list_members(Context& context, MemberCommand command, std::vecto
 
 awaitable<void> change_members(Context& context, MemberCommand command, std::vector<ReplicaAddress> replicas,
                                std::string secret) {
-    Group group(context, replicas, command.groups.front(), std::move(secret));
     const bool adds = command.kind == MemberCommand::Kind::add;
-    std::string target = adds ? "/v1/members" : "/v1/members/" + command.node;
-    std::string body = adds ? record::to_json(roles::json::NewMember{command.slot}) : "";
-    const http::Response response = co_await group.send(adds ? http::Verb::post : http::Verb::delete_,
-                                                        std::move(target), std::move(body));
+    const auto request = adds ? request_to(http::Verb::post, "/v1/members",
+                                           record::to_json(roles::json::NewMember{command.slot}))
+                              : request_to(http::Verb::delete_, "/v1/members/" + command.node);
+    const http::Response response = co_await ask_group(context, replicas, command.groups[0], secret, request);
     if (response.status == 409) throw CommandFailed("refused: " + problem_text(response));
     require_success(response);
     if (context.json()) {

@@ -48,8 +48,7 @@ awaitable<http::Response> send_to_upgraded(ShopClient& shop, http::ClientRequest
 }
 
 awaitable<http::Response> fetch_from_upgraded(ShopClient& shop, std::string target) {
-    http::ClientRequest request;
-    request.target = std::move(target);
+    auto request = request_to(http::Verb::get, std::move(target));
     http::Response response = co_await send_to_upgraded(shop, std::move(request));
     require_success(response);
     co_return response;
@@ -75,8 +74,7 @@ awaitable<ItemId> find_item(ShopClient& shop, std::string argument) {
         throw UsageError("ISBN '" + argument + "': its check digit is wrong; look for a typing error");
     if (!isbn) co_return parse_item(argument);
     if (argument.front() != '0' && argument.find_first_not_of("0123456789") == std::string::npos) {
-        http::ClientRequest request;
-        request.target = "/v1/books/" + argument;
+        auto request = request_to(http::Verb::get, "/v1/books/" + argument);
         const http::Response response = co_await shop.send(std::move(request), Repeat::always);
         if (response.status != 404) co_return parse_item(argument);
     }

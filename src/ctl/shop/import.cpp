@@ -107,9 +107,8 @@ private:
     }
 
     http::ClientRequest request_for(std::span<const Waiting> batch) {
-        http::ClientRequest request;
-        request.verb = http::Verb::post;
-        request.target = is_dry() ? "/v1/book-batches?dry_run=true" : "/v1/book-batches";
+        auto request =
+            request_to(http::Verb::post, is_dry() ? "/v1/book-batches?dry_run=true" : "/v1/book-batches");
         if (!is_dry()) request.headers.emplace_back("Idempotency-Key", context_.random.uuid());
         request.body = opening_;
         for (const Waiting& one : batch)
@@ -214,8 +213,7 @@ awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions&
     }
     try {
         into.decimals = co_await fetch_decimals(context.shop);
-        http::ClientRequest request;
-        request.target = "/v1/shop";
+        auto request = request_to(http::Verb::get, "/v1/shop");
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
         if (response.status == 200) into.currency = parse<roles::json::Shop>(response).currency;
     } catch (const CommandFailed& e) {

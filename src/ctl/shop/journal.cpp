@@ -113,9 +113,7 @@ private:
     };
 
     http::ClientRequest request(EntryNumber after) const {
-        http::ClientRequest made;
-        made.target = "/v1/journal?limit=1000&after=" + decimal(after) + filters_;
-        return made;
+        return request_to(http::Verb::get, "/v1/journal?limit=1000&after=" + decimal(after) + filters_);
     }
 
     static void require_journal(const http::Response& response) {

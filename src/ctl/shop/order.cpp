@@ -4,8 +4,7 @@ namespace bookstore::ctl {
 namespace {
 
 boost::asio::awaitable<int> order(Context& context) {
-    http::ClientRequest request;
-    request.target = order_path(context);
+    auto request = request_to(http::Verb::get, order_path(context));
     if (context.options.has("key")) request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     const int decimals = co_await shown_decimals(context);
     const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);

@@ -18,9 +18,7 @@ using boost::asio::awaitable;
 /// `part` of the order in the first argument. Every attempt has the same key, so the change is made once.
 /// Throws UsageError.
 http::ClientRequest order_change(Context& context, http::Verb verb, const std::string& part) {
-    http::ClientRequest request;
-    request.verb = verb;
-    request.target = order_path(context) + "/" + part;
+    auto request = request_to(verb, order_path(context) + "/" + part);
     if (verb == http::Verb::post) request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     return request;
 }

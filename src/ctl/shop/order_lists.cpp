@@ -202,9 +202,7 @@ awaitable<int> list_payments(Context& context) {
 }
 
 awaitable<int> decide_payment(Context& context, std::string target) {
-    http::ClientRequest request;
-    request.verb = http::Verb::post;
-    request.target = std::move(target);
+    auto request = request_to(http::Verb::post, std::move(target));
     const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
     require_success(response);
     context.out << (context.json() ? response.body + "\n"

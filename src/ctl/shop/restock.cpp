@@ -150,11 +150,8 @@ awaitable<std::vector<StockChange>> read_stock_file(Context& context, std::strin
 /// POST /v1/stock-changes. Throws CommandFailed unless the status is 2xx; OutcomeUnknown ends with `advice`.
 awaitable<http::Response> send_stock_changes(Context& context, ChangeStock change, std::string key,
                                              std::string advice) {
-    http::ClientRequest request;
-    request.verb = http::Verb::post;
-    request.target = "/v1/stock-changes";
+    auto request = request_to(http::Verb::post, "/v1/stock-changes", record::to_json(change));
     request.headers.emplace_back("Idempotency-Key", std::move(key));
-    request.body = record::to_json(change);
     try {
         http::Response response = co_await send_to_upgraded(context.shop, std::move(request));
         require_success(response);

@@ -51,8 +51,7 @@ boost::asio::awaitable<std::optional<FoundBooks>> find_books(Context& context, s
     FoundBooks found;
     do {
         const std::size_t wanted = std::min(limit - found.books.size(), base::limits::page_books_max);
-        http::ClientRequest request;
-        request.target = "/v1/books?limit=" + std::to_string(wanted) + parameters;
+        auto request = request_to(http::Verb::get, "/v1/books?limit=" + std::to_string(wanted) + parameters);
         if (!found.next.empty()) request.target += "&after=" + http::percent_encode(found.next);
         http::Response response;
         try {

@@ -85,11 +85,8 @@ void add_assignment(boost::json::object& patch, const std::string& argument, int
 /// Changes the book that the first argument names, and prints it.
 awaitable<int> patch_book(Context& context, std::string patch, int decimals) {
     const ItemId item = co_await find_item(context.shop, context.options.arguments.front());
-    http::ClientRequest request;
-    request.verb = http::Verb::patch;
-    request.target = "/v1/books/" + decimal(item);
+    auto request = request_to(http::Verb::patch, "/v1/books/" + decimal(item), std::move(patch));
     request.headers.emplace_back("Idempotency-Key", context.random.uuid());
-    request.body = std::move(patch);
     try {
         const http::Response response = co_await send_to_upgraded(context.shop, std::move(request));
         print_book(context, response, decimals);

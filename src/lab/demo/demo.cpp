@@ -6,6 +6,7 @@
 #include <span>
 
 #include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/read_until.hpp>
@@ -477,13 +478,8 @@ awaitable<int> replay(Context& context, asio::io_context& loop, std::string file
 /// Passes a command to a demo that runs.
 awaitable<int> command(Context& context) {
     const net::Endpoint page{"127.0.0.1", port_of(context.options)};
-    http::ClientRequest request;
-    request.verb = http::Verb::post;
-    request.target = "/command";
-    std::string words;
-    for (const std::string& word : context.options.arguments)
-        words += (words.empty() ? "" : " ") + word;
-    request.body = json::serialize(json::object{{"command", words}});
+    const json::object body{{"command", boost::join(context.options.arguments, " ")}};
+    auto request = request_to(http::Verb::post, "/command", json::serialize(body));
     const base::TimePoint deadline = context.scheduler.now() + context.options.timeout;
     const auto response = co_await context.http.send(page, std::move(request), deadline);
     if (!response)

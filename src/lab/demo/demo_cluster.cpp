@@ -308,8 +308,7 @@ awaitable<void> Cluster::watch(std::size_t process) {
 awaitable<void> Cluster::read_status(std::size_t process) {
     ProcessView& view = views_[process];
     const bool frontend = view.role == Role::frontend;
-    http::ClientRequest request;
-    request.target = frontend ? "/v1/status" : "/heartbeat";
+    auto request = request_to(http::Verb::get, frontend ? "/v1/status" : "/heartbeat");
     const base::TimePoint asked = context_.scheduler.now(), deadline = asked + base::seconds(1);
     const auto response = co_await context_.http.send(address(process), std::move(request), deadline);
     if (!response || response->status != 200 || !view.running) {
@@ -332,8 +331,7 @@ awaitable<void> Cluster::read_status(std::size_t process) {
 
 /// /resync answers from the server's own data, current or not.
 awaitable<void> Cluster::read_stock(std::size_t process) {
-    http::ClientRequest request;
-    request.target = "/resync?limit=1&after=" + std::to_string(followed_book - 1);
+    auto request = request_to(http::Verb::get, "/resync?limit=1&after=" + std::to_string(followed_book - 1));
     const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
     const auto response = co_await context_.http.send(address(process), std::move(request), deadline);
     ProcessView& view = views_[process];

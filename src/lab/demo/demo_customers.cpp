@@ -100,10 +100,9 @@ awaitable<void> Customers::buy(ItemId item, std::string key) {
 
 /// The shop's supplier. After a failure, the next customer who finds no copy causes another attempt.
 awaitable<void> Customers::deliver(ItemId item) {
-    http::ClientRequest request;
-    request.verb = http::Verb::post;
-    request.target = "/v1/stock-changes";
-    request.body = R"({"reason": "delivery", "changes": [{"item": )" + decimal(item) + R"(, "delta": 20}]})";
+    auto request =
+        request_to(http::Verb::post, "/v1/stock-changes",
+                   R"({"reason": "delivery", "changes": [{"item": )" + decimal(item) + R"(, "delta": 20}]})");
     const base::TimePoint deadline = context_.scheduler.now() + attempt_time;
     static_cast<void>(co_await context_.http.send(choose_frontend(), std::move(request), deadline));
 }
@@ -236,8 +235,7 @@ awaitable<void> Customers::compare_orders(std::uint64_t& after, bool are_new) {
 }
 
 awaitable<base::result<http::Response>> Customers::get(net::Endpoint server, std::string target) {
-    http::ClientRequest request;
-    request.target = std::move(target);
+    auto request = request_to(http::Verb::get, std::move(target));
     const base::TimePoint deadline = context_.scheduler.now() + attempt_time;
     co_return co_await context_.http.send(std::move(server), std::move(request), deadline);
 }

@@ -13,8 +13,7 @@ namespace {
 http::ClientRequest to_http(const SingleRequest& request) {
     const ItemId book{followed_book};
     if (request.kind == SingleRequest::Kind::buy) return purchase_request({Line{book}}, request.key);
-    http::ClientRequest message;
-    message.target = "/v1/books/" + decimal(book);
+    auto message = request_to(http::Verb::get, "/v1/books/" + decimal(book));
     if (request.kind == SingleRequest::Kind::stock) {
         message.verb = http::Verb::patch;
         message.body = R"({"stock": )" + std::to_string(request.copies) + "}";

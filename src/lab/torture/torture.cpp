@@ -108,10 +108,7 @@ awaitable<std::vector<verify::Item>> add_books(Context& context, Recorder& recor
                         .topic = "torture",
                         .cost = static_cast<std::int64_t>(100 * i),
                         .stock = stock};
-        http::ClientRequest request;
-        request.verb = http::Verb::post;
-        request.target = "/v1/books";
-        request.body = json::serialize(new_book_json(book));
+        auto request = request_to(http::Verb::post, "/v1/books", json::serialize(new_book_json(book)));
         const Instant call = recorder.now();
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::if_refused);
         require_success(response);

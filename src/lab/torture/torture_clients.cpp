@@ -254,9 +254,7 @@ awaitable<void> Client::search() {
 awaitable<void> Client::change(bool stock) {
     constexpr std::int64_t deltas[] = {1, 3, 5, 5, -1};
     verify::Update update{.item = random_item()};
-    http::ClientRequest request;
-    request.verb = http::Verb::patch;
-    request.target = "/v1/books/" + std::to_string(update.item);
+    auto request = request_to(http::Verb::patch, "/v1/books/" + std::to_string(update.item));
     if (stock) {
         update.delta = deltas[rng_.below(std::size(deltas))];
         request.body = "{\"delta\":" + std::to_string(*update.delta) + "}";
@@ -329,8 +327,7 @@ awaitable<Client::Attempt> Client::send(http::ClientRequest request) {
 }
 
 awaitable<Client::Attempt> Client::get(std::string target, http::Headers headers) {
-    http::ClientRequest request;
-    request.target = std::move(target);
+    auto request = request_to(http::Verb::get, std::move(target));
     request.headers = std::move(headers);
     Attempt attempt = co_await send(std::move(request));
     Calls& reads = load_.recorder.reads;

@@ -277,8 +277,7 @@ awaitable<void> FaultInjector::undo(Target target, bool killed) {
     }
     const base::TimePoint end = context_.scheduler.now() + recovery_max;
     while (context_.scheduler.now() < end) {
-        http::ClientRequest request;
-        request.target = "/readyz";
+        auto request = request_to(http::Verb::get, "/readyz");
         const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
         const auto answer = co_await context_.http.send(target.endpoint, std::move(request), deadline);
         if (answer && answer->status == 200) co_return;
