@@ -17,10 +17,12 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <bookstore/base/random.hpp>
 #include <bookstore/base/scheduler.hpp>
 #include <bookstore/ctl/shop_client.hpp>
+#include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 
 #include "ctl/options.hpp"
@@ -89,6 +91,9 @@ struct Context {
     bool json() const { return options.output == Output::json; }
     /// True when progress may be shown in place on a terminal.
     bool live() const { return interactive && !json(); }
+    /// Waits for `time`, also after Ctrl-C.
+    auto pause(base::Duration time) const { return net::sleep_until(scheduler, scheduler.now() + time); }
+    void print_json(const boost::json::object& result) const { out << serialize(result) << "\n"; }
     void warn(std::string_view text) const { err << "bookstorectl: warning: " << printable(text) << "\n"; }
 };
 

@@ -117,8 +117,8 @@ awaitable<http::Response> ReplicaSnapshot::request(http::Verb verb, std::string 
     co_return std::move(*answer);
 }
 
-awaitable<void> pause_between_polls(Context& context) {
-    const bool interrupted = co_await context.interruption.sleep(base::milliseconds(100));
+awaitable<void> pause_between_polls(Context& context, base::Duration time) {
+    const bool interrupted = co_await context.interruption.sleep(time);
     if (interrupted) throw CommandFailed("interrupted");
 }
 

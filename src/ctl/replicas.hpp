@@ -68,6 +68,7 @@ private:
 };
 
 /// The pause between two polls. Throws CommandFailed when interrupted.
-boost::asio::awaitable<void> pause_between_polls(Context& context);
+boost::asio::awaitable<void> pause_between_polls(Context& context,
+                                                 base::Duration time = base::milliseconds(100));
 
 } // namespace bookstore::ctl

@@ -74,18 +74,13 @@ awaitable<BackupOfDay> ask_about_backup(Context& context, const DailyRun& run) {
     co_return known;
 }
 
-awaitable<void> pause_daily_run(Context& context, base::Duration time) {
-    const bool interrupted = co_await context.interruption.sleep(time);
-    if (interrupted) throw CommandFailed("interrupted");
-}
-
 /// Returns when the other backup is stored, or when `run.wait` has passed since one was last begun.
 awaitable<void> wait_for_other_backup(Context& context, const DailyRun& run) {
     for (bool first = true;; first = false) {
         const BackupOfDay known = co_await ask_about_backup(context, run);
         if (known != BackupOfDay::begun) co_return;
         if (first) context.err << "A backup was begun a moment ago; waiting for it.\n" << std::flush;
-        co_await pause_daily_run(context, std::min(run.wait, daily_poll_pause));
+        co_await pause_between_polls(context, std::min(run.wait, daily_poll_pause));
     }
 }
 
@@ -106,7 +101,7 @@ awaitable<bool> take_unless_stored(Context& context, const DailyRun& run) {
             if (attempt == daily_attempts || context.interruption.happened()) throw;
             context.warn(std::string(failure.what()) + "; will try again");
         }
-        co_await pause_daily_run(context, std::min(run.wait, daily_retry_pause));
+        co_await pause_between_polls(context, std::min(run.wait, daily_retry_pause));
     }
 }
 
@@ -161,7 +156,7 @@ awaitable<void> back_up_and_rotate(Context& context, const DailyRun& run) {
     remove_abandoned_backups(run.folder);
     const bool taken = co_await take_unless_stored(context, run);
     if (!taken && context.json())
-        context.out << boost::json::serialize(boost::json::object{{"already_stored", run.day}}) << "\n";
+        context.print_json(boost::json::object{{"already_stored", run.day}});
     else if (!taken)
         context.out << "The shop has a backup of " << run.day << " already.\n";
     remove_old_backups(context, run);

@@ -241,8 +241,7 @@ awaitable<int> wait_for_members(Context& context) {
     }
     const std::vector<std::string> hosts = hosts_in(config);
     if (context.json())
-        context.out << json::serialize(json::object{{"hosts", json::array(hosts.begin(), hosts.end())}})
-                    << "\n";
+        context.print_json(json::object{{"hosts", json::array(hosts.begin(), hosts.end())}});
     else
         context.out << "The shop runs on " << boost::join(hosts, ", ") << ".\n";
     co_return 0;
@@ -362,9 +361,8 @@ std::vector<std::string> commands_for_change(const cluster::Config& config, cons
 
 void print_change(Context& context, const std::vector<std::string>& commands, bool adding) {
     if (context.json()) {
-        const json::object out{{"folder", top_folder},
-                               {"commands", json::array(commands.begin(), commands.end())}};
-        context.out << json::serialize(out) << "\n";
+        context.print_json(
+            {{"folder", top_folder}, {"commands", json::array(commands.begin(), commands.end())}});
         return;
     }
     context.out

@@ -136,9 +136,8 @@ boost::asio::awaitable<int> init(Context& context) {
     write_all(top_folder, plan);
     const std::vector<std::string> commands = commands_for(plan);
     if (context.json()) {
-        const json::object out{{"folder", top_folder},
-                               {"commands", json::array(commands.begin(), commands.end())}};
-        context.out << json::serialize(out) << "\n";
+        context.print_json(
+            {{"folder", top_folder}, {"commands", json::array(commands.begin(), commands.end())}});
         co_return 0;
     }
     context.out << "The folder " << top_folder

@@ -151,10 +151,9 @@ boost::asio::awaitable<int> restore_host(Context& context, std::string host) {
                                            base::to_iso8601(context.scheduler.wall_now()));
     if (has_units) start_units(processes);
     if (context.json()) {
-        const boost::json::object out{{"restored", boost::json::array(restored.begin(), restored.end())},
-                                      {"empty", boost::json::array(empty.begin(), empty.end())},
-                                      {"moved", boost::json::array(moved.begin(), moved.end())}};
-        context.out << boost::json::serialize(out) << "\n";
+        context.print_json({{"restored", boost::json::array(restored.begin(), restored.end())},
+                            {"empty", boost::json::array(empty.begin(), empty.end())},
+                            {"moved", boost::json::array(moved.begin(), moved.end())}});
         co_return 0;
     }
     for (const HostProcess& process : processes)
@@ -177,12 +176,11 @@ boost::asio::awaitable<int> restore(Context& context) {
     const offline::RestoreTarget target = target_of(context.options);
     const auto restored = restore_from(offline::BackupInput(arguments[0]), arguments[1], target);
     if (context.json()) {
-        const boost::json::object out{{"group", target.group},
-                                      {"node", restored.node},
-                                      {"generation", restored.generation},
-                                      {"version", restored.version},
-                                      {"unrecorded", restored.unrecorded}};
-        context.out << boost::json::serialize(out) << "\n";
+        context.print_json({{"group", target.group},
+                            {"node", restored.node},
+                            {"generation", restored.generation},
+                            {"version", restored.version},
+                            {"unrecorded", restored.unrecorded}});
         co_return 0;
     }
     context.out

@@ -41,13 +41,12 @@ boost::json::object origin_json(const legacy::GroupOrigin& origin) {
 
 void print_upgraded(Context& context, const std::string& file, const legacy::Upgraded& upgraded) {
     if (context.json()) {
-        const boost::json::object out{{"books", upgraded.books},
-                                      {"orders", upgraded.orders},
-                                      {"added_orders", upgraded.added_orders},
-                                      {"refusals", upgraded.refusals},
-                                      {"catalog", origin_json(upgraded.catalog)},
-                                      {"order", origin_json(upgraded.order)}};
-        context.out << boost::json::serialize(out) << "\n";
+        context.print_json({{"books", upgraded.books},
+                            {"orders", upgraded.orders},
+                            {"added_orders", upgraded.added_orders},
+                            {"refusals", upgraded.refusals},
+                            {"catalog", origin_json(upgraded.catalog)},
+                            {"order", origin_json(upgraded.order)}});
         return;
     }
     context.out << printable(file) << ": written, read back and verified\n"

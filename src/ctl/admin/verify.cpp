@@ -143,9 +143,8 @@ void print_json(const Verification& verification, Context& context) {
     for (const Finding& finding : verification.findings)
         checked.push_back(boost::json::object{
             {"file", finding.file}, {"result", name_of(finding.result)}, {"found", finding.text}});
-    const boost::json::object out{{"result", verification.damaged() ? "damaged" : "clean"},
-                                  {"checked", std::move(checked)}};
-    context.out << boost::json::serialize(out) << "\n";
+    context.print_json(
+        {{"result", verification.damaged() ? "damaged" : "clean"}, {"checked", std::move(checked)}});
 }
 
 awaitable<int> verify(Context& context) {

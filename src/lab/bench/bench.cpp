@@ -307,7 +307,7 @@ json::object to_json(const BenchPlan& plan, const Results& results) {
 
 void report(Context& context, const Load& load) {
     if (context.json()) {
-        context.out << json::serialize(to_json(load.plan, load.results)) << "\n";
+        context.print_json(to_json(load.plan, load.results));
         return;
     }
     if (context.interactive) context.out << "\r\x1b[K";

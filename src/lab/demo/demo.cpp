@@ -20,7 +20,6 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/server.hpp>
 #include <bookstore/http/static_files.hpp>
-#include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 
 #include "ctl/shop_api.hpp"
@@ -300,7 +299,7 @@ private:
     awaitable<void> record_moments() {
         constexpr base::Duration interval = base::milliseconds(100);
         while (!stopped_) {
-            co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + interval);
+            co_await context_.pause(interval);
             report_wait();
             json::array processes;
             for (std::size_t process = 0; process < cluster_.processes().size(); ++process)
@@ -430,7 +429,7 @@ private:
     int report() {
         const Counts& counts = customers_.counts();
         if (context_.json()) {
-            context_.out << json::serialize(describe_purchases()) << "\n";
+            context_.print_json(describe_purchases());
         } else {
             const auto number = [](std::uint64_t count) { return std::to_string(count); };
             print("bought " + number(counts.bought) + ", sold " + number(counts.sold) + ", lost " +

@@ -300,7 +300,7 @@ awaitable<void> Cluster::watch(std::size_t process) {
         if (watches_stock_ && view.role == Role::catalog && view.running &&
             view.stock_version != view.version)
             co_await read_stock(process);
-        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + interval);
+        co_await context_.pause(interval);
     }
 }
 
@@ -364,7 +364,7 @@ awaitable<void> Cluster::wait_until_open() {
         const bool none_runs = std::ranges::none_of(views_, &ProcessView::running);
         if (none_runs || context_.scheduler.now() > end)
             throw CommandFailed("the shop does not open; --logs shows why");
-        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(20));
+        co_await context_.pause(base::milliseconds(20));
     }
 }
 
@@ -385,7 +385,7 @@ awaitable<void> Cluster::back_up() {
     net::spawn(loop_.get_executor(), "backup", task);
     while (outcome->end.empty()) {
         if (context_.interruption.happened()) child->signal(SIGKILL);
-        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(20));
+        co_await context_.pause(base::milliseconds(20));
     }
     if (outcome->end != "ended with status 0" && !context_.interruption.happened())
         watchers_.on_event(0, "warning", "the first backup has failed: " + outcome->last_line);
@@ -404,7 +404,7 @@ awaitable<void> Cluster::stop() {
         if (context_.scheduler.now() > end)
             for (const auto& child : children_)
                 if (child) child->signal(SIGKILL);
-        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(20));
+        co_await context_.pause(base::milliseconds(20));
     }
 }
 

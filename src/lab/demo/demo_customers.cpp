@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <bookstore/net/loop.hpp>
-
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl::demo {
@@ -60,13 +58,13 @@ net::Endpoint Customers::choose_frontend() const {
 awaitable<void> Customers::visit(base::Random rng) {
     constexpr std::uint64_t mean_pause_ms = 500;
     while (!stopped_) {
-        co_await pause(base::milliseconds(rng.below(2 * mean_pause_ms)));
+        co_await context_.pause(base::milliseconds(rng.below(2 * mean_pause_ms)));
         if (resting_) continue;
         ++active_;
         const ItemId seen = items_[rng.below(items_.size())], item = items_[rng.below(items_.size())];
         static_cast<void>(co_await get(choose_frontend(), "/v1/books/" + decimal(seen)));
         while (context_.scheduler.now() < hold_until_)
-            co_await pause(base::milliseconds(2));
+            co_await context_.pause(base::milliseconds(2));
         std::string key = rng.uuid();
         if (!stopped_ && !resting_) co_await buy(item, std::move(key));
         --active_;
@@ -91,7 +89,7 @@ awaitable<void> Customers::buy(ItemId item, std::string key) {
             sold_out = answer->status == 409;
             break;
         }
-        co_await pause(base::milliseconds(50));
+        co_await context_.pause(base::milliseconds(50));
     }
     slowest_ = std::max(slowest_, context_.scheduler.now() - *waiting);
     waiting_since_.erase(waiting);
@@ -126,7 +124,7 @@ void Customers::confirmed(const http::Response& response, const std::string& key
 awaitable<void> Customers::check_regularly() {
     constexpr base::Duration interval = base::milliseconds(500);
     while (!stopped_) {
-        co_await pause(interval);
+        co_await context_.pause(interval);
         static_cast<void>(co_await check());
     }
 }
@@ -138,7 +136,7 @@ awaitable<bool> Customers::check() {
     const base::TimePoint began = context_.scheduler.now();
     hold_until_ = began + hold_max;
     while (!waiting_since_.empty() && context_.scheduler.now() < began + quiet_wait_max)
-        co_await pause(base::milliseconds(2));
+        co_await context_.pause(base::milliseconds(2));
     // The shop's number must contain everything that was confirmed or on order before it was read.
     const std::uint64_t bought = bought_, others_before = others_;
     std::uint64_t sold = 0;
@@ -238,10 +236,6 @@ awaitable<base::result<http::Response>> Customers::get(net::Endpoint server, std
     auto request = request_to(http::Verb::get, std::move(target));
     const base::TimePoint deadline = context_.scheduler.now() + attempt_time;
     co_return co_await context_.http.send(std::move(server), std::move(request), deadline);
-}
-
-awaitable<void> Customers::pause(base::Duration time) {
-    co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + time);
 }
 
 } // namespace bookstore::ctl::demo

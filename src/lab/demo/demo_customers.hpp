@@ -80,7 +80,6 @@ private:
     boost::asio::awaitable<bool> count_put_back();
     boost::asio::awaitable<void> compare_orders(std::uint64_t& after, bool are_new);
     boost::asio::awaitable<base::result<http::Response>> get(net::Endpoint server, std::string target);
-    boost::asio::awaitable<void> pause(base::Duration time);
 
     Context& context_;
     std::vector<net::Endpoint> frontends_;

@@ -10,7 +10,6 @@
 
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
-#include <bookstore/net/loop.hpp>
 #include <bookstore/outside/stripe.hpp>
 
 namespace bookstore::ctl {
@@ -208,7 +207,7 @@ awaitable<void> StandInServer::deliver_events(TaskGroup& tasks) {
             const auto task = [this, delivery] { return deliver(delivery); };
             tasks.start(task);
         }
-        co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + base::milliseconds(25));
+        co_await context_.pause(base::milliseconds(25));
     }
 }
 

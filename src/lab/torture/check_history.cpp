@@ -53,14 +53,13 @@ void print_json(Context& context, const verify::Report& report) {
     for (const verify::Finding& finding : report.findings)
         findings.push_back(to_json(finding));
     const boost::json::array undecided(report.undecided_items.begin(), report.undecided_items.end());
-    context.out << boost::json::serialize(boost::json::object{{"result", name_of(report.result)},
-                                                              {"operations", report.operations},
-                                                              {"items", report.items},
-                                                              {"configurations", report.configurations},
-                                                              {"findings", std::move(findings)},
-                                                              {"more_findings", report.findings_not_shown},
-                                                              {"undecided", undecided}})
-                << "\n";
+    context.print_json(boost::json::object{{"result", name_of(report.result)},
+                                           {"operations", report.operations},
+                                           {"items", report.items},
+                                           {"configurations", report.configurations},
+                                           {"findings", std::move(findings)},
+                                           {"more_findings", report.findings_not_shown},
+                                           {"undecided", undecided}});
 }
 
 template <typename Read>

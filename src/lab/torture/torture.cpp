@@ -12,8 +12,6 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/net/loop.hpp>
-
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 #include "lab/torture/check_history.hpp"
@@ -305,7 +303,7 @@ private:
     /// Ends early when interrupted, but not when that happened before.
     awaitable<void> sleep(base::Duration time) {
         if (context_.interruption.happened())
-            co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + time);
+            co_await context_.pause(time);
         else
             co_await context_.interruption.sleep(time);
     }
@@ -334,7 +332,7 @@ private:
             out["seed"] = plan_.seed;
             out["trouble"] = injector.failure();
             out["result"] = result;
-            context_.out << json::serialize(out) << "\n";
+            context_.print_json(out);
         } else {
             context_.out << "torture: " << context_.style.bold(result) << "\n";
         }

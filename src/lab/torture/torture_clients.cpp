@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include <bookstore/net/loop.hpp>
-
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {
@@ -156,7 +154,7 @@ awaitable<void> Client::run() {
     constexpr std::int64_t mean_pause_us = 20'000;
     while (!load_.stopped) {
         co_await run_random_operation();
-        co_await pause(std::chrono::microseconds(rng_.below(2 * mean_pause_us)));
+        co_await load_.context.pause(std::chrono::microseconds(rng_.below(2 * mean_pause_us)));
     }
     co_await resolve_outcomes();
 }
@@ -189,7 +187,7 @@ awaitable<void> Client::buy() {
     for (std::uint64_t i = 0; i < attempts && (i == 0 || !load_.stopped); ++i) {
         const bool done = co_await try_to_buy(purchase);
         if (done) co_return;
-        co_await pause(retry_pause);
+        co_await load_.context.pause(retry_pause);
     }
     unresolved_.push_back(std::move(purchase));
 }
@@ -299,14 +297,14 @@ awaitable<void> Client::resolve_outcomes() {
         if (done)
             unresolved_.pop_back();
         else
-            co_await pause(retry_pause);
+            co_await load_.context.pause(retry_pause);
     }
     for (std::size_t i = 0; i < orders_.size() && time_is_left();) {
         const bool answered = co_await read_order(i);
         if (answered)
             ++i;
         else
-            co_await pause(retry_pause);
+            co_await load_.context.pause(retry_pause);
     }
 }
 
@@ -333,10 +331,6 @@ awaitable<Client::Attempt> Client::get(std::string target, http::Headers headers
     Calls& reads = load_.recorder.reads;
     (attempt.outcome == AttemptOutcome::answered ? reads.answered : reads.failed).add(load_.recorder.now());
     co_return attempt;
-}
-
-awaitable<void> Client::pause(base::Duration time) {
-    co_await net::sleep_until(load_.context.scheduler, load_.context.scheduler.now() + time);
 }
 
 void Client::record_wrong(std::string_view what, const std::exception& e) {

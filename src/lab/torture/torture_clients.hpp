@@ -119,7 +119,6 @@ private:
     /// One attempt at the next frontend, with a random time-out.
     boost::asio::awaitable<Attempt> send(http::ClientRequest request);
     boost::asio::awaitable<Attempt> get(std::string target, http::Headers headers = {});
-    boost::asio::awaitable<void> pause(base::Duration time);
     verify::Item random_item() { return load_.items[rng_.below(load_.items.size())]; }
     void record_wrong(std::string_view what, const std::exception& e);
 

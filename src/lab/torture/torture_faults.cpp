@@ -17,8 +17,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <bookstore/net/loop.hpp>
-
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {
@@ -228,7 +226,7 @@ awaitable<void> FaultInjector::disturb_everything(base::Random rng) {
         co_await pause_unless_stopped(draw(rng, plan_.interval * intervals, 200, 1800));
         kill_all_pending_ = true;
         while (!stopped_ && !down_.empty())
-            co_await pause(poll_interval);
+            co_await context_.pause(poll_interval);
         if (!stopped_) co_await kill_all(draw(rng, base::seconds(1), 0, 500));
         kill_all_pending_ = false;
     }
@@ -239,7 +237,7 @@ awaitable<void> FaultInjector::inject(Target target, bool kills, base::Duration 
     down_.insert(id);
     const std::size_t fault = begin_fault(kills ? "kill" : "pause", target.name(), leader);
     co_await run(kills ? plan_.kill : plan_.pause, target);
-    co_await pause(time);
+    co_await context_.pause(time);
     co_await undo(target, kills);
     down_.erase(id);
     faults_[fault].recovered = recorder_.now();
@@ -256,7 +254,7 @@ awaitable<void> FaultInjector::kill_all(base::Duration time) {
         kills.start(task);
     }
     co_await kills.wait();
-    co_await pause(time);
+    co_await context_.pause(time);
     for (const Target& target : targets_) {
         const auto task = [this, target] { return undo(target, true); };
         starts.start(task);
@@ -271,7 +269,7 @@ awaitable<void> FaultInjector::undo(Target target, bool killed) {
     constexpr int attempts = 3;
     constexpr base::Duration recovery_max = base::seconds(60);
     for (int i = 0; i < attempts; ++i) {
-        if (i > 0) co_await pause(base::seconds(1));
+        if (i > 0) co_await context_.pause(base::seconds(1));
         const bool done = co_await run(killed ? plan_.start : plan_.resume, target);
         if (done) break;
     }
@@ -281,7 +279,7 @@ awaitable<void> FaultInjector::undo(Target target, bool killed) {
         const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
         const auto answer = co_await context_.http.send(target.endpoint, std::move(request), deadline);
         if (answer && answer->status == 200) co_return;
-        co_await pause(poll_interval);
+        co_await context_.pause(poll_interval);
     }
     fail(target.name() + " is not ready a minute after it was started or resumed");
 }
@@ -308,14 +306,11 @@ awaitable<std::string> FaultInjector::find_leader(std::string role) {
     co_return "";
 }
 
-awaitable<void> FaultInjector::pause(base::Duration time) {
-    co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + time);
-}
-
 awaitable<void> FaultInjector::pause_unless_stopped(base::Duration time) {
     const base::TimePoint until = context_.scheduler.now() + time;
     while (!stopped_ && context_.scheduler.now() < until)
-        co_await pause(std::min<base::Duration>(base::milliseconds(100), until - context_.scheduler.now()));
+        co_await context_.pause(
+            std::min<base::Duration>(base::milliseconds(100), until - context_.scheduler.now()));
 }
 
 std::vector<Target> FaultInjector::targets_of(std::string_view role) const {

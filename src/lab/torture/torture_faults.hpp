@@ -99,7 +99,6 @@ private:
     /// False when the command failed.
     boost::asio::awaitable<bool> run(const std::string& command, Target target);
     boost::asio::awaitable<std::string> find_leader(std::string role);
-    boost::asio::awaitable<void> pause(base::Duration time);
     boost::asio::awaitable<void> pause_unless_stopped(base::Duration time);
 
     std::vector<Target> targets_of(std::string_view role) const;
