@@ -189,11 +189,8 @@ using Settings = decltype(Options::settings);
 
 /// Removes a general option, so that only the command's own are left.
 std::optional<std::string> take(Settings& settings, std::string_view name) {
-    const auto found = settings.find(name);
-    if (found == settings.end()) return std::nullopt;
-    std::string value = std::move(found->second);
-    settings.erase(found);
-    return value;
+    auto taken = settings.extract(std::string(name));
+    return taken ? std::optional(std::move(taken.mapped())) : std::nullopt;
 }
 
 void drop_obsolete_options(Options& options) {

@@ -8,6 +8,8 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/text.hpp>
 
+#include "import/book_csv.hpp"
+
 namespace bookstore::ctl {
 namespace {
 
@@ -138,27 +140,18 @@ std::string printable(std::string_view text) {
 
 std::string printable_lines(std::string_view text) {
     std::string safe;
-    for (std::size_t from = 0; from <= text.size();) {
-        const std::size_t end = std::min(text.find('\n', from), text.size());
-        safe += printable(text.substr(from, end - from));
-        if (end < text.size()) safe += '\n';
-        from = end + 1;
-    }
+    for_each_character(text, [&](char32_t character, std::string_view bytes) {
+        safe += character == '\n' ? "\n" : printable(bytes);
+    });
     return safe;
 }
 
 std::string amount(std::int64_t smallest_units, int decimals) {
-    const bool negative = smallest_units < 0;
-    const auto magnitude = negative ? 0 - static_cast<std::uint64_t>(smallest_units)
-                                    : static_cast<std::uint64_t>(smallest_units);
-    const auto fraction = static_cast<std::size_t>(decimals);
-    std::string text = std::to_string(magnitude);
-    if (text.size() <= fraction) text.insert(0, fraction + 1 - text.size(), '0');
-    const std::size_t point = text.size() - fraction;
-    if (fraction > 0) text.insert(point, ".");
-    for (std::size_t i = point; i > 3; i -= 3)
+    std::string text = shop::csv_price(smallest_units, decimals);
+    const std::size_t sign = smallest_units < 0 ? 1 : 0;
+    for (std::size_t i = std::min(text.find('.'), text.size()); i > sign + 3; i -= 3)
         text.insert(i - 3, ",");
-    return (negative ? "-" : "") + text;
+    return text;
 }
 
 std::string milliseconds(base::Duration duration, int decimals) {

@@ -48,13 +48,10 @@ public:
             said_[endpoint] = late ? "does not answer" : "connection refused";
             return;
         }
-        if (!attempt && attempt.error().category() == net::lookup_category()) {
+        if (!attempt && (attempt.error().category() == net::lookup_category() ||
+                         attempt.error().category() == net::tls_category())) {
             said_[endpoint] = attempt.error().message();
             if (attempt.error() == net::lookup_unfinished()) slow_lookup_ = true;
-            return;
-        }
-        if (!attempt && attempt.error().category() == net::tls_category()) {
-            said_[endpoint] = attempt.error().message();
             return;
         }
         somebody_there_ = true;

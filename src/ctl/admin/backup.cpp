@@ -178,8 +178,7 @@ awaitable<void> write_to_output(Context& context, const std::filesystem::path& p
         if (file.fail() && !file.eof()) throw CommandFailed(path.string() + ": cannot be read");
         context.out.write(piece.data(), file.gcount());
         base::finish(context.out);
-        const bool interrupted = co_await context.interruption.sleep({});
-        if (interrupted) throw CommandFailed("interrupted");
+        co_await pause_between_polls(context, base::Duration::zero());
     }
     co_await wait_for_output(context);
 }

@@ -3,6 +3,7 @@
 #include <set>
 
 #include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/replace.hpp>
 
 #include <bookstore/protocol/heartbeat.hpp>
 
@@ -172,10 +173,7 @@ awaitable<std::string> read_status(Context& context) {
 
 /// Overwrites the previous display: starts at the top left corner and clears what is left of each line.
 std::string in_place(const std::string& text) {
-    std::string out = "\x1b[H";
-    for (const char c : text)
-        out += c == '\n' ? std::string("\x1b[K\n") : std::string(1, c);
-    return out + "\x1b[J";
+    return "\x1b[H" + boost::replace_all_copy(text, "\n", "\x1b[K\n") + "\x1b[J";
 }
 
 awaitable<int> watch(Context& context, base::Duration interval, std::int64_t count) {

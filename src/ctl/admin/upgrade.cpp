@@ -1,4 +1,3 @@
-#include <chrono>
 #include <limits>
 
 #include <boost/json/array.hpp>
@@ -13,12 +12,11 @@
 namespace bookstore::ctl {
 namespace {
 
-legacy::Upgraded upgrade_sources(const Options& options, const std::string& file) {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
+legacy::Upgraded upgrade_sources(const Options& options, const std::string& file, base::WallTime now) {
     legacy::UpgradeRequest request;
     request.sources.assign(options.arguments.begin(), options.arguments.end());
     request.to = file;
-    request.now = base::WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(now).count()};
+    request.now = now;
     request.force = options.has("force");
     try {
         return legacy::upgrade(request);
@@ -62,7 +60,7 @@ boost::asio::awaitable<int> upgrade(Context& context) {
     if (file.empty() || file == "-")
         throw UsageError(std::string(file.empty() ? "--to is missing" : "--to=-") +
                          ": allowed is the name of a new file");
-    const legacy::Upgraded upgraded = upgrade_sources(context.options, file);
+    const legacy::Upgraded upgraded = upgrade_sources(context.options, file, context.scheduler.wall_now());
     for (const std::string& warning : upgraded.warnings)
         context.warn(warning);
     print_upgraded(context, file, upgraded);

@@ -29,6 +29,8 @@ struct StockLine {
 /// The books and quantities in the file of a delivery or a count. Collects the problems of all rows.
 class StockFile {
 public:
+    explicit StockFile(bool has_default_quantity) : has_default_(has_default_quantity) {}
+
     /// Throws CommandFailed when there are too many books.
     void add(const shop::BookRow& row) {
         const std::uint64_t before = problem_count_;
@@ -54,8 +56,6 @@ public:
         }
         known->copies = std::min(known->copies + book.stock, shop::amount_max + 1); // the shop refuses that
     }
-
-    void use_default_quantity() { has_default_ = true; }
 
     std::vector<std::string> isbns() const {
         std::set<std::string> all;
@@ -124,8 +124,7 @@ private:
 awaitable<std::vector<StockChange>> read_stock_file(Context& context, std::string name, StockMember member) {
     shop::CatalogFileOptions wanted = file_options(context.options);
     wanted.partial = wanted.lists_quantities = true;
-    StockFile file;
-    if (wanted.defaults.contains("stock")) file.use_default_quantity();
+    StockFile file(wanted.defaults.contains("stock"));
     try {
         shop::CatalogFile rows = open_rows(open_input(name), std::move(wanted));
         while (const auto row = rows.next()) {

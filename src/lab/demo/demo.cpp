@@ -364,14 +364,13 @@ private:
 
     json::object describe_purchases() const {
         const Counts& counts = customers_.counts();
-        const auto wait = std::chrono::duration_cast<base::milliseconds>(customers_.longest_wait());
-        const auto age =
-            std::chrono::duration_cast<base::milliseconds>(context_.scheduler.now() - counts.checked);
-        json::object out{{"confirmed", customers_.bought()}, {"waiting_ms", wait.count()}};
+        const std::int64_t age_ms = whole_ms(context_.scheduler.now() - counts.checked);
+        json::object out{{"confirmed", customers_.bought()},
+                         {"waiting_ms", whole_ms(customers_.longest_wait())}};
         if (counts.checked == base::TimePoint{}) return out;
-        out["checked"] =
-            json::object{{"age_ms", age.count()},         {"bought", counts.bought}, {"sold", counts.sold},
-                         {"under_way", counts.under_way}, {"lost", counts.lost},     {"extra", counts.extra}};
+        out["checked"] = json::object{{"age_ms", age_ms},    {"bought", counts.bought},
+                                      {"sold", counts.sold}, {"under_way", counts.under_way},
+                                      {"lost", counts.lost}, {"extra", counts.extra}};
         return out;
     }
 

@@ -12,6 +12,8 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/outside/stripe.hpp>
 
+#include "import/book_csv.hpp"
+
 namespace bookstore::ctl {
 namespace demo {
 
@@ -47,11 +49,7 @@ button:first-child { flex: 2; color: #fff; background: #2b3f9e }
 /// "12.50 EUR".
 std::string stripe_amount_text(std::int64_t amount, const std::string& currency) {
     const std::string code = boost::to_upper_copy(currency);
-    const auto decimals = static_cast<std::size_t>(outside::stripe::decimals_of(code));
-    std::string digits = std::to_string(amount);
-    if (digits.size() <= decimals) digits.insert(0, decimals + 1 - digits.size(), '0');
-    if (decimals > 0) digits.insert(digits.size() - decimals, ".");
-    return digits + " " + base::escape_markup(code);
+    return shop::csv_price(amount, outside::stripe::decimals_of(code)) + " " + base::escape_markup(code);
 }
 
 std::string payment_page(const StripeStandIn::Session& session) {
