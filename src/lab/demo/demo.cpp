@@ -101,10 +101,7 @@ private:
         } catch (const UsageError& e) {
             return http::problem(400, e.what());
         }
-        http::Response response;
-        response.content_type = "application/x-ndjson";
-        response.body = timeline_.after(time);
-        return response;
+        return http::Response{200, "application/x-ndjson", {}, timeline_.after(time)};
     }
 
     /// Only JSON is accepted: browsers do not let pages of other origins send it.

@@ -17,7 +17,6 @@
 #include "roles/catalog/reservation_service.hpp"
 #include "roles/group/backup_routes.hpp"
 #include "roles/group/group_member.hpp"
-#include "roles/group/member_routes.hpp"
 #include "roles/group/roster_keeper.hpp"
 #include "roles/link/change_route.hpp"
 

@@ -60,10 +60,7 @@ awaitable<http::Response> read(BackupSource& source, http::Request request) {
         co_return http::problem(400, "The parameter \"offset\" must be a number of bytes.");
     auto piece = co_await source.read(request.captures.at(0), *offset);
     if (!piece) co_return refusal(piece.error());
-    http::Response response;
-    response.content_type = "application/octet-stream";
-    response.body = std::move(*piece);
-    co_return response;
+    co_return http::Response{200, "application/octet-stream", {}, std::move(*piece)};
 }
 
 awaitable<http::Response> drop(BackupSource& source, http::Request request) {

@@ -29,6 +29,10 @@ replication::Environment environment_of(const NodeContext& context, const GroupD
 /// A replica's part of its node's readiness.
 Readiness readiness_of(const replication::Status& status);
 
+/// GET, POST /v1/members and DELETE /v1/members/{node}, which are forwarded to the leader; POST /v1/notice:
+/// the group exists on other hosts. `replica` outlives the routes. Thread: the loop.
+std::vector<http::Route> member_routes(replication::RaftNode& replica, cluster::Role group);
+
 /// Reads archived rows as far as `replica`, whose state is `state`, has applied them. Errors as
 /// RaftNode::read_stored().
 boost::asio::awaitable<base::result<std::vector<base::Row>>> read_archive(replication::RaftNode& replica,

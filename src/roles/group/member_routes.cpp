@@ -1,4 +1,4 @@
-#include "roles/group/member_routes.hpp"
+#include "roles/group/group_member.hpp"
 
 #include <algorithm>
 

@@ -13,7 +13,6 @@
 
 #include "roles/group/backup_routes.hpp"
 #include "roles/group/group_member.hpp"
-#include "roles/group/member_routes.hpp"
 #include "roles/group/roster_keeper.hpp"
 #include "roles/order/follower.hpp"
 #include "roles/order/order_reader.hpp"
