@@ -32,6 +32,12 @@ std::string shortened_key(std::string_view key) {
     return shown;
 }
 
+Contents named_contents(std::string_view name) {
+    Contents contents;
+    contents["is"] = name;
+    return contents;
+}
+
 Contents purchase_contents(std::string_view key, const std::vector<shop::Line>& lines, std::size_t count) {
     Contents contents{{"is", "buy"}, {"key", shortened_key(key)}};
     if (!lines.empty()) contents["book"] = number(lines.front().item);
@@ -71,7 +77,7 @@ void copy_value(Contents& contents, std::string_view name, const boost::json::va
 }
 
 Contents book_contents(const boost::json::value& body) {
-    Contents contents = {{"is", "book"}};
+    Contents contents = named_contents("book");
     copy_value(contents, "book", body, "/id");
     copy_value(contents, "stock", body, "/stock");
     return contents.contains("book") ? contents : Contents();
@@ -171,7 +177,7 @@ Contents http_response_contents(std::string_view bytes) {
         copy_value(contents, "reason", body, "/detail");
         return contents;
     }
-    Contents contents = {{"is", "bought"}};
+    Contents contents = named_contents("bought");
     copy_value(contents, "order", body, "/order");
     if (contents.contains("order")) return contents;
     contents = book_contents(body);
@@ -181,7 +187,7 @@ Contents http_response_contents(std::string_view bytes) {
 
 Contents call_contents(rpc::Method method, std::string_view payload) {
     if (method == propose_to_catalog) return proposal_contents(payload);
-    if (method == roles::method::lease) return {{"is", "ask-lease"}};
+    if (method == roles::method::lease) return named_contents("ask-lease");
     if (method == roles::method::new_leader) {
         if (const auto leader = record::decode<roles::NewLeader>(payload))
             return {{"is", "new-leader"}, {"term", leader->term}};
@@ -205,7 +211,7 @@ Contents call_contents(rpc::Method method, std::string_view payload) {
 Contents answer_contents(rpc::Method method, std::string_view payload) {
     if (method == propose_to_catalog) return outcome_contents(payload);
     if (method == roles::method::purchase) return purchase_answer_contents(payload);
-    if (method == roles::method::invalidate) return {{"is", "invalidated"}};
+    if (method == roles::method::invalidate) return named_contents("invalidated");
     if (method == roles::method::lease) {
         if (const auto lease = record::decode<roles::LeaseAnswer>(payload))
             return {{"is", "lease"}, {"term", lease->term}, {"lease_ms", lease->duration_us / 1'000}};
