@@ -104,7 +104,6 @@ public:
     std::optional<BookRow> next();
     std::vector<std::string> notes() const;
     const record::Patch<Book>& defaults() const { return values_.defaults(); }
-    std::uint64_t bytes_read() const { return text_.bytes_read(); }
     const std::vector<std::string>& ignored_columns() const { return notes_.ignored_columns(); }
 
 private:
@@ -224,10 +223,6 @@ std::vector<std::string> CatalogFile::notes() const {
 
 const record::Patch<Book>& CatalogFile::defaults() const {
     return reader_->defaults();
-}
-
-std::uint64_t CatalogFile::bytes_read() const {
-    return reader_->bytes_read();
 }
 
 const std::vector<std::string>& CatalogFile::ignored_columns() const {

@@ -175,7 +175,6 @@ bool TextReader::fill() {
             ended_ = bytes == 0;
             filled += bytes;
         } while (!started_ && !ended_ && filled < raw_.size());
-        bytes_read_ += filled;
         std::string_view bytes(raw_.data(), filled);
         if (!started_) bytes = without_mark(bytes);
         started_ = true;

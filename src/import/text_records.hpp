@@ -79,8 +79,7 @@ public:
     /// Whether the file is read in another encoding although its beginning is UTF-8 beyond ASCII.
     bool looks_like_utf8() const { return looks_like_utf8_; }
 
-    std::uint64_t line() const { return line_; } ///< line of the next byte, from 1
-    std::uint64_t bytes_read() const { return bytes_read_; }
+    std::uint64_t line() const { return line_; }
 
 private:
     bool fill();
@@ -91,7 +90,7 @@ private:
     icu::LocalUConverterPointer converter_; ///< null for UTF-8
     std::string raw_, text_;
     std::size_t at_ = 0; ///< offset in text_
-    std::uint64_t line_ = 1, bytes_read_ = 0;
+    std::uint64_t line_ = 1;
     bool started_ = false, ended_ = false, after_return_ = false, zip_ = false, looks_like_utf8_ = false;
 };
 

@@ -100,7 +100,6 @@ public:
     /// CatalogFileOptions::defaults, for shop::ImportBooks.
     const record::Patch<Book>& defaults() const;
 
-    std::uint64_t bytes_read() const;
     /// Unknown columns so far; at most ignored_columns_max.
     const std::vector<std::string>& ignored_columns() const;
     static constexpr std::size_t ignored_columns_max = 100;
