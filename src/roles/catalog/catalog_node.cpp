@@ -15,7 +15,7 @@
 #include "roles/catalog/maintenance.hpp"
 #include "roles/catalog/query_service.hpp"
 #include "roles/catalog/reservation_service.hpp"
-#include "roles/group/backup_routes.hpp"
+#include "roles/group/backup_source.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/group/roster_keeper.hpp"
 #include "roles/link/change_route.hpp"

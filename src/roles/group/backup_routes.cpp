@@ -1,4 +1,4 @@
-#include "roles/group/backup_routes.hpp"
+#include "roles/group/backup_source.hpp"
 
 #include <chrono>
 #include <string>
@@ -65,18 +65,14 @@ awaitable<http::Response> read(BackupSource& source, http::Request request) {
 
 awaitable<http::Response> drop(BackupSource& source, http::Request request) {
     source.drop(request.captures.at(0));
-    http::Response response;
-    response.status = 204;
-    co_return response;
+    co_return http::Response{204, "application/json", {}, ""};
 }
 
 template <BackupSource::Report report>
 awaitable<http::Response> record_report(BackupSource& source, http::Request) {
     const bool recorded = co_await source.record(report);
     if (!recorded) co_return http::problem_from(base::Errc::storage_failed);
-    http::Response response;
-    response.status = 204;
-    co_return response;
+    co_return http::Response{204, "application/json", {}, ""};
 }
 
 } // namespace

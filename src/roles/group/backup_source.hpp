@@ -95,4 +95,7 @@ private:
     std::shared_ptr<BackupSource*> self_;
 };
 
+/// /v1/backup, for bookstorectl. `source` outlives the routes. Thread: the loop.
+std::vector<http::Route> backup_routes(BackupSource& source);
+
 } // namespace bookstore::roles

@@ -11,7 +11,7 @@
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/roles/group/node.hpp>
 
-#include "roles/group/backup_routes.hpp"
+#include "roles/group/backup_source.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/group/roster_keeper.hpp"
 #include "roles/order/follower.hpp"

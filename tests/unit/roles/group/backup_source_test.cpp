@@ -3,7 +3,6 @@
 
 #include <bookstore/shop/catalog_state.hpp>
 
-#include "roles/group/backup_routes.hpp"
 #include "roles/group/backup_source.hpp"
 #include "support/catch_result.hpp"
 #include "support/replica_group.hpp"
