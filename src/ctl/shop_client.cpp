@@ -51,14 +51,14 @@ public:
         if (!attempt && (attempt.error().category() == net::lookup_category() ||
                          attempt.error().category() == net::tls_category())) {
             said_[endpoint] = attempt.error().message();
-            if (attempt.error() == net::lookup_unfinished()) slow_lookup_ = true;
+            if (attempt.error() == net::lookup_unfinished()) worth_waiting_ = true;
             return;
         }
-        somebody_there_ = true;
+        worth_waiting_ = true;
         said_[endpoint] = attempt ? "says: " + problem_text(*attempt) : attempt.error().message();
     }
     /// Whether more time may bring an answer.
-    bool worth_waiting() const { return somebody_there_ || slow_lookup_; }
+    bool worth_waiting() const { return worth_waiting_; }
     std::string text() const {
         std::string all;
         for (std::size_t i = 0; i < said_.size(); ++i)
@@ -70,8 +70,7 @@ public:
 private:
     const std::vector<net::Endpoint>& endpoints_;
     std::vector<std::string> said_;
-    bool somebody_there_ = false;
-    bool slow_lookup_ = false;
+    bool worth_waiting_ = false;
 };
 
 [[noreturn]] void give_up(const Failures& failures, bool perhaps_executed) {

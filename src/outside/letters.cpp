@@ -66,8 +66,7 @@ public:
 private:
     static std::string utf8(const icu::UnicodeString& text) {
         std::string out;
-        text.toUTF8String(out);
-        return out;
+        return text.toUTF8String(out);
     }
 
     icu::Locale locale_;

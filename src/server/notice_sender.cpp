@@ -26,9 +26,7 @@ void NoticeSender::start() {
         if (address == config_.self() || net::is_loopback(address)) continue;
         // No credential: the address may belong to a stranger by now.
         net::spawn(loop_.get_executor(), "notice", [this, address]() -> boost::asio::awaitable<void> {
-            http::ClientRequest request;
-            request.verb = http::Verb::post;
-            request.target = "/v1/notice";
+            http::ClientRequest request{http::Verb::post, "/v1/notice", {}, ""};
             co_await client_.send(address, std::move(request), scheduler_.now() + notice_interval);
         });
     }

@@ -534,15 +534,11 @@ void Process::open_public_listener() {
     }
 }
 
-cluster::Config with_own_address(cluster::Config config) {
-    if (config.retired()) config.former_address = former_address(config);
-    return config;
-}
-
 } // namespace
 
 int run(const cluster::Config& configured, Reread reread) {
-    const cluster::Config config = with_own_address(configured);
+    cluster::Config config = configured;
+    if (config.retired()) config.former_address = former_address(config);
     base::log::start(config.name(), config.log_level);
     std::signal(SIGPIPE, SIG_IGN);
     raise_descriptor_limit();
