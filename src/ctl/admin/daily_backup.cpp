@@ -11,7 +11,6 @@
 #include <map>
 
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 #include <fnmatch.h>
 #include <unistd.h>
 

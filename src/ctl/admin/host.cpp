@@ -14,8 +14,6 @@
 #include <boost/algorithm/string/split.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 
 #include <bookstore/net/certificates.hpp>
 #include <bookstore/protocol/directory.hpp>

@@ -9,7 +9,6 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 
 #include <bookstore/net/certificates.hpp>
 #include <bookstore/protocol/json.hpp>

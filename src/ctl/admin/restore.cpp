@@ -5,7 +5,6 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>

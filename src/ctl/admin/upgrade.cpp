@@ -2,7 +2,6 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 
 #include <bookstore/legacy/upgrade.hpp>
 #include <bookstore/protocol/json.hpp>

@@ -4,7 +4,6 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/verify.hpp>

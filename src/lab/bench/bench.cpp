@@ -7,7 +7,6 @@
 
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/net/loop.hpp>
