@@ -79,7 +79,7 @@ public:
     /// Whether the file is read in another encoding although its beginning is UTF-8 beyond ASCII.
     bool looks_like_utf8() const { return looks_like_utf8_; }
 
-    std::uint64_t line() const { return line_; }
+    std::uint64_t line() const { return line_; } ///< line of the next byte, from 1
 
 private:
     bool fill();
