@@ -12,12 +12,13 @@ namespace {
 
 constexpr record::Rules author_rules{.min = 1, .max = 200};
 
-/// The members in StoredBook::details.
+/// The members in StoredBook::details: all after `isbn`, but `reserved`, which has a column.
 struct BookDetails : Book {
     static constexpr auto fields() {
-        static_assert(record::FieldOf<Book, 8>::name == "isbn");
-        static_assert(record::FieldOf<Book, record::field_count<Book> - 1>::name == "reserved");
-        return record::slice<9, record::field_count<Book> - 10>(Book::fields());
+        static_assert(record::FieldOf<Book, 8>::name == "isbn" &&
+                          record::FieldOf<Book, 15>::name == "reserved",
+                      "the index of a field is stored, so append new fields to the list");
+        return record::slice<9, 6>(Book::fields()) + record::slice<16>(Book::fields());
     }
 };
 

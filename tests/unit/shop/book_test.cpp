@@ -66,5 +66,23 @@ TEST_CASE("the default catalogue is that of the original system", "[shop][book]"
     CHECK(books[6] == Book{ItemId{7}, "Spring in the Pioneer Valley", "gs", 400, 5});
 }
 
+TEST_CASE("every field of a book is stored, also one that is appended to the list", "[shop]") {
+    Book book;
+    record::for_each_field<Book>([&]<typename F>(F) {
+        if constexpr (record::Number<typename F::Type>)
+            F::of(book) = static_cast<F::Type>(F::of(book) == typename F::Type() ? F::index + 1 : 0);
+        else
+            F::of(book) = typename F::Type{std::to_string(F::index)};
+        REQUIRE_FALSE(F::is_default(book));
+    });
+    StoredBook stored = StoredBook::of(book);
+    stored.reserved = book.reserved; // the inventory counts it
+    book.description.clear();        // it has a table of its own
+    CHECK(stored.book() == book);
+    CHECK(stored.details.starts_with(R"({"authors":["9"],"variant":"10","publisher":"11","published":"12",)"
+                                     R"("cover":"13","tax_class":"14")"));
+    CHECK(stored.details.find("reserved") == std::string::npos);
+}
+
 } // namespace
 } // namespace bookstore::shop::book_test
