@@ -21,7 +21,8 @@ void append_text(std::string& key, char name, const std::optional<std::string>& 
 } // namespace
 
 std::uint64_t Query::feature_level() const {
-    if (shape != Shape::page && shape != Shape::books) return shape == Shape::topics ? 2 : 1;
+    if (shape != Shape::page && shape != Shape::books)
+        return levels_of(shape).at(static_cast<std::size_t>(shape));
     record::Encoder encoder;
     encoder.value(*this);
     return encoder.feature_level();

@@ -85,9 +85,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry)
 
 // ---- checkout_entries.cpp ----
 
-/// The entry is about a reservation, a payment, or a change to an order.
-bool concerns_holdings(const Entry& entry);
-/// For such an entry, which has its number: moves its copies and changes its rows.
+/// For a numbered entry about a reservation, an order or a payment: moves its copies and changes its rows.
 void enact_holdings(Catalog& catalog, const Entry& entry);
 void undo_holdings(Catalog& catalog, const Entry& entry);
 
@@ -116,8 +114,8 @@ Entry entry_of(Order order);
 
 /// Makes the change that `entry` describes, and appends it to the journal if there is one. Every decision
 /// ends here, so a catalog that takes the entry over reaches the same state. Sets the numbers of the entry
-/// and of its book.
-void publish(Catalog& catalog, Entry& entry);
+/// and of its book. `reserves`: the entry makes a reservation, which gets its number.
+void publish(Catalog& catalog, Entry& entry, bool reserves = false);
 
 CatalogOutcome decide(Catalog& catalog, const StartJournal& start);
 CatalogOutcome decide(Catalog& catalog, const OpenStock& open);

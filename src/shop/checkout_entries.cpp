@@ -28,7 +28,7 @@ Reservation reservation_of(const Entry& entry) {
 
 void close_reservation(Catalog& catalog, Reservation reservation, const Entry& entry) {
     reservation.status =
-        entry.order == OrderNumber{} ? reservation_status::expired : reservation_status::ordered;
+        entry.type == entry_type::order_placed ? reservation_status::ordered : reservation_status::expired;
     reservation.order = entry.order;
     reservation.closed = entry.number;
     reservation.closed_at = entry.at;
@@ -119,21 +119,16 @@ void undo_payment(Catalog& catalog, const Entry& entry) {
 
 } // namespace
 
-bool concerns_holdings(const Entry& entry) {
-    return entry.reservation != EntryNumber{} || !entry.payment_id.empty() ||
-           (entry.order != OrderNumber{} && entry.type != entry_type::order_placed);
-}
-
 void enact_holdings(Catalog& catalog, const Entry& entry) {
-    if (entry.reservation != EntryNumber{}) return enact_reservation(catalog, entry);
-    if (entry.order == OrderNumber{}) return enact_payment(catalog, entry);
+    if (entry.subject() == Subject::reservation) return enact_reservation(catalog, entry);
+    if (entry.subject() == Subject::payment) return enact_payment(catalog, entry);
     move_copies(catalog, entry);
     change_held_order(catalog, entry, &advance);
 }
 
 void undo_holdings(Catalog& catalog, const Entry& entry) {
-    if (entry.reservation != EntryNumber{}) return undo_reservation(catalog, entry);
-    if (entry.order == OrderNumber{}) return undo_payment(catalog, entry);
+    if (entry.subject() == Subject::reservation) return undo_reservation(catalog, entry);
+    if (entry.subject() == Subject::payment) return undo_payment(catalog, entry);
     move_copies(catalog, entry, true);
     if (catalog.holdings.order(entry.order) != nullptr) change_held_order(catalog, entry, &retreat);
 }

@@ -99,7 +99,7 @@ EntryNumber reserve(Catalog& catalog, const Reserve& command, Quote quote) {
             entry.order = OrderNumber{number(catalog.shop.orders) + 1};
         }
     }
-    publish(catalog, entry);
+    publish(catalog, entry, true);
     if (!command.checkout) return entry.reservation;
 
     // The journal does not get the client.
@@ -260,8 +260,7 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     if (!decides_checkouts(catalog)) return NotReady{};
     const NewCheckout* checkout = command.checkout ? &*command.checkout : nullptr;
     if (!is_idempotency_key(command.key) || record::check(command)) return InvalidCommand{};
-    if (checkout != nullptr && checkout->method != payment_method::later &&
-        checkout->method != payment_method::stripe)
+    if (checkout != nullptr && std::ranges::count(payment_method::words, checkout->method, &Word::text) == 0)
         return InvalidCommand{};
     if (const Reservation* made = catalog.holdings.reservation(command.key))
         return made->request == request_hash(command) ? CatalogOutcome(Reserved{*made}) : KeyReused{};

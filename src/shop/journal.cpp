@@ -13,7 +13,26 @@ constexpr std::size_t confirmed_at_once_max = 5'000; ///< and the rest of a page
 constexpr std::size_t stored_page_bytes = 64u << 10;
 constexpr std::size_t waiting_overhead_bytes = 144; ///< the node of the map, and the allocator's part
 
+static_assert(
+    [] {
+        constexpr std::size_t shared_fields = 23;
+        bool all = true;
+        record::for_each_field<EntryDetails>([&]<typename F>(F) {
+            all = all && (F::index < shared_fields || requires(F::Type details) { details->fields(); });
+        });
+        return all;
+    }(),
+    "a new member of EntryDetails is the optional record of one entry type");
+
 } // namespace
+
+Subject Entry::subject() const {
+    // Only these two types have a second subject.
+    if (type == entry_type::order_placed && reservation != EntryNumber{}) return Subject::reservation;
+    if (type == entry_type::refund_failed && order == OrderNumber{}) return Subject::payment;
+    const auto* known = std::ranges::find(entry_type::words, type, &Word::text);
+    return known == entry_type::words.end() ? Subject::stock : known->subject;
+}
 
 std::vector<ItemId> Entry::items() const {
     std::vector<ItemId> found;

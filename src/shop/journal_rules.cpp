@@ -26,28 +26,33 @@ const StoredBook& put_book(Catalog& catalog, const Book& book, bool described) {
     return catalog.inventory.put(book, described);
 }
 
+bool is_held(Subject subject) {
+    return subject == Subject::reservation || subject == Subject::order || subject == Subject::payment;
+}
+
 void enact(Catalog& catalog, Entry& entry) {
+    const Subject subject = entry.subject();
     const bool described =
         entry.type == entry_type::book_added || std::ranges::count(entry.changed, "description") > 0;
-    if (concerns_holdings(entry))
+    if (is_held(subject))
         enact_holdings(catalog, entry);
-    else if (entry.book)
+    else if (subject == Subject::book && entry.book)
         entry.book->change_number = put_book(catalog, *entry.book, described).change_number;
     else
         for (const StockDelta& change : entry.stock)
-            move_stock(catalog, change.item, change.delta, entry.order != OrderNumber{});
+            move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, entry.key);
 }
 
 /// Takes back an entry that was never committed. A change to a book stays, but for its copies and its key,
 /// and enters the journal when the book is opened again.
 void undo(Catalog& catalog, const Entry& entry) {
-    if (concerns_holdings(entry)) {
+    if (is_held(entry.subject())) {
         undo_holdings(catalog, entry);
     } else {
         if (entry.type == entry_type::stock_opened || entry.stock.empty()) return;
         for (const StockDelta& change : entry.stock)
-            move_stock(catalog, change.item, -change.delta, entry.order != OrderNumber{});
+            move_stock(catalog, change.item, -change.delta, entry.subject() == Subject::sale);
     }
     if (entry.type == entry_type::order_placed)
         catalog.sales.erase(entry.key);
@@ -124,11 +129,11 @@ void take_over(Catalog& catalog, const StoredEntry& taken) {
     if (entry.type == entry_type::stock_opened || entry.type == entry_type::shop_restored)
         open_all_again(catalog.shop);
 
-    const bool has_own_row = entry.type == entry_type::order_placed || entry.reservation != EntryNumber{};
+    const bool has_own_row = entry.subject() == Subject::sale || entry.subject() == Subject::reservation;
     if (has_own_row || !is_idempotency_key(entry.key)) return;
     catalog.outcomes.erase(entry.key);
     const CatalogOutcome outcome =
-        entry.order == OrderNumber{} ? outcome_of(catalog, entry) : OrderChanged{entry.number};
+        entry.subject() == Subject::order ? OrderChanged{entry.number} : outcome_of(catalog, entry);
     catalog.outcomes.add_change(entry.key, entry.at, {entry.request, outcome});
 }
 
@@ -153,7 +158,8 @@ Entry entry_of(Order order) {
     return entry;
 }
 
-void publish(Catalog& catalog, Entry& entry) {
+void publish(Catalog& catalog, Entry& entry, bool reserves) {
+    INVARIANT(record::level_in<entry_type::words>(entry.type) <= feature_level);
     if (catalog.shop.opening != ItemId{}) {
         std::vector<ItemId> items = entry.items();
         if (items.empty()) // an order of reserved copies has no deltas
@@ -161,9 +167,9 @@ void publish(Catalog& catalog, Entry& entry) {
         for (const ItemId item : items)
             if (const StoredBook* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
     }
-    if (entry.expires_at || concerns_holdings(entry)) { // rows refer to the entry
+    if (reserves || is_held(entry.subject())) { // rows refer to the entry
         entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
-        if (entry.expires_at) entry.reservation = entry.number;
+        if (reserves) entry.reservation = entry.number;
     }
     enact(catalog, entry);
     if (catalog.shop.journal) catalog.journal.append(entry);

@@ -241,8 +241,8 @@ struct OrderState::Impl {
 
     void note_checkout(const Entry& entry) {
         const bool places = entry.type == entry_type::order_placed;
-        const bool has_money = !entry.payment_id.empty() && (places || entry.order == OrderNumber{});
-        const bool changes = entry.order != OrderNumber{} && !places;
+        const bool has_money = places ? !entry.payment_id.empty() : entry.subject() == Subject::payment;
+        const bool changes = entry.subject() == Subject::order;
         if (changes) order_changes.put({entry.number, entry.order});
         if ((entry.checkout || has_money || changes) && cursor.first_checkout == EntryNumber{})
             cursor.first_checkout = entry.number;

@@ -64,7 +64,9 @@ struct Query {
         topics, ///< {"topics": [...], "next":} /v1/topics
         books,  ///< {"books": [...]}           /v1/books?ids= and ?isbn=
     };
+    friend constexpr auto levels_of(Shape) { return std::array{1u, 1u, 1u, 1u, 2u, 7u}; }
     enum class Sort : std::uint8_t { id, relevance, title, price, newest };
+    friend constexpr auto levels_of(Sort) { return std::array{1u, 7u, 7u, 7u, 7u}; }
 
     Shape shape = Shape::lookup;
     std::uint64_t item = 0;              ///< lookup, book
@@ -94,13 +96,10 @@ struct Query {
     static constexpr auto fields() {
         constexpr record::Rules added{.since = shop::details_level};
         constexpr record::Rules lookups{.max = base::limits::lookup_books_max, .since = shop::details_level};
-        return list(
-            field(&Query::shape, {.max = static_cast<int>(Shape::books)}), &Query::item, &Query::topic,
-            &Query::words, &Query::after, &Query::limit, &Query::minimum_version, field(&Query::ids, lookups),
-            field(&Query::isbns, lookups),
-            field(&Query::sort, {.max = static_cast<int>(Sort::newest), .since = shop::details_level}),
-            field(&Query::cursor, added), field(&Query::in_stock, added), field(&Query::unlisted, added),
-            field(&Query::stock_max, added));
+        return list(&Query::shape, &Query::item, &Query::topic, &Query::words, &Query::after, &Query::limit,
+                    &Query::minimum_version, field(&Query::ids, lookups), field(&Query::isbns, lookups),
+                    field(&Query::sort, added), field(&Query::cursor, added), field(&Query::in_stock, added),
+                    field(&Query::unlisted, added), field(&Query::stock_max, added));
     }
 };
 
@@ -195,15 +194,15 @@ struct PurchaseAnswer {
         repeated,
         total_changed,
     };
+    friend constexpr auto levels_of(Result) { return std::array{1u, 1u, 1u, 1u, 1u, 5u}; }
     Result result = Result::bought;
     shop::Order order;                     ///< bought; repeated: the number; total_changed: lines and total
     std::vector<shop::Shortage> shortages; ///< out_of_stock
     std::uint64_t item = 0;                ///< unknown_item
     TierTimes times{};
     static constexpr auto fields() {
-        return list(field(&PurchaseAnswer::result, {.max = static_cast<int>(Result::total_changed)}),
-                    &PurchaseAnswer::order, &PurchaseAnswer::shortages, &PurchaseAnswer::item,
-                    &PurchaseAnswer::times);
+        return list(&PurchaseAnswer::result, &PurchaseAnswer::order, &PurchaseAnswer::shortages,
+                    &PurchaseAnswer::item, &PurchaseAnswer::times);
     }
 };
 

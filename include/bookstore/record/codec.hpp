@@ -29,6 +29,18 @@ inline constexpr std::uint64_t duration_us_max = 86'400'000'000;
 template <typename T>
 using Integer = std::conditional_t<std::is_enum_v<T>, std::underlying_type<T>, std::type_identity<T>>::type;
 
+/// Whether `Value` is an enumerator. The function's name ends in "Action::pay]" then, and else in
+/// "(Action)7]".
+template <auto Value>
+consteval bool is_enumerator() {
+    const std::string_view name = __PRETTY_FUNCTION__;
+    return name[name.find_last_of(":) ")] == ':';
+}
+
+/// An enum of one byte is a choice. Its function levels_of() lists the feature level of each value.
+template <typename T>
+concept Choice = std::is_enum_v<T> && sizeof(T) == 1;
+
 /// The parts that encoder and decoder share.
 class Codec {
 public:
@@ -37,6 +49,21 @@ public:
 
 protected:
     void need(std::uint64_t level) { level_ = std::max(level_, level); }
+
+    /// Notes the level of a choice or a Word. False for a choice that this program does not have.
+    template <typename T>
+    bool need_value(const T& v, const Rules& rules) {
+        if constexpr (Choice<T>) {
+            constexpr auto levels = levels_of(T());
+            static_assert(is_enumerator<T(levels.size() - 1)>() && !is_enumerator<T(levels.size())>(),
+                          "levels_of() needs one feature level for each value of the enum");
+            if (static_cast<std::size_t>(v) >= levels.size()) return false;
+            need(levels[static_cast<std::size_t>(v)]);
+        } else if constexpr (!Number<T>) {
+            if (rules.level_of != nullptr) need(rules.level_of(v));
+        }
+        return true;
+    }
 
     /// Codes the original fields, and returns the position of the record.
     template <typename R>
@@ -91,11 +118,13 @@ public:
             if (v) value(*v, rules);
         } else if constexpr (!Number<T>) {
             out_.string(v);
+            need_value(v, rules);
         } else if constexpr (std::is_signed_v<Integer<T>>) {
             out_.zigzag(static_cast<std::int64_t>(v));
         } else {
             const auto number = static_cast<std::uint64_t>(v);
             rules.fixed ? out_.u64(number) : out_.varint(number);
+            need_value(v, rules);
         }
     }
 
@@ -167,8 +196,7 @@ public:
         (((present & 1u) != 0 ? value(values.emplace()) : void(), present >>= 1), ...);
     }
 
-    /// Of the rules, only the length of a list and the last value of an enum of one byte count here: a state
-    /// machine refuses other invalid values itself.
+    /// Of the bounds, only the length of a list counts here: a state machine refuses other invalid values.
     template <typename T>
     void value(T& v, const Rules& rules = {}) {
         if constexpr (Record<T>) {
@@ -188,13 +216,14 @@ public:
             if (in_.boolean()) value(v.emplace(), rules);
         } else if constexpr (!Number<T>) {
             v = in_.string();
+            need_value(v, rules);
         } else if constexpr (std::is_signed_v<Integer<T>>) {
             v = T{in_.zigzag()};
         } else {
             const std::uint64_t number = rules.fixed ? in_.u64() : in_.varint();
             require(number <= std::numeric_limits<Integer<T>>::max());
-            if constexpr (sizeof(T) == 1) require(std::cmp_less_equal(number, rules.max));
             v = static_cast<T>(number);
+            require(need_value(v, rules));
         }
     }
 

@@ -16,6 +16,7 @@
 /// A field that is never in JSON or in a row needs no name: list(&Sell::key, &Sell::lines).
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -27,6 +28,26 @@
 #include <vector>
 
 namespace bookstore::record {
+
+/// One of the texts that a field can have, with the feature level that added it.
+struct Word {
+    constexpr Word(std::string_view word, std::uint64_t level) : text(word), since(level) {}
+    std::string_view text;
+    std::uint64_t since;
+};
+
+/// Does not compile unless `words` has the text.
+consteval std::string_view word(const auto& words, std::string_view text) {
+    return std::ranges::find(words, text, &Word::text)->text;
+}
+
+/// No group reaches the level of a text that `Words` lacks, so leaders refuse a command that has one.
+template <const auto& Words>
+std::uint64_t level_in(std::string_view text) {
+    for (const Word& known : Words)
+        if (known.text == text) return known.since;
+    return text.empty() ? 1 : UINT64_MAX;
+}
 
 struct Rules {
     /// Bounds of a number, of the bytes of a text, or of the length of a list.
@@ -44,6 +65,7 @@ struct Rules {
     bool lines = false;     ///< a text that may have line breaks and tabs
     bool binary = false;    ///< free text with any bytes
     bool indexed = false;   ///< archived rows can be selected by this column
+    std::uint64_t (*level_of)(std::string_view) = nullptr; ///< level_in(), for a text that is a Word
 };
 
 template <typename Member>

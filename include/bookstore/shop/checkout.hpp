@@ -8,6 +8,8 @@
 
 namespace bookstore::shop {
 
+using record::Word;
+
 /// 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever used.
 enum class EntryNumber : std::uint64_t {};
 constexpr std::uint64_t number(EntryNumber n) {
@@ -20,8 +22,9 @@ constexpr base::WallTime later_by(base::WallTime time, std::int64_t seconds) {
 }
 
 namespace payment_method {
-inline constexpr std::string_view later = "later";
-inline constexpr std::string_view stripe = "stripe";
+inline constexpr std::array words{Word("later", 8), Word("stripe", 8)};
+inline constexpr std::string_view later = word(words, "later");
+inline constexpr std::string_view stripe = word(words, "stripe");
 } // namespace payment_method
 
 /// Ids that Stripe gives.
@@ -39,18 +42,20 @@ struct CheckoutTerms {
     static constexpr auto fields() {
         using T = CheckoutTerms;
         constexpr record::Rules hidden{.optional = true, .hidden = true};
-        return list(field("payment_method", &T::method), field("delivery", &T::delivery),
-                    field("shipping", &T::shipping, amount_rules), field("tax", &T::tax),
-                    field("currency", &T::currency), field("url", &T::url, hidden),
-                    field("customer", &T::customer, hidden));
+        return list(
+            field("payment_method", &T::method, {.level_of = record::level_in<payment_method::words>}),
+            field("delivery", &T::delivery), field("shipping", &T::shipping, amount_rules),
+            field("tax", &T::tax), field("currency", &T::currency), field("url", &T::url, hidden),
+            field("customer", &T::customer, hidden));
     }
     bool operator==(const CheckoutTerms&) const = default;
 };
 
 namespace reservation_status {
-inline constexpr std::string_view open = "open";
-inline constexpr std::string_view ordered = "ordered";
-inline constexpr std::string_view expired = "expired"; ///< or released
+inline constexpr std::array words{Word("open", 8), Word("ordered", 8), Word("expired", 8)};
+inline constexpr std::string_view open = word(words, "open");
+inline constexpr std::string_view ordered = word(words, "ordered");
+inline constexpr std::string_view expired = word(words, "expired"); ///< or released
 } // namespace reservation_status
 
 /// Copies that are held at fixed prices. A checkout is a reservation with CheckoutTerms.
@@ -75,24 +80,27 @@ struct Reservation {
         return list(field("id", &R::id, {.min = 1}), field("key", &R::key), field("at", &R::at),
                     field("expires_at", &R::expires_at), field("lines", &R::lines, lines_rules),
                     field("total", &R::total, {.min = 0}), field("checkout", &R::checkout),
-                    field("status", &R::status), field("session", &R::session),
-                    field("payment_url", &R::payment_url), field("order_number", &R::order),
-                    field("closed", &R::closed), field("closed_at", &R::closed_at),
-                    field("request", &R::request), field("client", &R::client));
+                    field("status", &R::status, {.level_of = record::level_in<reservation_status::words>}),
+                    field("session", &R::session), field("payment_url", &R::payment_url),
+                    field("order_number", &R::order), field("closed", &R::closed),
+                    field("closed_at", &R::closed_at), field("request", &R::request),
+                    field("client", &R::client));
     }
     bool operator==(const Reservation&) const = default;
     bool is_open() const { return status == reservation_status::open; }
 };
 
 namespace order_status {
-inline constexpr std::string_view open = "open";
-inline constexpr std::string_view completed = "completed";
-inline constexpr std::string_view cancelled = "cancelled";
+inline constexpr std::array words{Word("open", 8), Word("completed", 8), Word("cancelled", 8)};
+inline constexpr std::string_view open = word(words, "open");
+inline constexpr std::string_view completed = word(words, "completed");
+inline constexpr std::string_view cancelled = word(words, "cancelled");
 } // namespace order_status
 
 namespace payment_status {
-inline constexpr std::string_view unpaid = "unpaid";
-inline constexpr std::string_view paid = "paid";
+inline constexpr std::array words{Word("unpaid", 8), Word("paid", 8)};
+inline constexpr std::string_view unpaid = word(words, "unpaid");
+inline constexpr std::string_view paid = word(words, "paid");
 } // namespace payment_status
 
 struct OrderLine : SoldLine {
@@ -146,8 +154,12 @@ struct OrderView {
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
         return list(field("order", &O::number, {.min = 1, .max = order_number_max}), field("key", &O::key),
                     field("at", &O::at), field("lines", &O::lines, lines_rules),
-                    field("total", &O::total, {.min = 0}), field("status", &O::status),
-                    field("payment", &O::payment, optional), field("payment_method", &O::method, optional),
+                    field("total", &O::total, {.min = 0}),
+                    field("status", &O::status, {.level_of = record::level_in<order_status::words>}),
+                    field("payment", &O::payment,
+                          {.optional = true, .level_of = record::level_in<payment_status::words>}),
+                    field("payment_method", &O::method,
+                          {.optional = true, .level_of = record::level_in<payment_method::words>}),
                     field("delivery", &O::delivery, optional), field("shipping", &O::shipping, optional),
                     field("tax", &O::tax, optional), field("pay_by", &O::pay_by, optional),
                     field("payment_id", &O::payment_id, optional),
@@ -168,9 +180,10 @@ struct OrderView {
 };
 
 namespace stray_status {
-inline constexpr std::string_view unmatched = "unmatched"; ///< waits for the staff
-inline constexpr std::string_view refunded = "refunded";
-inline constexpr std::string_view settled = "settled"; ///< the staff has dealt with it
+inline constexpr std::array words{Word("unmatched", 8), Word("refunded", 8), Word("settled", 8)};
+inline constexpr std::string_view unmatched = word(words, "unmatched"); ///< waits for the staff
+inline constexpr std::string_view refunded = word(words, "refunded");
+inline constexpr std::string_view settled = word(words, "settled"); ///< the staff has dealt with it
 } // namespace stray_status
 
 /// Money that became no order: it came too late, with another amount, or for a checkout that a restore lost.
@@ -190,8 +203,9 @@ struct StrayPayment {
         constexpr record::Rules hidden{.optional = true, .hidden = true};
         return list(field("id", &P::id, {.min = 1}), field("at", &P::at), field("payment_id", &P::payment_id),
                     field("amount", &P::amount, {.min = 0}), field("currency", &P::currency),
-                    field("status", &P::status), field("reason", &P::reason),
-                    field("refund", &P::refund, hidden), field("entry", &P::entry, hidden));
+                    field("status", &P::status, {.level_of = record::level_in<stray_status::words>}),
+                    field("reason", &P::reason), field("refund", &P::refund, hidden),
+                    field("entry", &P::entry, hidden));
     }
     bool operator==(const StrayPayment&) const = default;
 };

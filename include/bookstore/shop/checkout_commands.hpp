@@ -30,9 +30,9 @@ struct NewCheckout {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
         return list(
-            field("payment", &C::method), field("delivery", &C::delivery, {.min = 1, .max = 100}),
-            field("tariff", &C::tariff, own), field("currency", &C::currency, own),
-            field("url", &C::url, own), field(&C::customer, own),
+            field("payment", &C::method, {.level_of = record::level_in<payment_method::words>}),
+            field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
+            field("currency", &C::currency, own), field("url", &C::url, own), field(&C::customer, own),
             field("seconds", &C::seconds, {.min = 1, .max = std::int64_t{366} * 86'400, .read_only = true}),
             field(&C::quota, own));
     }
@@ -73,6 +73,7 @@ struct ChangeReservation {
         session_closed, ///< Stripe says that `session` has expired, or that its payment has failed
         force_release,  ///< by the staff; a later payment takes free copies or is refunded
     };
+    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u, 8u, 8u, 8u}; }
 
     Action action = Action::release;
     EntryNumber id{};
@@ -81,8 +82,7 @@ struct ChangeReservation {
     Author author = {};
     static constexpr auto fields() {
         using C = ChangeReservation;
-        return list(field(&C::action, {.max = static_cast<int>(Action::force_release)}), &C::id, &C::items,
-                    field("session", &C::session, stripe_id_rules),
+        return list(&C::action, &C::id, &C::items, field("session", &C::session, stripe_id_rules),
                     field("payment_url", &C::payment_url, {.max = 4'096}), &C::author);
     }
     bool operator==(const ChangeReservation&) const = default;
@@ -128,6 +128,7 @@ struct ChangeStrayPayment {
         settle,        ///< an unmatched one
         refund_failed, ///< the refund of the entry `refund`, or with 0 any; the payment is unmatched again
     };
+    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u}; }
 
     Action action = Action::refund;
     std::string payment_id = {};
@@ -135,8 +136,7 @@ struct ChangeStrayPayment {
     Author author = {};
     static constexpr auto fields() {
         using C = ChangeStrayPayment;
-        return list(field(&C::action, {.max = static_cast<int>(Action::refund_failed)}), &C::payment_id,
-                    &C::refund, &C::author);
+        return list(&C::action, &C::payment_id, &C::refund, &C::author);
     }
     bool operator==(const ChangeStrayPayment&) const = default;
 };
@@ -169,6 +169,7 @@ struct ChangeOrder {
         note_refund,  ///< Stripe has `refund`, or has refused it
         note_dispute, ///< `text` is its status
     };
+    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u}; }
 
     Action action = Action::pay;
     OrderNumber order{};
@@ -188,9 +189,8 @@ struct ChangeOrder {
     bool operator==(const ChangeOrder&) const = default;
 
     static void code(auto& codec, auto& self) {
-        codec.value(self.action, {.max = static_cast<int>(Action::note_dispute)});
-        codec(self.order, self.text, self.returned, self.refund, self.known, self.seen, self.terms.expected,
-              self.terms);
+        codec(self.action, self.order, self.text, self.returned, self.refund, self.known, self.seen,
+              self.terms.expected, self.terms);
     }
 };
 

@@ -14,26 +14,54 @@ inline constexpr std::uint64_t journal_level = 6;
 /// JSON numbers are exact up to here.
 inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
 
+/// What an entry changes, besides stocks. A sale is a plain purchase; an order is one that exists already.
+enum class Subject { stock, book, sale, reservation, order, payment };
+
+struct EntryType : Word {
+    Subject subject;
+};
+
 namespace entry_type {
-inline constexpr std::string_view order_placed = "order.placed";
-inline constexpr std::string_view book_added = "book.added";
-inline constexpr std::string_view book_changed = "book.changed";
-inline constexpr std::string_view stock_changed = "stock.changed";
-inline constexpr std::string_view stock_opened = "stock.opened";
-inline constexpr std::string_view shop_restored = "shop.restored";
-inline constexpr std::string_view reservation_created = "reservation.created";
-inline constexpr std::string_view reservation_released = "reservation.released";
-inline constexpr std::string_view checkout_opened = "checkout.opened";
-inline constexpr std::string_view order_paid = "order.paid";
-inline constexpr std::string_view order_shipped = "order.shipped";
-inline constexpr std::string_view order_cancelled = "order.cancelled";
-inline constexpr std::string_view order_returned = "order.returned";
-inline constexpr std::string_view order_refunded = "order.refunded";
-inline constexpr std::string_view order_disputed = "order.disputed";
-inline constexpr std::string_view refund_failed = "refund.failed";
-inline constexpr std::string_view payment_unmatched = "payment.unmatched";
-inline constexpr std::string_view payment_refunded = "payment.refunded";
-inline constexpr std::string_view payment_settled = "payment.settled";
+inline constexpr auto words = std::to_array<EntryType>({
+    {{"order.placed", 6}, Subject::sale},
+    {{"book.added", 6}, Subject::book},
+    {{"book.changed", 6}, Subject::book},
+    {{"stock.changed", 6}, Subject::stock},
+    {{"stock.opened", 6}, Subject::book},
+    {{"shop.restored", 6}, Subject::stock},
+    {{"reservation.created", 8}, Subject::reservation},
+    {{"reservation.released", 8}, Subject::reservation},
+    {{"checkout.opened", 8}, Subject::reservation},
+    {{"order.paid", 8}, Subject::order},
+    {{"order.shipped", 8}, Subject::order},
+    {{"order.cancelled", 8}, Subject::order},
+    {{"order.returned", 8}, Subject::order},
+    {{"order.refunded", 8}, Subject::order},
+    {{"order.disputed", 8}, Subject::order},
+    {{"refund.failed", 8}, Subject::order},
+    {{"payment.unmatched", 8}, Subject::payment},
+    {{"payment.refunded", 8}, Subject::payment},
+    {{"payment.settled", 8}, Subject::payment},
+});
+inline constexpr std::string_view order_placed = word(words, "order.placed");
+inline constexpr std::string_view book_added = word(words, "book.added");
+inline constexpr std::string_view book_changed = word(words, "book.changed");
+inline constexpr std::string_view stock_changed = word(words, "stock.changed");
+inline constexpr std::string_view stock_opened = word(words, "stock.opened");
+inline constexpr std::string_view shop_restored = word(words, "shop.restored");
+inline constexpr std::string_view reservation_created = word(words, "reservation.created");
+inline constexpr std::string_view reservation_released = word(words, "reservation.released");
+inline constexpr std::string_view checkout_opened = word(words, "checkout.opened");
+inline constexpr std::string_view order_paid = word(words, "order.paid");
+inline constexpr std::string_view order_shipped = word(words, "order.shipped");
+inline constexpr std::string_view order_cancelled = word(words, "order.cancelled");
+inline constexpr std::string_view order_returned = word(words, "order.returned");
+inline constexpr std::string_view order_refunded = word(words, "order.refunded");
+inline constexpr std::string_view order_disputed = word(words, "order.disputed");
+inline constexpr std::string_view refund_failed = word(words, "refund.failed");
+inline constexpr std::string_view payment_unmatched = word(words, "payment.unmatched");
+inline constexpr std::string_view payment_refunded = word(words, "payment.refunded");
+inline constexpr std::string_view payment_settled = word(words, "payment.settled");
 } // namespace entry_type
 
 struct StockDelta {
@@ -108,12 +136,14 @@ struct Entry : EntryDetails {
 
     static constexpr auto fields() {
         return list(field("number", &Entry::number, {.min = 1, .max = entry_number_max}),
-                    field("at", &Entry::at), field("type", &Entry::type),
+                    field("at", &Entry::at),
+                    field("type", &Entry::type, {.level_of = record::level_in<entry_type::words>}),
                     field("order", &Entry::order, {.min = 1, .max = order_number_max, .optional = true})) +
                EntryDetails::fields();
     }
     bool operator==(const Entry&) const = default;
 
+    Subject subject() const;
     /// The books that it concerns, each once.
     std::vector<ItemId> items() const;
     /// The order that an entry of the type order.placed makes, while it has its key and lines.

@@ -275,10 +275,11 @@ struct Refused {
         shop_limit,
         address_limit,
     };
-    Reason reason = Reason::unknown;
-    static constexpr auto fields() {
-        return list(field(&Refused::reason, {.max = static_cast<int>(Reason::address_limit)}));
+    friend constexpr auto levels_of(Reason) {
+        return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u};
     }
+    Reason reason = Reason::unknown;
+    static constexpr auto fields() { return list(&Refused::reason); }
     bool operator==(const Refused&) const = default;
     Refusal refusal() const;
 };

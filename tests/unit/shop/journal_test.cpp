@@ -329,6 +329,7 @@ TEST_CASE("a book that gets another title and topic leaves its old ones everywhe
     const CatalogOutcome first = apply_command(catalog, delivery);
     const auto rename = [&](std::size_t number) {
         Entry entry;
+        entry.type = entry_type::book_changed;
         entry.book = Book{ItemId{1}, std::to_string(number), "new", 1, 11};
         publish(catalog, entry);
     };
