@@ -34,6 +34,12 @@ void append_string(std::string& out, std::string_view text) {
     out += '"';
 }
 
+bool has_member(std::string_view text, std::string_view name) {
+    boost::system::error_code ignored; // the value is null then
+    const json::value value = json::parse(text, ignored);
+    return value.is_object() && value.get_object().contains(name);
+}
+
 void JsonReader::parse(std::string_view text, const std::function<void(const json::value&)>& visit) {
     std::array<unsigned char, 2'048> buffer; // enough for most bodies
     json::monotonic_resource memory(buffer.data(), buffer.size());

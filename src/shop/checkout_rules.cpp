@@ -277,7 +277,7 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
         return MemoryFull{};
     if (checkout != nullptr) {
         if (const auto refusal = exceeded_quota(catalog, *checkout)) return *refusal;
-        if (checkout->customer == 0) return Outdated{};
+        if (checkout->customer == 0) return CustomerNeeded{};
     }
     Quote quote = quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(lines)), tariff);
     return Reserved{*catalog.holdings.reservation(reserve(catalog, command, std::move(quote)))};

@@ -37,6 +37,7 @@ std::optional<std::uint64_t> level_of_catalog_command(std::string_view bytes) {
 }
 
 std::string encode(const CatalogOutcome& outcome) {
+    if (std::holds_alternative<CustomerNeeded>(outcome)) return record::encode(CatalogOutcome(Outdated{}));
     return record::encode(outcome);
 }
 

@@ -90,6 +90,9 @@ private:
     Problem problem_;
 };
 
+/// Whether `text` is a JSON object with this member.
+bool has_member(std::string_view text, std::string_view name);
+
 /// A request is also validated.
 template <typename T>
 Parsed<T> parse_json(std::string_view text, Source source = Source::request) {

@@ -21,8 +21,8 @@ struct NewCheckout {
     std::string method, delivery;
     Tariff tariff = {};
     std::string currency = {}, url = {};
-    /// 0: the checkout is not made yet. The outcome is Outdated if it could be, so that personal data is
-    /// stored only then.
+    /// 0: the checkout is not made yet. The outcome is CustomerNeeded if it could be, so that personal data
+    /// is stored only then.
     std::uint64_t customer = 0;
     std::int64_t seconds = 0; ///< the time to pay
     Quota quota = {};

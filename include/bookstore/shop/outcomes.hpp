@@ -253,10 +253,17 @@ struct OrderChanged {
     static constexpr auto fields() { return list(&OrderChanged::entry); }
     bool operator==(const OrderChanged&) const = default;
 };
-/// Nothing changed: the proposer has to read or store something first, and then propose again.
+/// Nothing changed: the command rests on an old read. The proposer reads and proposes again.
 struct Outdated {
     static constexpr auto fields() { return list(); }
     bool operator==(const Outdated&) const = default;
+};
+/// Nothing changed, but the checkout can be made once its customer is stored. It is sent as Outdated, which
+/// release 0.1.0 expects and no Reserve gets otherwise.
+struct CustomerNeeded {
+    static constexpr auto fields() { return list(); }
+    bool operator==(const CustomerNeeded&) const = default;
+    bool decodable() const { return false; }
 };
 /// A refusal that concerns a reservation, a payment or an order. Nothing changed.
 struct Refused {
@@ -293,7 +300,7 @@ using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
-                 Refused>;
+                 Refused, CustomerNeeded>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

@@ -118,8 +118,7 @@ std::vector<http::Route> FrontendNode::routes() {
     const auto buy = [this](Request& r, http::Responder to) { purchases_.buy(r, std::move(to)); };
     const auto create_order =
         [this, reserved = frontend::reserved_order_route(checkout_).handler](Request& r, http::Responder to) {
-            if (r.body.find("\"reservation\"") != std::string::npos) return reserved(r, std::move(to));
-            purchases_.create_order(r, std::move(to));
+            purchases_.create_order(r, std::move(to), reserved);
         };
     const Access buyers = frontend::purchase_access(context_.config);
     std::vector<http::Route> routes{

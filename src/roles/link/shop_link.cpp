@@ -55,6 +55,8 @@ ShopLink::Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand comm
     if (std::holds_alternative<shop::NotReady>(outcome)) co_return base::Errc::not_ready;
     if (std::holds_alternative<shop::MemoryFull>(outcome)) co_return base::Errc::overloaded;
     if (std::holds_alternative<shop::InvalidCommand>(outcome)) co_return base::Errc::invalid_argument;
+    if (std::holds_alternative<shop::Reserve>(command) && std::holds_alternative<shop::Outdated>(outcome))
+        outcome = shop::CustomerNeeded{};
     co_return std::move(outcome);
 }
 

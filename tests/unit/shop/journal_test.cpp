@@ -350,7 +350,8 @@ TEST_CASE("every outcome can be remembered for a key", "[shop][keys]") {
         for (const CatalogOutcome& outcome : {CatalogOutcome(std::in_place_index<I>)...}) {
             CAPTURE(outcome.index());
             const auto again = parse_change(to_text(RememberedChange{7, outcome}));
-            CHECK((again && again->outcome == outcome));
+            const bool has_own_bytes = !std::holds_alternative<CustomerNeeded>(outcome);
+            CHECK((again && again->outcome == (has_own_bytes ? outcome : CatalogOutcome(Outdated{}))));
         }
     }(std::make_index_sequence<std::variant_size_v<CatalogOutcome>>());
     CHECK_FALSE(parse_change("request 7: bytes 0"));

@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 26 && std::variant_size_v<CatalogOutcome> == 25 &&
+static_assert(std::variant_size_v<CatalogCommand> == 26 && std::variant_size_v<CatalogOutcome> == 26 &&
                   std::variant_size_v<OrderCommand> == 6 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
@@ -215,6 +215,8 @@ TEST_CASE("checkouts keep their bytes", "[shop][pinned]") {
                 "1601040170060163017301720405");
     pin_outcome(OrderChanged{EntryNumber{3}}, "1703");
     pin_outcome(Outdated{}, "18");
+    CHECK(encode(CatalogOutcome(CustomerNeeded{})) == encode(CatalogOutcome(Outdated{})));
+    CHECK_FALSE(decode_catalog_outcome("\x1a").has_value());
     pin_outcome(Refused{Refused::Reason::address_limit}, "190b");
     const Customer customer{"n", "e", Address{"1", "2", "c", "p", "s", "DE"}};
     pin_order(AdvanceFollower{"f", EntryNumber{2}}, "03016602");

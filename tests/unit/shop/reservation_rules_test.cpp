@@ -72,7 +72,8 @@ TEST_CASE_METHOD(CheckoutShop, "a command must name the books whose copies it mo
 TEST_CASE_METHOD(CheckoutShop, "a checkout without its customer takes nothing", "[shop][checkout]") {
     Reserve trial = checkout("k", "later");
     trial.checkout->customer = 0;
-    CHECK(state.apply(trial) == CatalogOutcome(Outdated{}));
+    CHECK(state.apply(trial) == CatalogOutcome(CustomerNeeded{}));
+    CHECK(state.apply(encode(trial)) == "\x18"); // as in release 0.1.0
     CHECK(copies() == Copies{5, 0, 0});
     const Reservation made = reserved(checkout("k", "later"));
     trial.checkout->tariff.shipping = 60; // another frontend has another configuration

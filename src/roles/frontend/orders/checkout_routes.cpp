@@ -117,7 +117,7 @@ awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reser
     shop::CatalogCommand proposed = command;
     auto outcome = co_await context.link.propose(proposed, deadline);
     customer.compare_only = outcome && std::holds_alternative<shop::Reserved>(*outcome);
-    if (customer.compare_only || (outcome && std::holds_alternative<shop::Outdated>(*outcome))) {
+    if (customer.compare_only || (outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome))) {
         auto stored = co_await store_customer(context.link, customer, deadline);
         if (auto* refusal = std::get_if<http::Response>(&stored)) co_return std::move(*refusal);
         terms.customer = std::get<std::uint64_t>(stored);

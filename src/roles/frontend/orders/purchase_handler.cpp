@@ -8,6 +8,7 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/orders/checkout_routes.hpp"
@@ -125,10 +126,15 @@ void PurchaseHandler::buy(const http::Request& request, http::Responder responde
     start(&buy_response, parse_buy(request, context_.random), request, std::move(responder));
 }
 
-void PurchaseHandler::create_order(const http::Request& request, http::Responder responder) {
+void PurchaseHandler::create_order(http::Request& request, http::Responder responder,
+                                   const http::Handler& reserved) {
     if (auto refusal = refuse_unless_json(request.header("Content-Type")))
         return std::move(responder).send(std::move(*refusal));
-    start(&order_response, parse_order(request, context_.random), request, std::move(responder));
+    PurchaseRequest parsed = parse_order(request, context_.random);
+    // A valid purchase has no such member, so its body is parsed only once.
+    if (!std::holds_alternative<Purchase>(parsed) && record::has_member(request.body, "reservation"))
+        return reserved(request, std::move(responder));
+    start(&order_response, std::move(parsed), request, std::move(responder));
 }
 
 void PurchaseHandler::start(ToResponse to_response, PurchaseRequest parsed, const http::Request& request,

@@ -27,9 +27,10 @@ public:
     PurchaseHandler(const NodeContext& context, ReplicaSelector& selector, FrontendMetrics& metrics,
                     EventFeed& events);
 
-    void buy(const http::Request& request, http::Responder responder);          ///< GET, POST /buy?item=N
-    void create_order(const http::Request& request, http::Responder responder); ///< POST /v1/orders
-    boost::asio::awaitable<http::Response> find_order(http::Request request);   ///< GET /v1/orders/{number}
+    void buy(const http::Request& request, http::Responder responder); ///< GET, POST /buy?item=N
+    /// POST /v1/orders. `reserved` answers a body with the member "reservation".
+    void create_order(http::Request& request, http::Responder responder, const http::Handler& reserved);
+    boost::asio::awaitable<http::Response> find_order(http::Request request); ///< GET /v1/orders/{number}
     /// See ShopLink::AskOrders.
     boost::asio::awaitable<base::result<std::string>> ask_orders(rpc::Method method, std::string request,
                                                                  base::TimePoint deadline);
