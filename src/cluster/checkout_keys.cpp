@@ -89,6 +89,11 @@ void set_payments(Config& config, const Values& values) {
     }
 }
 
+void set_sell_without_payment(Config& config, const std::string& text) {
+    if (text != "yes" && text != "no") throw std::invalid_argument(text);
+    config.checkout.sell_without_payment = text == "yes";
+}
+
 void set_deliveries(Config& config, const Values& values) {
     const int decimals = base::decimals_of(config.currency);
     auto& deliveries = config.checkout.deliveries;
@@ -214,6 +219,9 @@ const std::array checkout_table{
     Key{"checkout", "payment", "METHODS", "", "", {}, "later, stripe, or both with a comma",
         "How customers pay: later (on collection or by transfer), stripe, or both. Without it the shop has no checkout.",
         &set_payments},
+    Key{"checkout", "sell-without-payment", "yes|no", "no", "", {}, "yes or no",
+        "Whether everybody may take copies for nothing after payment is removed. no: the shop is closed then.",
+        &set_sell_without_payment},
     Key{"checkout", "delivery", "OPTION", "", "", {},
         "NAME PRICE [COUNTRY...] with a decimal point and no commas, e.g. pickup 0 or post 3.90 DE AT",
         "NAME PRICE [COUNTRY...]: a way to get the books. Without countries it needs no address. May be repeated.",
@@ -318,6 +326,9 @@ void check_checkout_keys(const Config& config, const AsWritten& as_written) {
     if (checkout.enabled() && checkout.deliveries.empty())
         throw ConfigError(
             "checkout.delivery: not given, but a checkout needs one, e.g. \"delivery = pickup 0\"");
+    if (checkout.enabled() && checkout.sell_without_payment)
+        throw ConfigError(as_written("checkout.sell-without-payment") +
+                          ": not allowed with checkout.payment; remove one of them");
     check_tax_rates(checkout);
 
     const bool has_key = !config.stripe.secret_key_file.empty();

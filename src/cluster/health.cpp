@@ -27,11 +27,12 @@ ReplicaHealth::ReplicaHealth(unsigned rise, unsigned fall, ReplicaView replica)
 }
 
 void ReplicaHealth::answered(const Heartbeat& heartbeat, base::WallTime at) {
-    // A replica that has just started reports an earlier level or none until it has read its log and caught
-    // up.
+    // Until a replica has caught up, it may report an earlier level or none, and no checkout.
     const bool knows_level = heartbeat.ready && heartbeat.group_feature_level != 0;
     const std::uint64_t level = (knows_level ? heartbeat : view_.last).group_feature_level;
+    const bool checkout = heartbeat.checkout || (!heartbeat.ready && view_.last.checkout);
     view_.last = heartbeat;
+    view_.last.checkout = checkout;
     view_.last.group_feature_level = level;
     view_.last_seen = at;
     view_.unresponsive = false;
@@ -72,7 +73,11 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
     };
 
     Impl(boost::asio::any_io_executor on, base::Scheduler& s, const Config& config, Probe p)
-        : executor(std::move(on)), scheduler(s), settings(config.health), probe(std::move(p)) {
+        : executor(std::move(on)),
+          scheduler(s),
+          settings(config.health),
+          probe(std::move(p)),
+          may_close(!config.checkout.enabled() && !config.checkout.sell_without_payment) {
         set_replicas(config.replicas);
     }
 
@@ -148,6 +153,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
     base::Scheduler& scheduler;
     const Health settings;
     const Probe probe;
+    const bool may_close;
     std::array<std::deque<Watched>, 3> watched; ///< by role and id; pending heartbeats refer to them
     std::array<std::size_t, 3> turn{};          ///< round-robin, by role
     std::vector<std::function<void(const ReplicaView&)>> handlers;
@@ -195,6 +201,13 @@ void HealthMonitor::report_refused(Role role, unsigned id) {
     replica.health.refused();
     impl_->report_change(before, replica.health.view());
     impl_->poll(replica);
+}
+
+bool HealthMonitor::shop_is_closed() const {
+    for (const auto& replicas : impl_->watched)
+        for (const auto& replica : replicas)
+            if (replica.health.view().last.checkout) return impl_->may_close;
+    return false;
 }
 
 std::vector<ReplicaView> HealthMonitor::views() const {

@@ -44,7 +44,7 @@ std::uint64_t supported_feature_level(const cluster::Config& config) {
 }
 
 http::Response heartbeat_response(const cluster::Config& config, const replication::Status& status,
-                                  bool ready, const std::vector<std::string>& stuck) {
+                                  bool ready, const std::vector<std::string>& stuck, bool had_checkout) {
     bj::object body{{"status", "up"},
                     {"role", cluster::to_string(config.role)},
                     {"id", config.id},
@@ -65,6 +65,7 @@ http::Response heartbeat_response(const cluster::Config& config, const replicati
         body["disk_free"] = bj::value_from(status.disk_free);
         body["group_feature_level"] = status.feature_level;
     }
+    if (had_checkout || config.checkout.enabled()) body["checkout"] = true;
     if (!stuck.empty()) body["stuck"] = bj::value_from(stuck);
     return http::json_response(bj::serialize(body));
 }
@@ -89,6 +90,7 @@ base::result<cluster::Heartbeat> parse_heartbeat(std::string_view body) {
 
     cluster::Heartbeat heartbeat{*ready, *leader, *version, *digest, condition_in(answer)};
     heartbeat.term = member_or_default<std::uint64_t>(answer, "term");
+    heartbeat.checkout = member_or_default<bool>(answer, "checkout");
     heartbeat.program = member_or_default<std::string>(answer, "program");
     heartbeat.feature_level = member_or_default<std::uint64_t>(answer, "feature_level");
     heartbeat.group_feature_level = member_or_default<std::uint64_t>(answer, "group_feature_level");

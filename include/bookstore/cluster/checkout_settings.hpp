@@ -26,6 +26,7 @@ struct TaxOption {
 
 struct CheckoutSettings {
     std::vector<std::string> payments; ///< "later", "stripe"; empty: the shop has no checkout
+    bool sell_without_payment = false; ///< to everybody, although the shop has had a checkout
     std::vector<DeliveryOption> deliveries;
     std::vector<TaxOption> taxes; ///< the first class is the default
     std::string url;              ///< without a slash at its end

@@ -95,6 +95,7 @@ public:
     void restore(const Entry& entry);
     void restore(std::uint8_t table, const base::Row& row);
 
+    /// No customer has ever checked out. Neither an erasure nor a restore makes it true again.
     bool empty() const { return counters_.last_row == 0; }
     /// Rises with every correction and erasure.
     std::uint64_t changes() const { return counters_.changes; }

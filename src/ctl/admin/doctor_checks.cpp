@@ -252,6 +252,12 @@ void check_configuration(const Facts& facts, Check& check) {
             check.findings.push_back(
                 {Severity::warning, place_of(process), differences[process.name],
                  "use the same configuration file on all hosts, then systemctl restart " + unit_of(process)});
+    for (const Process& frontend : facts.processes)
+        if (roles::member_or_default<bool>(frontend.status, "closed"))
+            check.findings.push_back(
+                {Severity::warning, place_of(frontend),
+                 "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
+                 "set payment and restart; checkout.sell-without-payment = yes gives copies away instead"});
     check_reloads_and_warnings(facts, check);
     check.summary = "the same in all processes";
 }

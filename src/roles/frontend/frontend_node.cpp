@@ -97,13 +97,7 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
             [this] { return selector_.shop_feature_level(); }),
       changes_{link_, [this] { return selector_.full_disks(); },
                std::bind_front(&frontend::ReadHandler::answer, &reads_)},
-      checkout_{link_, cashier_, [this](base::TimePoint deadline) {
-                    const auto has_level = [this] {
-                        return std::min(selector_.feature_level(Role::catalog),
-                                        selector_.feature_level(Role::order)) >= shop::checkout_level;
-                    };
-                    return selector_.wait_for_level(has_level, deadline);
-                }} {}
+      checkout_{link_, cashier_, selector_} {}
 
 std::vector<http::Route> FrontendNode::routes() {
     using http::Access;
@@ -178,7 +172,7 @@ std::vector<http::Route> FrontendNode::routes() {
          {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
           &frontend::order_list_routes, &frontend::customer_routes})
         std::ranges::move(more(checkout_), std::back_inserter(routes));
-    for (http::Route& route : frontend::web_routes(context_, reads_)) {
+    for (http::Route& route : frontend::web_routes(context_, reads_, monitor_)) {
         route.pattern += "?*"; // other sites add parameters to their links
         routes.push_back(std::move(route));
     }

@@ -36,11 +36,16 @@ public:
     /// The lower one of both groups, because the order group stores the entries of changes. That of the
     /// catalog while the other is unknown.
     std::uint64_t shop_feature_level() const;
+    /// Whether both groups are known to use `level`.
+    bool has_level(std::uint64_t level) const {
+        return feature_level(cluster::Role::catalog) >= level && feature_level(cluster::Role::order) >= level;
+    }
     /// A new shop raises its feature level at once, but only the next heartbeat tells of it. Waits until
     /// `has_level` holds, for two heartbeats and half the time to `deadline` at most, and returns its value.
     boost::asio::awaitable<bool> wait_for_level(std::function<bool()> has_level, base::TimePoint deadline);
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;
+    bool shop_is_closed() const { return monitor_.shop_is_closed(); }
 
 private:
     base::TimePoint& ejected_until(cluster::Role role, unsigned replica) {

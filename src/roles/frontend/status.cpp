@@ -272,6 +272,7 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
     if (auto list = tie_breakers(*context.directory); !list.empty()) page["tie_breakers"] = std::move(list);
     if (const auto broken = context.config.unsafe.broken(); !broken.empty())
         page["unsafe"] = bj::array(broken.begin(), broken.end());
+    if (monitor.shop_is_closed()) page["closed"] = true;
     page["lease"] = lease(context, cache, metrics);
     page["cache"] = cache_stats(cache, metrics);
     page["purchases"] = metrics.purchases();

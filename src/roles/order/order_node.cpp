@@ -10,6 +10,7 @@
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/roles/group/node.hpp>
+#include <bookstore/shop/customers.hpp>
 
 #include "roles/group/backup_source.hpp"
 #include "roles/group/group_member.hpp"
@@ -159,7 +160,8 @@ std::vector<http::Route> OrderNode::routes() {
              std::vector<std::string> stuck;
              for (const auto& service : services_)
                  std::ranges::move(service->stuck(), std::back_inserter(stuck));
-             return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck);
+             return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck,
+                                       !state_.customers().empty());
          },
          access, true, true},
     };

@@ -306,5 +306,14 @@ TEST_CASE("metrics are read with escapes and all kinds of numbers", "[ctl][docto
     CHECK(samples[2].labels.at("le") == "+Inf");
 }
 
+TEST_CASE("a frontend that is closed for lack of a payment is named", "[ctl][doctor]") {
+    Facts facts = shop();
+    facts.processes[4].status = boost::json::parse(R"({"closed":true})");
+    CHECK(findings(facts) ==
+          Texts{"warning configuration: frontend-0 (shop-1:13): is closed to customers: the shop has had a "
+                "checkout, but checkout.payment is not set -> set payment and restart; "
+                "checkout.sell-without-payment = yes gives copies away instead"});
+}
+
 } // namespace
 } // namespace bookstore::ctl::doctor::doctor_checks_test

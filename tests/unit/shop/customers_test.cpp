@@ -288,5 +288,19 @@ TEST_CASE("a restore takes the use of data from the entries that it keeps", "[sh
     CHECK(shop.rows(Customers::select_orders(cut_off, {}, 9)).empty());
 }
 
+TEST_CASE("a checkout is remembered after its data is erased, and after a restore", "[shop][customers]") {
+    StoredCustomers backup;
+    CHECK(backup.state.customers().empty());
+    const std::uint64_t id = backup.add(1, reader);
+    backup.follow(entry_type::order_placed, id);
+    backup.state.apply(backup.change(id, std::nullopt));
+    backup.forget(hours_later(100'000));
+    CHECK_FALSE(backup.state.customers().empty());
+
+    StoredCustomers shop;
+    shop.restore_from(backup, EntryNumber{1}, OrderNumber{1});
+    CHECK_FALSE(shop.state.customers().empty());
+}
+
 } // namespace
 } // namespace bookstore::shop::customers_test

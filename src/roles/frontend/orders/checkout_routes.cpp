@@ -124,7 +124,7 @@ awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reser
         proposed = command;
         if (!customer.compare_only) outcome = co_await context.link.propose(proposed, deadline);
     }
-    if (!outcome) co_return keyed_failure(outcome.error());
+    if (!outcome) co_return change_failure(outcome.error(), true);
     const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
     if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff.shipping);
 

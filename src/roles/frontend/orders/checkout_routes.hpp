@@ -4,6 +4,7 @@
 /// A frontend's routes for reservations, checkouts and orders, and the helpers that they share.
 
 #include "roles/frontend/orders/cashier.hpp"
+#include "roles/frontend/replica_selector.hpp"
 
 namespace bookstore::roles::frontend {
 
@@ -11,8 +12,12 @@ namespace bookstore::roles::frontend {
 struct RouteContext {
     ShopLink& link;
     payments::Cashier& cashier;
+    ReplicaSelector& selector;
+
     /// Completes with false when the shop does not reach shop::checkout_level soon.
-    std::function<boost::asio::awaitable<bool>(base::TimePoint deadline)> has_level;
+    boost::asio::awaitable<bool> has_level(base::TimePoint deadline) const {
+        return selector.wait_for_level([this] { return selector.has_level(shop::checkout_level); }, deadline);
+    }
 };
 
 /// Quotes, checkouts and Stripe's events.
@@ -42,8 +47,8 @@ bool may_read(const cluster::Config& config, const http::Request& request, std::
 shop::Author author_of(const NodeContext& context, const http::Request& request);
 
 http::Response no_content();
-/// The answer to a failed proposal that can be repeated with its key.
-http::Response keyed_failure(boost::system::error_code failure);
+/// The answer to a customer who wants copies while HealthMonitor::shop_is_closed().
+http::Response shop_closed();
 /// The answer to any outcome of shop::Reserve but Reserved.
 http::Response reservation_refusal(const shop::CatalogOutcome& outcome, std::int64_t shipping);
 /// The order that `found` has, with its entity tag.

@@ -15,7 +15,7 @@ using boost::asio::awaitable;
 http::Response order_change_failure(boost::system::error_code failure, bool has_key) {
     if (failure == base::Errc::not_found)
         return http::problem(404, "There is no order with this number.", "unknown-order");
-    if (!base::outcome_is_unknown(failure) || has_key) return keyed_failure(failure);
+    if (!base::outcome_is_unknown(failure) || has_key) return change_failure(failure, true);
     return http::problem_from(failure,
                               "The outcome could not be established in time. Look at the order before "
                               "repeating the request, or send an Idempotency-Key.");

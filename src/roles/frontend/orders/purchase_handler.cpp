@@ -27,6 +27,7 @@ public:
           handler_(handler),
           to_response_(to_response),
           timed_(wants_timing(request)),
+          admitted_(is_staff(handler.context_.config, request)),
           began_(handler.context_.scheduler.now()),
           deadline_(request.deadline),
           attempts_(handler.context_, handler.selector_, handler.budget_, cluster::Role::order,
@@ -34,6 +35,7 @@ public:
           responder_(std::move(responder)) {}
 
     void start() {
+        if (is_closed()) return refuse(shop_closed());
         if (has_feature_level()) return dispatch(attempts_.try_next(handler_.batcher_.open_batch()));
         const auto waiting = [self = shared_from_this()] { return wait_for_feature_level(self); };
         net::spawn(handler_.context_.executor, "purchase", waiting);
@@ -55,11 +57,9 @@ public:
     }
 
 private:
+    bool is_closed() const { return !admitted_ && handler_.selector_.shop_is_closed(); }
     bool has_feature_level() const {
-        const auto has = [this](cluster::Role role) {
-            return handler_.selector_.feature_level(role) >= shop::SellAtTotal::feature_level;
-        };
-        return !purchase.expected_total || (has(cluster::Role::catalog) && has(cluster::Role::order));
+        return !purchase.expected_total || handler_.selector_.has_level(shop::SellAtTotal::feature_level);
     }
     static awaitable<void> wait_for_feature_level(std::shared_ptr<PurchaseAttempt> self) {
         const std::function<bool()> has_level = [&self] { return self->has_feature_level(); };
@@ -74,10 +74,12 @@ private:
         if (selector.up(cluster::Role::catalog) == 0 || selector.up(cluster::Role::order) == 0)
             return complete(base::Errc::not_ready); // the level is not known
         handler_.metrics_.purchase_refused();
+        refuse(
+            feature_level_response(shop::SellAtTotal::feature_level).with("Idempotency-Key", purchase.key));
+    }
+    void refuse(http::Response response) {
         --handler_.in_flight_;
-        std::move(responder_)
-            .send(feature_level_response(shop::SellAtTotal::feature_level)
-                      .with("Idempotency-Key", purchase.key));
+        std::move(responder_).send(std::move(response));
     }
     void dispatch(const std::optional<ReplicaAttempts::Attempt>& attempt) {
         if (attempt) return send(*attempt);
@@ -97,6 +99,8 @@ private:
         self->complete(answer_repeated(self->purchase, first, found));
     }
     void send(const ReplicaAttempts::Attempt& attempt) {
+        if (is_closed()) return refuse(shop_closed()); // a new frontend knows only now that a replica is up
+        admitted_ = true;
         attempt_ = attempt;
         handler_.batcher_.send(attempt.replica, shared_from_this(), attempt.deadline);
     }
@@ -112,6 +116,7 @@ private:
     PurchaseHandler& handler_;
     const ToResponse to_response_;
     const bool timed_; ///< the client asks for the time of each tier
+    bool admitted_;    ///< it is from the staff, or was sent already and may have bought
     const base::TimePoint began_, deadline_;
     ReplicaAttempts attempts_;
     ReplicaAttempts::Attempt attempt_;

@@ -25,7 +25,13 @@ awaitable<http::Response> guard_checkout_route(const RouteContext& context, Chec
     co_return co_await handler(context, std::move(request));
 }
 
+/// The heartbeat that gave guard_checkout_route() the order group's level has also told of any checkout.
+bool is_closed_to(const RouteContext& context, const http::Request& request) {
+    return context.selector.shop_is_closed() && !is_staff(context.link.context().config, request);
+}
+
 awaitable<http::Response> create_reservation(const RouteContext& context, http::Request request) {
+    if (is_closed_to(context, request)) co_return shop_closed();
     const NodeContext& node = context.link.context();
     const auto terms = parse_change_terms(request, {});
     if (const auto* refusal = std::get_if<http::Response>(&terms)) co_return *refusal;
@@ -37,7 +43,7 @@ awaitable<http::Response> create_reservation(const RouteContext& context, http::
     reserve.author = author_of(node, request);
     shop::CatalogCommand command = std::move(reserve);
     const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
-    if (!outcome) co_return keyed_failure(outcome.error()).with("Idempotency-Key", key);
+    if (!outcome) co_return change_failure(outcome.error(), true).with("Idempotency-Key", key);
     const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
     if (reserved == nullptr) co_return reservation_refusal(*outcome, 0);
     const shop::Reservation& made = reserved->reservation;
@@ -51,6 +57,7 @@ awaitable<http::Response> create_reservation(const RouteContext& context, http::
 awaitable<std::variant<shop::Reservation, http::Response>>
 change_reservation(const RouteContext& context, const http::Request& request, json::ReservedOrder named,
                    shop::ChangeReservation::Action action) {
+    if (is_closed_to(context, request)) co_return shop_closed();
     const FindReservations wanted{{}, named.reservation};
     const auto found = co_await context.link.find(wanted, request.deadline);
     if (!found) co_return http::problem_from(found.error());
@@ -152,8 +159,8 @@ http::Response no_content() {
     return {204, "", {}, ""};
 }
 
-http::Response keyed_failure(boost::system::error_code failure) {
-    return change_failure(failure, true);
+http::Response shop_closed() {
+    return http::problem(403, "The shop takes no orders at the moment, except from its staff.");
 }
 
 http::Response reservation_refusal(const shop::CatalogOutcome& outcome, std::int64_t shipping) {

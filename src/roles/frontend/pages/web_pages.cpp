@@ -25,14 +25,15 @@ namespace {
 
 using PageValues = std::vector<std::pair<std::string, std::string>>;
 
-PageValues page_values(const cluster::Config& config) {
+PageValues page_values(const cluster::Config& config, bool closed = false) {
+    const char* without_payment = closed ? "closed" : "false";
     const auto retention = std::chrono::duration_cast<std::chrono::hours>(config.sale_retention);
     return {{"name", config.shop_name},
             {"currency", config.currency},
             {"decimals", std::to_string(base::decimals_of(config.currency))},
             {"locale", config.locale},
             {"retention-hours", std::to_string(retention.count())},
-            {"checkout", config.checkout.enabled() ? "true" : "false"},
+            {"checkout", config.checkout.enabled() ? "true" : without_payment},
             {"upload-bytes", std::to_string(config.upload_bytes_max)}};
 }
 
@@ -56,11 +57,13 @@ public:
         : context_(context),
           reads_(reads),
           html_(http::content_of(web_files, "shop.html")),
-          plain_(html_, page_values(context.config), context.config.cover_origins) {}
+          plain_(html_, page_values(context.config), context.config.cover_origins),
+          closed_(html_, page_values(context.config, true), context.config.cover_origins) {}
 
-    boost::asio::awaitable<http::Response> respond(http::Request request) const {
+    boost::asio::awaitable<http::Response> respond(http::Request request, bool closed) const {
+        const http::HtmlPage& plain = closed ? closed_ : plain_;
         const auto item = json::parse_positive(request.parameter("book").value_or(""));
-        if (!item) co_return plain_.respond(request);
+        if (!item) co_return plain.respond(request);
         // The cache remembers an answer under the target of its request, so this must be the book's own.
         http::Request read;
         read.captures = {std::to_string(*item)};
@@ -68,16 +71,16 @@ public:
         read.deadline = std::min(request.deadline, context_.scheduler.now() + book_time);
         ReadRequest query = parse_book(read);
         const http::Response found = co_await reads_.answer(std::move(query), std::move(read));
-        if (found.status != 200) co_return plain_.respond(request);
+        if (found.status != 200) co_return plain.respond(request);
         const auto book = record::parse_json<shop::Book>(found.body, record::Source::own).value;
-        co_return book && book->listed ? page_of(*book).respond(request) : plain_.respond(request);
+        co_return book && book->listed ? page_of(*book, closed).respond(request) : plain.respond(request);
     }
 
 private:
     /// After this time the page is sent without the book.
     static constexpr base::Duration book_time = base::seconds(1);
 
-    http::HtmlPage page_of(const shop::Book& book) const {
+    http::HtmlPage page_of(const shop::Book& book, bool closed) const {
         std::string head = R"(<title>{{title}} – {{name}}</title>
 <meta name="description" content="{{preview}}">
 <meta property="og:type" content="book">
@@ -90,7 +93,7 @@ private:
         };
         if (std::ranges::any_of(origins, has_cover))
             head += "\n<meta property=\"og:image\" content=\"{{cover}}\">";
-        PageValues values = page_values(context_.config);
+        PageValues values = page_values(context_.config, closed);
         values.insert(values.end(),
                       {{"title", book.title}, {"preview", preview_text(book)}, {"cover", book.cover}});
         return {boost::replace_first_copy(html_, "<title>{{name}}</title>", head), values, origins};
@@ -99,12 +102,13 @@ private:
     NodeContext context_;
     ReadHandler& reads_;
     std::string html_;
-    http::HtmlPage plain_;
+    http::HtmlPage plain_, closed_;
 };
 
 } // namespace
 
-std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads) {
+std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads,
+                                    const cluster::HealthMonitor& monitor) {
     using http::Access;
     const cluster::Config& config = context.config;
     const auto page = [&](std::string_view file) {
@@ -114,7 +118,10 @@ std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& rea
     };
     const auto shop = std::make_shared<const ShopPage>(context, reads);
     return {
-        {http::Verb::get, "/", [shop](http::Request request) { return shop->respond(std::move(request)); }},
+        {http::Verb::get, "/",
+         [shop, &monitor](http::Request request) {
+             return shop->respond(std::move(request), monitor.shop_is_closed());
+         }},
         {http::Verb::get, "/office", page("office.html"),
          config.public_office ? Access::open : Access::internal},
         {http::Verb::get, "/ui", page("console.html"), Access::internal},

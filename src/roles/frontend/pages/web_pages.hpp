@@ -11,7 +11,8 @@
 
 namespace bookstore::roles::frontend {
 
-/// `reads` outlives the routes. It supplies the book for the head of /?book=N.
-std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads);
+/// The references outlive the routes. `reads` supplies the book for the head of /?book=N.
+std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads,
+                                    const cluster::HealthMonitor& monitor);
 
 } // namespace bookstore::roles::frontend

@@ -364,4 +364,39 @@ TEST_CASE("a request that is not a valid purchase is refused", "[frontend][order
     CHECK(shop->send(Verb::post, "/v1/orders", lines, {{"Content-Type", "application/json"}}).status == 201);
 }
 
+TEST_CASE("a new frontend gives nothing away before an order replica has caught up", "[frontend][closed]") {
+    Shop shop;
+    orders_say(shop, {bought()});
+    for (const unsigned id : {0u, 1u})
+        shop.reports.at(shop.at(Role::order, id))->ready = false;
+    shop.node->start();
+    const std::string lines = R"({"lines":[{"item":2,"quantity":1}]})";
+    const std::array waiting{shop.begin(Verb::post, "/buy?item=2"),
+                             shop.begin(Verb::post, "/v1/orders", lines),
+                             shop.begin(Verb::post, "/v1/reservations", lines),
+                             shop.begin(Verb::post, "/v1/orders", R"({"reservation":"r"})")};
+    cluster::Heartbeat& report = *shop.reports.at(shop.at(Role::order, 0));
+    report.ready = report.checkout = true;
+    for (const Pending& request : waiting)
+        CHECK(shop.finish(request).status == 403);
+
+    // That replica loses its disk, and the other one is of a release that tells of no checkout.
+    report.ready = report.checkout = false;
+    shop.reports.at(shop.at(Role::order, 1))->ready = true;
+    shop.scheduler.run_for(seconds(5));
+    CHECK(shop.send(Verb::post, "/buy?item=2").status == 403);
+    CHECK(purchases_sent(shop).empty());
+}
+
+TEST_CASE("a purchase that may have bought gets its outcome although the shop closes", "[frontend][closed]") {
+    const auto shop = Shop::open();
+    orders_say(*shop, {std::nullopt});
+    const Pending sent = shop->begin(Verb::post, "/buy?item=2");
+    shop->reports.at(shop->at(Role::order, 0))->checkout = true;
+    shop->scheduler.run_for(shop->config.health.interval + milliseconds(1));
+    CHECK(shop->send(Verb::post, "/buy?item=2").status == 403);
+    orders_say(*shop, {bought()});
+    CHECK(shop->finish(sent).status == 200);
+}
+
 } // namespace purchase_test
