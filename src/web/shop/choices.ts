@@ -9,6 +9,8 @@ import {t} from './texts';
 
 /** From the page itself, so that the cart never waits for it. */
 export const has_checkout = document.documentElement.dataset['checkout'] === 'true';
+/** The shop has had a checkout, and takes no payment now. */
+export const is_closed = document.documentElement.dataset['checkout'] === 'closed';
 export const choices = signal<CheckoutChoices | null>(null);
 
 /** Asks until the shop answers. */

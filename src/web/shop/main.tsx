@@ -6,7 +6,7 @@ import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {BookPage, Catalogue, list_link} from './books';
 import {progress, resume} from './checkout';
 import {CheckoutPage} from './checkout_form';
-import {has_checkout, load_choices} from './choices';
+import {has_checkout, is_closed, load_choices} from './choices';
 import {LinkedOrderPage} from './order';
 import {check_payment, order_link, ordering, payment_link, resume_checkout} from './ordering';
 import {Notice} from '../common/parts';
@@ -102,6 +102,7 @@ function Shop() {
                 </nav>
             </header>
             <main>
+                {is_closed && <Notice kind="info">{t.closed}</Notice>}
                 <Unanswered />
                 {elsewhere && purchase.state === 'sent' && <Notice kind="info">{purchase.attempts > 0 ? t.still_buying : t.buying}</Notice>}
                 {elsewhere && (purchase.state === 'refused' || purchase.state === 'repriced') && <Notice kind="bad">{t.refused} <a href="?cart">{t.cart}</a></Notice>}

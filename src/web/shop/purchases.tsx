@@ -3,7 +3,7 @@ import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Order} from '../common/api';
 import {buy, progress} from './checkout';
-import {choices, has_checkout} from './choices';
+import {choices, has_checkout, is_closed} from './choices';
 import {Cover} from '../common/cover';
 import {Heading, Notice} from '../common/parts';
 import {order_link} from './ordering';
@@ -82,7 +82,7 @@ export function CartPage() {
                             <p class="sum"><span>{has_checkout ? t.subtotal : t.total}</span><span class="number">{price(total(shown))}</span></p>
                             {has_checkout && !pending
                                 ? <ToCheckout lines={lines} />
-                                : <BindingButton disabled={buying} press={buy}>{buying ? t.buying : t.buy(price(total(shown)))}</BindingButton>}
+                                : !is_closed && <BindingButton disabled={buying} press={buy}>{buying ? t.buying : t.buy(price(total(shown)))}</BindingButton>}
                         </section>
                     </div>
                 )}
