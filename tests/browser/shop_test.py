@@ -171,6 +171,22 @@ class FrontendLost(unittest.TestCase):
                 self.assertEqual([], browser.errors(EXPECTED_FAILURES))
 
 
+class ClosedShop(unittest.TestCase):
+    def test_a_frontend_without_the_payment_of_the_others_offers_no_purchase(self):
+        require_browser()
+        with Shop(catalogs=1, orders=1, frontends=1, settings='[checkout]\npayment = later\ndelivery = pickup 0\n') as shop:
+            shop.start()
+            shop.config.write_text(shop.config.read_text().replace('payment = later\n', ''))
+            shop.kill('frontend', 0)
+            shop.restart('frontend', 0)
+            with Browser(f'http://{shop.frontend().address}') as browser:
+                browser.put_in_cart('/?book=1')
+                browser.open('/?cart')
+                browser.find('main', 'The shop takes no orders at the moment.')
+                browser.find('.summary .sum')
+                self.assertEqual([], browser.all('.summary .button, .summary button'))
+
+
 class LargeShop(unittest.TestCase):
     def test_page_by_page_in_the_language_of_the_configuration(self):
         require_browser()
