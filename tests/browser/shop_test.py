@@ -180,9 +180,10 @@ class ClosedShop(unittest.TestCase):
             shop.kill('frontend', 0)
             shop.restart('frontend', 0)
             with Browser(f'http://{shop.frontend().address}') as browser:
-                browser.put_in_cart('/?book=1')
-                browser.open('/?cart')
-                browser.find('main', 'The shop takes no orders at the moment.')
+                browser.open('/?book=1')
+                browser.click('.actions .button', 'Add to cart')
+                browser.click('.actions a', 'Go to the cart')
+                browser.find('[role=status]', 'The shop takes no orders at the moment.')
                 browser.find('.summary .sum')
                 self.assertEqual([], browser.all('.summary .button, .summary button'))
 
