@@ -30,7 +30,8 @@ class NewCode(unittest.TestCase):
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith('GIT_')}
         self.environment.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CEILING_DIRECTORIES=str(self.top.parent))
         self.write({**OLD, **{name: (TOP / name).read_text() for name in COPIED},
-                    'build/release/compile_commands.json': json.dumps([{'command': 'c++ -Iinclude -std=c++20 -c x.cpp'}])})
+                    'build/release/compile_commands.json':
+                        json.dumps([{'command': 'c++ -Iinclude -std=c++20 -c x.cpp'}])})
         self.git('init')
         self.commit()
         self.since = self.git('rev-parse', 'HEAD').strip()
