@@ -8,6 +8,7 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/customer_edits.hpp>
 #include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/event_feed.hpp"
@@ -207,6 +208,10 @@ awaitable<base::result<std::string>> PurchaseHandler::ask_orders(rpc::Method met
             co_await context_.transport.call(*attempt->endpoint, method, request, attempt->deadline);
         if (answer || (answer.error() == base::Errc::protocol_error && method != method::find_order)) {
             attempts.answered(*attempt);
+            // An earlier attempt may have made this correction. Starting it again could undo a later one.
+            if (method == method::edit_seen_customer && base::outcome_is_unknown(attempts.failure()))
+                if (const auto edit = decode_answer<EditCustomerAnswer>(answer); edit && edit->outdated)
+                    break;
             co_return answer;
         }
         if (!attempts.failed(*attempt, answer.error())) break;
