@@ -68,7 +68,7 @@ endif()
 
 if(BOOKSTORE_UNITY)
   # Joining files causes these warnings.
-  target_compile_options(bookstore_options INTERFACE -Wno-shadow $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+  target_compile_options(bookstore_options INTERFACE -Wno-shadow "$<$<CXX_COMPILER_ID:GNU>:-Wshadow=local;-Wno-subobject-linkage>")
 endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

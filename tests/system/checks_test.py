@@ -144,7 +144,7 @@ class Skipped(unittest.TestCase):
 
     def test_a_skipped_test_is_a_failure(self):
         self.assertEqual(0, self.status_after('pass'))
-        self.assertEqual(0, self.status_after('self.skipTest("this machine is too busy to measure delays")'))
+        self.assertEqual(1, self.status_after('self.skipTest("this machine is too busy to measure delays")'))
         self.assertEqual(1, self.status_after('self.skipTest("promtool is not installed")'))
         self.assertEqual(1, self.status_after('print("noise", flush=True); self.skipTest("it isn\'t here")'))
         self.assertEqual(1, self.status_after('print("\\nSKIPPED: there is no spin here")'))
