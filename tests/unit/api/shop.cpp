@@ -55,10 +55,10 @@ public:
     Process(World& world, cluster::Config config, HostFiles& files)
         : world_(world),
           config_(std::move(config)),
-          nodes_(roles::make_nodes(context(), disks(files),
-                                   [this](const net::Endpoint& to, base::TimePoint deadline) {
-                                       return probe(world_.hosts.at(to), deadline);
-                                   })) {
+          nodes_(server::make_nodes(context(), disks(files),
+                                    [this](const net::Endpoint& to, base::TimePoint deadline) {
+                                        return probe(world_.hosts.at(to), deadline);
+                                    })) {
         http::trust_client_header(config_.client_header);
         if (config_.public_office) public_router_.limit_wrong_tokens(loop_);
         self_->router = &router_;
