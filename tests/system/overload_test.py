@@ -13,6 +13,8 @@ from support.customers import Customers
 from support.shop import LONG_LEASE, ROLES, TEST_ALL, TIMEOUT_S, Shop, wait_until
 from support.vitals import Baseline, descriptors
 
+TIGHT = '[consensus]\nelection-ms = 1000\nheartbeat-ms = 100\n[cache]\nlease-ms = 3000\n[http]\nrequest-ms = 9000\n'
+TIMINGS = dict(settings=TIGHT, steady=False) if TEST_ALL else dict(settings=LONG_LEASE)
 BOOKS = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 10_000_000} for i in range(1, 101)]
 TRIES = 5
 ANSWERS = 60 if TEST_ALL else 20    # of each kind, to customers during an attack
@@ -43,7 +45,7 @@ class Overload(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.resources = contextlib.ExitStack()
-        cls.shop = cls.resources.enter_context(Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, settings=LONG_LEASE))
+        cls.shop = cls.resources.enter_context(Shop(catalogs=2, orders=2, frontends=1, books=BOOKS, **TIMINGS))
         cls.shop.start()
 
     @classmethod

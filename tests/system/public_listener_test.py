@@ -12,8 +12,8 @@ class PublicListener(unittest.TestCase):
     def setUp(self):
         self.public = f'127.0.0.1:{free_ports(1)[0]}'
 
-    def lookup(self):
-        return http.request(self.public, 'GET', '/lookup?item=1', repeat=True).status
+    def lookup(self, repeat=False):
+        return http.request(self.public, 'GET', '/lookup?item=1', repeat=repeat).status
 
     def test_frontends_share_it_and_the_ready_ones_serve(self):
         with Shop(catalogs=1, orders=1, frontends=2, settings=LONG_LEASE, arguments=[f'--frontend.public={self.public}']) as shop:
@@ -35,7 +35,7 @@ class PublicListener(unittest.TestCase):
             self.assertEqual(200, shop.frontend().get('/healthz').status)      # its own listener stays
             shop['catalog', 0].signal(signal.SIGCONT)
             wait_until(lambda: http.accepts(self.public), what='the public listener again')
-            self.assertEqual(200, self.lookup())
+            self.assertEqual(200, self.lookup(repeat=True))
 
     @unittest.skipUnless(shutil.which('systemd-socket-activate'), 'systemd-socket-activate is not installed')
     def test_a_socket_of_systemd_for_ports_below_1024(self):
@@ -46,7 +46,7 @@ class PublicListener(unittest.TestCase):
             frontend.start(before=['systemd-socket-activate', f'--listen={self.public}', '--fdname=public'])
             wait_until(lambda: http.accepts(self.public), what='the activator listening')       # and so begins
             shop.wait_settled()
-            self.assertEqual(200, self.lookup())
+            self.assertEqual(200, self.lookup(repeat=True))
             self.assertEqual(404, http.request(self.public, 'GET', '/metrics').status)
             self.assertEqual(200, frontend.get('/metrics').status)
 
