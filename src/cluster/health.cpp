@@ -204,9 +204,13 @@ void HealthMonitor::report_refused(Role role, unsigned id) {
 }
 
 bool HealthMonitor::shop_is_closed() const {
+    // The last heartbeat of a retired process counts only while no order replica can tell.
+    const bool current = std::ranges::any_of(impl_->of(Role::order), [](const auto& order) {
+        return order.health.view().state == ReplicaState::up;
+    });
     for (const auto& replicas : impl_->watched)
         for (const auto& replica : replicas)
-            if (replica.health.view().last.checkout) return impl_->may_close;
+            if (!(replica.retired && current) && replica.health.view().last.checkout) return impl_->may_close;
     return false;
 }
 

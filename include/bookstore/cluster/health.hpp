@@ -39,7 +39,7 @@ struct Heartbeat {
     std::uint64_t group_feature_level = 0;    ///< that its group uses; 0: unknown
     std::optional<base::Duration> takeover{}; ///< how long its group had no leader before this one
     base::Duration round_trip{};              ///< of the heartbeat; HealthMonitor sets it
-    bool checkout = false; ///< its configuration has a payment, or its data has had a customer
+    bool checkout = false; ///< its configuration has a delivery, or its data has had a customer
 };
 
 enum class ReplicaState { down, resyncing, up };
@@ -96,8 +96,7 @@ public:
     void report_refused(Role role, unsigned id);
 
     /// This process takes no payment, but the last heartbeats tell of a checkout, and the configuration does
-    /// not
-    /// allow sales without payment. False is certain only after an order replica has been up.
+    /// not allow sales without payment. False is certain only after an order replica has been up.
     bool shop_is_closed() const;
 
     std::vector<ReplicaView> views() const;

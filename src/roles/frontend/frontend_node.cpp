@@ -130,8 +130,9 @@ std::vector<http::Route> FrontendNode::routes() {
          Access::cluster},
         // /v1.
         {Verb::get, "/v1/shop",
-         [&config = context_.config](Request) {
-             return http::json_response(record::to_json(frontend::describe_shop(config)));
+         [this](Request) {
+             return http::json_response(
+                 record::to_json(frontend::describe_shop(context_.config, monitor_.shop_is_closed())));
          }},
         {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed",
          read(&parse_books)},

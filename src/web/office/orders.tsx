@@ -138,7 +138,7 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
     return (
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
-                {shop.checkout?.payments.includes('stripe') && <a class="button" href="?payments">{t.payments.title}</a>}
+                {(shop.checkout?.payments.includes('stripe') || shop.checkout?.payments.length === 0) && <a class="button" href="?payments">{t.payments.title}</a>}
             </PageHead>
             <div class="stack">
                 {shop.checkout && <Attention shop={shop} />}

@@ -119,7 +119,7 @@ function Shop() {
 
 adopt_bare_names();
 resume();
-if (has_checkout) void load_choices();
+if (has_checkout || is_closed) void load_choices();
 resume_checkout();
 // The customer may have paid without coming back.
 if (!shows_checkout()) payments.value.forEach(payment => void check_payment(payment).catch(() => null));

@@ -68,6 +68,13 @@ TEST_CASE("one frontend without payment is closed, also before the first checkou
     check_out(shop).expect(201);
 }
 
+TEST_CASE("a shop that closes before its first customer keeps the seller's details", "[api][closed]") {
+    Shop shop({.settings = no_payment + "delivery = pickup 0\nbank-details = IBAN DE00"});
+    expect_closed(shop.guest.in_public());
+    shop.guest.get("/v1/shop")
+        .expect(200, R"({"checkout": {"payments": [], "bank_details": ["IBAN DE00"]}})");
+}
+
 TEST_CASE("reservations and returns do not close a shop that never had a checkout", "[api][closed]") {
     Shop shop;
     const Answer bought = shop.guest.post("/v1/orders", copies_of(1)).expect(201);

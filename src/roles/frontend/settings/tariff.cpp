@@ -44,12 +44,12 @@ record::Parsed<shop::Tariff> tariff_for(const cluster::CheckoutSettings& setting
                               " needs an address in one of these countries: " + boost::join(countries, ", ")};
 }
 
-json::Shop describe_shop(const cluster::Config& config) {
+json::Shop describe_shop(const cluster::Config& config, bool closed) {
     json::Shop shop{config.shop_name, config.currency, base::decimals_of(config.currency), config.locale,
                     config.cover_origins};
     if (config.time_zone != "UTC") shop.time_zone = config.time_zone;
     const cluster::CheckoutSettings& settings = config.checkout;
-    if (!settings.enabled()) return shop;
+    if (!settings.enabled() && !closed) return shop; // the orders of a closed shop need these, too
     const bool test_mode = config.stripe.secret_key.find("_test_") == 2;
     json::CheckoutChoices& choices = shop.checkout.emplace(json::CheckoutChoices{settings.payments,
                                                                                  {},

@@ -15,6 +15,6 @@ record::Parsed<shop::Tariff> tariff_for(const cluster::CheckoutSettings& setting
                                         const std::string& delivery, std::string country);
 
 /// GET /v1/shop.
-json::Shop describe_shop(const cluster::Config& config);
+json::Shop describe_shop(const cluster::Config& config, bool closed);
 
 } // namespace bookstore::roles::frontend
