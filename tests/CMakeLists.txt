@@ -7,7 +7,7 @@
 # Optimising or hardening the tests' own code would cost more time than it saves.
 add_library(test_options INTERFACE)
 target_include_directories(test_options INTERFACE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
-target_compile_options(test_options INTERFACE -O0 $<$<NOT:$<BOOL:${BOOKSTORE_SANITIZE}>>:-g0> -U_FORTIFY_SOURCE
+target_compile_options(test_options INTERFACE -O0 $<$<NOT:$<CONFIG:Debug>>:-g0> -U_FORTIFY_SOURCE
                        -fno-stack-protector $<$<BOOL:${BOOKSTORE_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
 target_link_libraries(test_options INTERFACE bookstore_options)
 find_program(MOLD mold)
