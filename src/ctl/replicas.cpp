@@ -125,6 +125,12 @@ awaitable<void> pause_between_polls(Context& context, base::Duration time) {
     if (interrupted) throw CommandFailed("interrupted");
 }
 
+http::ClientRequest with_token(const Context& context, http::ClientRequest request) {
+    const std::string& token = context.options.admin_secret;
+    if (!token.empty()) request.headers.emplace_back("Authorization", "Bearer " + token);
+    return request;
+}
+
 awaitable<std::uint64_t> ask_shop_id(Context& context, std::string except) {
     const auto processes = co_await find_processes(context);
     const auto executor = co_await boost::asio::this_coro::executor;

@@ -36,6 +36,9 @@ boost::asio::awaitable<std::vector<ReplicaAddress>> find_replicas(Context& conte
 boost::asio::awaitable<base::result<http::Response>>
 send_to(Context& context, const net::Endpoint& to, std::string secret, http::Verb verb, std::string target);
 
+/// Adds the token of --admin-secret-file, if there is one.
+http::ClientRequest with_token(const Context& context, http::ClientRequest request);
+
 /// The shop id of most replicas that serve, without those of the group `except`. 0: none of them has one.
 boost::asio::awaitable<std::uint64_t> ask_shop_id(Context& context, std::string except);
 

@@ -106,10 +106,12 @@ void write_all(const fs::path& top, const InitPlan& plan) {
 /// Copies the files to each host and starts its processes.
 std::vector<std::string> commands_for(const InitPlan& plan) {
     std::vector<std::string> commands;
+    const auto run_on = [&](const std::string& host, const std::string& line) {
+        commands.push_back(net::is_loopback({host, 1}) ? line : "ssh root@" + host + " " + line);
+    };
     // The permit lies with the data, so that a saved configuration opens no second shop.
-    commands.push_back(
-        (net::is_loopback({plan.hosts[0], 1}) ? "" : "ssh root@" + plan.hosts[0] + " ") +
-        "install -d /var/lib/bookstored/catalog-0/new-shop /var/lib/bookstored/order-0/new-shop");
+    run_on(plan.hosts[0],
+           "install -d /var/lib/bookstored/catalog-0/new-shop /var/lib/bookstored/order-0/new-shop");
     for (std::size_t i = 0; i < plan.hosts.size(); ++i) {
         const std::string& host = plan.hosts[i];
         const std::string files = std::string(top_folder) + "/" + host + "/*";
@@ -117,17 +119,13 @@ std::vector<std::string> commands_for(const InitPlan& plan) {
         for (const Part& part : plan.parts)
             if (i < part.count)
                 start += " bookstored@" + std::string(to_string(part.role)) + "-" + std::to_string(i);
-        if (net::is_loopback({host, 1})) {
-            commands.insert(commands.end(), {"cp " + files + " /etc/bookstored/", start});
-        } else {
-            commands.push_back(copy_command(files, host));
-            commands.push_back("ssh root@" + host + " " + start);
-        }
+        commands.push_back(net::is_loopback({host, 1}) ? "cp " + files + " /etc/bookstored/"
+                                                       : copy_command(files, host));
+        run_on(host, start);
     }
     if (plan.entrance)
         for (const std::string& host : plan.hosts)
-            commands.push_back((net::is_loopback({host, 1}) ? "" : "ssh root@" + host + " ") +
-                               std::string(entrance_script) + " on");
+            run_on(host, std::string(entrance_script) + " on");
     return commands;
 }
 

@@ -11,6 +11,7 @@
 #include <bookstore/base/limits.hpp>
 #include <bookstore/net/loop.hpp>
 
+#include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 #include "lab/bench/workload.hpp"
 
@@ -202,15 +203,13 @@ private:
 
     http::ClientRequest make_request(Operation operation) {
         const ItemId item = load_.items[rng_.below(load_.items.size())];
-        http::ClientRequest request;
         if (operation == Operation::buy) {
-            request = purchase_request({Line{item}}, load_.run + "-" + std::to_string(number_) + "-" +
-                                                         std::to_string(++purchases_));
+            const std::string key =
+                load_.run + "-" + std::to_string(number_) + "-" + std::to_string(++purchases_);
             // A shop with a checkout takes plain purchases only from its staff.
-            const std::string& token = load_.context.options.admin_secret;
-            if (!token.empty()) request.headers.emplace_back("Authorization", "Bearer " + token);
-            return request;
+            return with_token(load_.context, purchase_request({Line{item}}, key));
         }
+        http::ClientRequest request;
         request.target =
             operation == Operation::lookup
                 ? "/v1/books/" + decimal(item)

@@ -5,6 +5,7 @@
 
 #include <boost/json/array.hpp>
 
+#include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {

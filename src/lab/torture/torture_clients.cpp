@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {
@@ -151,12 +152,6 @@ verify::ReadOrder to_read_order(const http::Response& response, std::uint64_t nu
 } // namespace
 
 // Requests
-
-http::ClientRequest with_token(const Context& context, http::ClientRequest request) {
-    const std::string& token = context.options.admin_secret;
-    if (!token.empty()) request.headers.emplace_back("Authorization", "Bearer " + token);
-    return request;
-}
 
 awaitable<Attempt> Load::send(std::size_t frontend, base::Random& rng, http::ClientRequest request) const {
     // A short one expires while a purchase is under way, so that its repetition overtakes it.

@@ -81,9 +81,6 @@ struct Attempt {
     Instant call = 0;
 };
 
-/// Adds the token of --admin-secret-file, if there is one.
-http::ClientRequest with_token(const Context& context, http::ClientRequest request);
-
 /// State that all clients share. Outlives them. Loop thread only.
 struct Load {
     static constexpr base::Duration resolving_time_max = base::seconds(60);

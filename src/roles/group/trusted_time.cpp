@@ -58,7 +58,7 @@ base::WallTime TrustedTime::wall_now() const {
 void TrustedTime::count(const std::vector<ClockVote>& votes, bool listening) {
     if (MUTANT("trusts-own-clock")) return;
     const ClockOffset own = clock_offset(host_.wall_now(), now());
-    const bool had_majority = counted_ && basis_ >= Basis::former_majority;
+    const bool had_majority = counted_ && holds_agreed_time();
     const ClockOffset former = had_majority ? offset_.load() : own;
 
     // In doubt the latest clock counts: a deadline that it sets is never too early.

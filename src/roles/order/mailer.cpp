@@ -156,7 +156,8 @@ private:
     /// only this long for a slow one.
     static constexpr base::Duration slow_after = base::seconds(3);
     static constexpr std::size_t lane_mails_max = outside::mails_at_once_max / 2;
-    /// Below shop::outbox_level one mail holds up all others, but no longer than this.
+    /// A mail that the server singles out fails after this time. Below shop::outbox_level so does a deferred
+    /// one, because it holds up all others.
     static constexpr std::int64_t blocking_seconds_max = 900;
 
     struct Running {
