@@ -53,7 +53,7 @@ std::string make_token() {
     return token;
 }
 
-InitPlan make_plan(std::vector<std::string> hosts, bool tls) {
+InitPlan make_plan(std::vector<std::string> hosts, bool tls, bool needs_permit) {
     using cluster::Role;
     const std::size_t replicas = replicas_on(hosts.size());
     InitPlan plan{std::move(hosts), {}, {}, make_token() + "\n", "admin: " + make_token() + "\n", tls};
@@ -67,7 +67,7 @@ InitPlan make_plan(std::vector<std::string> hosts, bool tls) {
     }
     plan.config += "\n[cluster]\nsecret-file = /etc/bookstored/secret\n"
                    "admin-secret-file = /etc/bookstored/admin-secret\n";
-    plan.config += "new-shop-needs-permit = yes\n";
+    if (needs_permit) plan.config += "new-shop-needs-permit = yes\n";
     if (tls)
         plan.config += "\n[tls]\ncert-file = /etc/bookstored/cert.pem\nkey-file = /etc/bookstored/key.pem\n"
                        "trusted-ca-file = /etc/bookstored/ca.pem\n";
@@ -110,8 +110,9 @@ std::vector<std::string> commands_for(const InitPlan& plan) {
         commands.push_back(net::is_loopback({host, 1}) ? line : "ssh root@" + host + " " + line);
     };
     // The permit lies with the data, so that a saved configuration opens no second shop.
-    run_on(plan.hosts[0],
-           "install -d /var/lib/bookstored/catalog-0/new-shop /var/lib/bookstored/order-0/new-shop");
+    if (plan.entrance)
+        run_on(plan.hosts[0],
+               "install -d /var/lib/bookstored/catalog-0/new-shop /var/lib/bookstored/order-0/new-shop");
     for (std::size_t i = 0; i < plan.hosts.size(); ++i) {
         const std::string& host = plan.hosts[i];
         const std::string files = std::string(top_folder) + "/" + host + "/*";
@@ -147,7 +148,8 @@ boost::asio::awaitable<int> init(Context& context) {
                                           context.options.setting("shared-address"));
     if (entrance && context.options.has("renew")) throw UsageError("--domain: not allowed with --renew");
     if (context.options.has("renew")) co_return renew(context, hosts);
-    InitPlan plan = make_plan(hosts, context.options.has("tls"));
+    // Without --domain, scripts for release 0.1.0 must work, and they give no permit.
+    InitPlan plan = make_plan(hosts, context.options.has("tls"), entrance.has_value());
     plan.entrance = entrance;
     if (entrance) plan.config += entrance_keys(*entrance);
     if (context.options.has("empty")) plan.config += "\n[shop]\nstart-empty = yes\n";

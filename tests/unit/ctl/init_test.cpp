@@ -137,10 +137,16 @@ TEST_CASE("init on this host alone needs no ssh", "[ctl][init]") {
 
 TEST_CASE("init gives the permit for a new shop by a command, and in no file", "[ctl][init]") {
     const TemporaryFolder folder;
-    CHECK_THAT(init({"a", "b"}).out,
+    CHECK_THAT(init({"--domain=books.example", "a", "b"}).out,
                Catch::Contains("ssh root@a install -d /var/lib/bookstored/catalog-0/new-shop "
                                "/var/lib/bookstored/order-0/new-shop\n"));
     CHECK_THAT(content_of("bookstore/a/bookstored.conf"), Catch::Contains("new-shop-needs-permit = yes\n"));
+}
+
+TEST_CASE("without a domain, the files of init open a shop by themselves", "[ctl][init]") {
+    const TemporaryFolder folder;
+    CHECK_THAT(init({"a"}).out, !Catch::Contains("new-shop"));
+    CHECK_THAT(content_of("bookstore/a/bookstored.conf"), !Catch::Contains("new-shop"));
 }
 
 TEST_CASE("init refuses names that no host can have, and writes nothing", "[ctl][init]") {
