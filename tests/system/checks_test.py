@@ -17,7 +17,7 @@ OLD = {'src/old.cpp': '// A source.\nint* none() { return 0; }\n', 'include/book
        'tests/bench/lib/old.py': ''.join(f'def old_{n}(x): return x\n' for n in range(9)),
        'src/web/old.ts': 'export let old: any;\n'}
 COPIED = ('.clang-tidy', 'tests/.clang-tidy', '.gitignore', 'setup.cfg', 'tests/checks/check-new-code',
-          'src/web/eslint.config.js', 'src/web/package.json', 'src/web/package-lock.json')
+          'CMakeLists.txt', 'src/web/eslint.config.js', 'src/web/package.json', 'src/web/package-lock.json')
 
 
 def needs(program):

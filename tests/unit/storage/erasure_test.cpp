@@ -139,7 +139,9 @@ TEST_CASE("a new segment lets compaction remove the entries of a short log", "[s
     env.use_threads(FaultyEnv::Threads::real);
     auto log = open_small(folder.path(), env);
     log->load();
-    log->write({.vote = VoteRecord{1, 2}, .append = {record(1, 1, name_of(1))}, .metadata = "members"});
+    log->write({.vote = VoteRecord{1, 2},
+                .append = {storage::test::record(1, 1, name_of(1))},
+                .metadata = "members"});
     log->write({.new_segment = true});
     append(*log, 2, 1, name_of(2));
     log->write({.compact_to = 1});
@@ -168,7 +170,7 @@ TEST_CASE("entries that were truncated or reset leave the log's files", "[storag
 
     SECTION("truncated, and the log stays shorter") {
         log->write({.new_segment = true});
-        log->write({.truncate_from = 2, .append = {record(2, 2, "other")}});
+        log->write({.truncate_from = 2, .append = {storage::test::record(2, 2, "other")}});
         CHECK(names_in(folder.path()) == Ids{1, 2, 3});
         log->write({.compact_to = 1});
         CHECK(summary(log->load()) == "0/0 @1:1 2:2:other ");
@@ -189,7 +191,7 @@ TEST_CASE("a new segment that the disk had no room for is begun later", "[storag
     const auto log = open_small(folder.path(), env);
     log->load();
     env.leave_no_room(true);
-    log->write({.append = {record(1, 1, name_of(1))}, .compact_to = 1});
+    log->write({.append = {storage::test::record(1, 1, name_of(1))}, .compact_to = 1});
     log->write({.new_segment = true});
     CHECK(names_in(folder.path()) == Ids{1});
     env.leave_no_room(false);
