@@ -136,6 +136,20 @@ std::optional<std::string> administrator(const Credentials& credentials, const H
     return name;
 }
 
+std::optional<std::string> administrator(const Credentials& credentials, const Request& request) {
+    if (request.person) return request.person->name;
+    return administrator(credentials, request.headers);
+}
+
+bool is_owner(const Credentials& credentials, const Request& request) {
+    return request.person ? request.person->is_owner
+                          : administrator(credentials, request.headers).has_value();
+}
+
+Response owners_only() {
+    return problem(403, "Only an owner of the shop may do this.");
+}
+
 Response credential_missing() {
     return problem(401, "This request needs a credential: send the header Authorization: Bearer TOKEN.")
         .with("WWW-Authenticate", "Bearer");
@@ -186,6 +200,14 @@ bool serves(const Route& route, Verb verb) {
     return route.verb == verb || (verb == Verb::head && route.verb == Verb::get);
 }
 
+bool is_for_staff(const Route& route) {
+    return route.access == Access::administrator || route.access == Access::owner;
+}
+
+Response signed_out() {
+    return problem(403, "Nobody is signed in with this token; ask an owner for a new link.", "signed-out");
+}
+
 bool changes(const Route& route) {
     return route.verb != Verb::get || !route.safe;
 }
@@ -231,9 +253,11 @@ std::optional<Response> refuse_parameters(const std::vector<std::string>& allowe
 
 std::vector<Route> public_routes(std::vector<Route> routes, bool with_staff) {
     std::erase_if(routes, [&](const Route& route) {
-        return route.access != Access::open && !(with_staff && route.access == Access::administrator);
+        const bool is_office = is_for_staff(route) || route.access == Access::invited;
+        return route.access != Access::open && !(with_staff && is_office);
     });
     for (Route& route : routes) {
+        if (!with_staff) route.staff = nullptr;
         route.handler = [serve = std::move(route.handler), with_staff](Request& request,
                                                                        Responder responder) {
             if (!with_staff)
@@ -248,6 +272,7 @@ std::vector<Route> public_routes(std::vector<Route> routes, bool with_staff) {
 
 Router::Router(std::vector<Route> routes, Credentials credentials) : credentials_(std::move(credentials)) {
     for (Route& route : routes) {
+        if (route.staff != nullptr) staff_ = route.staff;
         auto parameters = listed_parameters(route.pattern);
         route.pattern.resize(std::min(route.pattern.size(), route.pattern.find('?')));
         routes_.push_back({std::move(route), std::move(parameters)});
@@ -293,17 +318,27 @@ std::string Router::allowed(std::string_view path) const {
 }
 
 bool Router::admits(const Route& route, const Request& request) const {
+    if (!request.person && staff_token(request)) return false;
     switch (route.access) {
     case Access::open:
     case Access::internal:
+    case Access::invited:
         return true;
     case Access::administrator:
-        return administrator(credentials_, request.headers).has_value();
+        return administrator(credentials_, request).has_value();
+    case Access::owner:
+        return is_owner(credentials_, request);
     case Access::cluster:
         break;
     }
     const auto token = bearer(request.headers);
     return credentials_.cluster.empty() || (token && same_secret(*token, credentials_.cluster));
+}
+
+Response Router::not_admitted(const Route& route, const Request& request) const {
+    if (request.person && route.access == Access::owner) return owners_only();
+    if (!request.person && staff_token(request)) return signed_out();
+    return bearer(request.headers) ? credential_wrong() : credential_missing();
 }
 
 bool Router::serves_in_reserve(const Request& request) const {
@@ -328,7 +363,7 @@ std::optional<Response> Router::refuse(const Entry& entry, const Request& reques
     const bool takes_any_query = !entry.parameters.empty() && entry.parameters.front() == "*";
     if (!takes_any_query && has_malformed_query(request))
         return problem(400, "The query holds a bad percent sequence; write a percent sign as %25.");
-    if (!admits(route, request)) return bearer(request.headers) ? credential_wrong() : credential_missing();
+    if (!admits(route, request)) return not_admitted(route, request);
     if (route.pattern.starts_with("/v1/")) {
         if (auto refusal = refuse_parameters(entry.parameters, request)) return refusal;
     }
@@ -341,14 +376,50 @@ std::optional<Response> Router::refuse(const Entry& entry, const Request& reques
 Router::BodyAllowance Router::allow_body(Request& head) const {
     const Entry* found = find(head);
     if (found == nullptr || found->route.body_bytes_max == 0) return {};
+    if (const auto token = staff_token(head)) {
+        const auto person = staff_->find_now(*token);
+        if (person)
+            head.person = *person;
+        else if (person.error() != base::Errc::not_found)
+            return {found->route.body_bytes_max, {}, found->route.access == Access::open}; // handle() decides
+    }
     if (auto refusal = guard_ ? guard_->check(credentials_, head) : std::nullopt)
         return {0, std::move(refusal)};
-    if (!admits(found->route, head))
-        return {0, bearer(head.headers) ? credential_wrong() : credential_missing()};
+    if (!admits(found->route, head)) return {0, not_admitted(found->route, head)};
     return {found->route.body_bytes_max, {}, found->route.access == Access::open};
 }
 
+/// The request's token, if only the directory can know it.
+std::optional<std::string_view> Router::staff_token(const Request& request) const {
+    const auto token = staff_ == nullptr ? std::nullopt : bearer(request.headers);
+    if (!token || !token->starts_with(StaffDirectory::token_prefix)) return std::nullopt;
+    const bool is_configured =
+        same_secret(*token, credentials_.cluster) ||
+        (!credentials_.administrators.empty() && administrator(credentials_, request.headers));
+    return is_configured ? std::nullopt : token;
+}
+
 void Router::handle(Request& request, Responder responder) const {
+    request.person.reset(); // the person may have been removed while the body arrived
+    const auto token = staff_token(request);
+    if (!token) return dispatch(request, std::move(responder));
+    std::string copy(*token);
+    const auto executor = responder.executor();
+    boost::asio::co_spawn(executor, identify(std::move(copy), std::move(request), std::move(responder)),
+                          boost::asio::detached);
+}
+
+boost::asio::awaitable<void> Router::identify(std::string token, Request request, Responder responder) const {
+    const auto person = co_await staff_->find(std::move(token), request.deadline);
+    if (person) request.person = *person;
+    if (person || person.error() == base::Errc::not_found)
+        dispatch(request, std::move(responder));
+    else
+        std::move(responder).send(problem_from(
+            base::Errc::not_ready, "This server cannot check the token at the moment; nothing was changed."));
+}
+
+void Router::dispatch(Request& request, Responder responder) const {
     // Before any route: open ones accept tokens, too, and their answers tell whether a token is right.
     if (guard_) {
         if (auto refusal = guard_->check(credentials_, request))
@@ -364,8 +435,16 @@ void Router::handle(Request& request, Responder responder) const {
     if (found == nullptr) return std::move(responder).send(not_served(request));
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));
     const Route& route = found->route;
-    if (route.access == Access::administrator && changes(route)) {
-        const auto log_change = [name = administrator(credentials_, request.headers).value_or(""),
+    if (guard_ && route.access == Access::invited) {
+        if (auto refusal = guard_->refuse(request.client))
+            return std::move(responder).send(std::move(*refusal));
+        responder =
+            std::move(responder).edited_by([guard = guard_, client = request.client](Response& response) {
+                if (response.status == 403) guard->count_wrong(client);
+            });
+    }
+    if (is_for_staff(route) && changes(route)) {
+        const auto log_change = [name = administrator(credentials_, request).value_or(""),
                                  method = to_string(request.verb), path = request.path](Response& response) {
             std::string changed(response.header("Location").value_or(path));
             if (changed.starts_with("/v1/reservations/")) changed = "/v1/reservations/{key}"; // a secret

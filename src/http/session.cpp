@@ -25,9 +25,9 @@ constexpr std::size_t discarded_bytes_max = 1u << 20;
 constexpr base::Duration discarding_time = base::seconds(1);
 constexpr base::Duration discarding_time_draining = base::milliseconds(100);
 
-/// Checkouts are limited for each client.
-bool is_checkout(Verb verb, std::string_view path) {
-    return verb == Verb::post && path.starts_with("/v1/checkouts");
+/// Checkouts and sign-ins are limited for each client.
+bool is_limited_by_client(Verb verb, std::string_view path) {
+    return verb == Verb::post && (path.starts_with("/v1/checkouts") || path.starts_with("/v1/sign-ins"));
 }
 
 /// A browser asks whether a script of another origin may send a request (Fetch, section 3.3).
@@ -133,7 +133,7 @@ bool Session::serve_next() {
         const std::string_view unparsed(buffer_.data() + used_, filled_ - used_);
         const auto fast = parse_fast(unparsed, manager_->limits.body_bytes_max);
         // The fast parser drops the header in which a proxy names the client.
-        if (fast && !is_checkout(fast->verb, fast->target)) return serve_fast(*fast);
+        if (fast && !is_limited_by_client(fast->verb, fast->target)) return serve_fast(*fast);
     }
     return parse();
 }
@@ -221,7 +221,7 @@ std::optional<std::size_t> Session::limit_body(Request& head, std::optional<std:
 }
 
 void Session::name_client(Request& request) {
-    if (!request.header("Authorization") && !is_checkout(request.verb, request.path)) return;
+    if (!request.header("Authorization") && !is_limited_by_client(request.verb, request.path)) return;
     request.client = forwarded_client(request).value_or("");
     if (!request.client.empty()) return;
     error_code gone;

@@ -74,12 +74,17 @@ std::optional<Response> TokenGuard::check(const Credentials& credentials, const 
     const auto token = bearer(request.headers);
     if (!token) return std::nullopt;
     // Both are computed for every token, so that the time of a 429 does not tell whether it was right.
-    const bool is_right = administrator(credentials, request.headers).has_value();
+    const bool is_right = administrator(credentials, request).has_value();
     const bool is_known = has_cookie(request, cookie_for(credentials, *token));
     if (is_known && is_right) return std::nullopt;
+    auto refusal = refuse(request.client);
+    if (!refusal && !is_right) count_wrong(request.client);
+    return refusal;
+}
 
+std::optional<Response> TokenGuard::refuse(const std::string& address) {
     const base::TimePoint now = scheduler_.now();
-    const std::string client = network_of(request.client);
+    const std::string client = network_of(address);
     const auto found = clients_.find(client);
     const base::TimePoint paid_at = found == clients_.end() ? now : found->second;
     const auto wait = std::max(per_client.wait(paid_at, now), for_all.wait(all_paid_at_, now));
@@ -91,17 +96,21 @@ std::optional<Response> TokenGuard::check(const Credentials& credentials, const 
                        "too-many-wrong-tokens")
             .with("Retry-After", seconds);
     }
-    if (is_right) return std::nullopt;
-    std::erase_if(clients_, [now](const auto& known) { return known.second <= now; });
-    clients_[client] = per_client.charged(paid_at, now);
-    all_paid_at_ = for_all.charged(all_paid_at_, now);
     return std::nullopt;
+}
+
+void TokenGuard::count_wrong(const std::string& address) {
+    const base::TimePoint now = scheduler_.now();
+    std::erase_if(clients_, [now](const auto& known) { return known.second <= now; });
+    base::TimePoint& paid_at = clients_.try_emplace(network_of(address), now).first->second;
+    paid_at = per_client.charged(paid_at, now);
+    all_paid_at_ = for_all.charged(all_paid_at_, now);
 }
 
 std::optional<std::string> TokenGuard::new_cookie(const Credentials& credentials,
                                                   const Request& request) const {
     const auto token = bearer(request.headers);
-    if (!token || !administrator(credentials, request.headers)) return std::nullopt;
+    if (!token || !administrator(credentials, request)) return std::nullopt;
     const std::string cookie = cookie_for(credentials, *token);
     if (has_cookie(request, cookie)) return std::nullopt;
     // Without Path, the browser takes the request's folder, which is also right behind a proxy's prefix.
@@ -109,14 +118,18 @@ std::optional<std::string> TokenGuard::new_cookie(const Credentials& credentials
 }
 
 std::string TokenGuard::cookie_for(const Credentials& credentials, std::string_view token) const {
-    const std::string& key = credentials.cluster.empty() ? own_key_ : credentials.cluster;
+    return "bookstored-staff=" +
+           hmac_hex(credentials.cluster.empty() ? own_key_ : credentials.cluster, token);
+}
+
+std::string hmac_hex(const std::string& key, std::string_view message) {
     Digest digest{};
     // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): OpenSSL takes unsigned bytes
-    const auto* bytes = reinterpret_cast<const unsigned char*>(token.data());
-    if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), bytes, token.size(), digest.data(),
+    const auto* bytes = reinterpret_cast<const unsigned char*>(message.data());
+    if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), bytes, message.size(), digest.data(),
              nullptr) == nullptr)
         throw std::runtime_error("cannot compute an HMAC");
-    return "bookstored-staff=" + hex_of(digest);
+    return hex_of(digest);
 }
 
 } // namespace bookstore::http

@@ -43,6 +43,10 @@ public:
     /// without a token always pass.
     std::optional<Response> check(const Credentials& credentials, const Request& request);
 
+    /// The two steps of check(), for a secret that a handler checks. `address` is a Request::client.
+    std::optional<Response> refuse(const std::string& address);
+    void count_wrong(const std::string& address);
+
     /// The value of Set-Cookie, if the request has an administrator's token and lacks the cookie for it.
     std::optional<std::string> new_cookie(const Credentials& credentials, const Request& request) const;
 

@@ -21,6 +21,12 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 /// The first header of that name (case-insensitive), or nothing. The view points into `headers`.
 std::optional<std::string_view> find_header(const Headers& headers, std::string_view name);
 
+/// A member of the staff who has signed in.
+struct Person {
+    std::string name;
+    bool is_owner = false;
+};
+
 struct Request {
     Verb verb = Verb::get;
     std::string target;                                     ///< as sent
@@ -34,8 +40,9 @@ struct Request {
     base::TimePoint deadline; ///< for the response
     bool is_public = false;   ///< came through a listener for the public
     /// The client's IP address: that of the connection, or the one that a trusted proxy names.
-    /// Only set with Authorization, and for checkouts.
+    /// Only set with Authorization, for checkouts and for sign-ins.
     std::string client = {};
+    std::optional<Person> person = {}; ///< the holder of the token; set by the router
 
     /// The first header of that name (case-insensitive), or nothing.
     std::optional<std::string_view> header(std::string_view name) const;

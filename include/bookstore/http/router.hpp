@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <bookstore/base/error.hpp>
 #include <bookstore/http/handler.hpp>
 
 namespace bookstore::base {
@@ -34,19 +35,44 @@ struct Credentials {
 
 /// Compares in a time that depends on the lengths only.
 bool same_secret(std::string_view a, std::string_view b);
+/// HMAC-SHA256 (RFC 2104) as 64 hexadecimal digits.
+std::string hmac_hex(const std::string& key, std::string_view message);
 /// The token in `Authorization: Bearer TOKEN`.
 std::optional<std::string_view> bearer(const Headers& headers);
 /// The name of the administrator who sent these headers; "anybody" when no administrator is configured.
 std::optional<std::string> administrator(const Credentials& credentials, const Headers& headers);
+/// The same, or the name of Request::person. Handlers use this one.
+std::optional<std::string> administrator(const Credentials& credentials, const Request& request);
+/// Whether an owner or a configured administrator sent the request.
+bool is_owner(const Credentials& credentials, const Request& request);
+
+/// The people who have signed in. Unlike Credentials, they change while the process runs. Loop thread only.
+class StaffDirectory {
+public:
+    /// Other tokens are never looked up, so they do not depend on the directory.
+    static constexpr std::string_view token_prefix = "staff_";
+
+    /// not_found: nobody holds the token now. Other errors: the directory cannot tell.
+    virtual boost::asio::awaitable<base::result<Person>> find(std::string token,
+                                                              base::TimePoint deadline) = 0;
+    /// The same without waiting. If the directory cannot tell, it prepares for the next call.
+    virtual base::result<Person> find_now(std::string_view token) = 0;
+
+protected:
+    ~StaffDirectory() = default;
+};
 
 Response credential_missing(); ///< 401
 Response credential_wrong();   ///< 403
+Response owners_only();        ///< 403
 
 /// The credential that a route requires.
 enum class Access {
     open,          ///< everybody, also on a listener for the public
     internal,      ///< everybody who reaches the cluster's own listener; needs no credential
-    administrator, ///< an administrator
+    administrator, ///< a configured administrator, or any member of the staff
+    owner,         ///< a configured administrator, or an owner
+    invited,       ///< the handler checks a code, and its 403 counts as a wrong token
     cluster,       ///< the processes of the cluster
 };
 
@@ -64,10 +90,12 @@ struct Route {
     bool in_reserve = false; ///< also served on connections over the limit: health checks of a full server
     /// Raises Limits::body_bytes_max for requests that have the route's credential.
     std::size_t body_bytes_max = 0;
+    /// Null: only Credentials count. Outlives the router, whose routes have one directory at most.
+    StaffDirectory* staff = nullptr;
 };
 
 /// What a listener for the public serves of `routes`: the open ones, which ignore credentials there.
-/// `with_staff`: also those for administrators, and credentials count on all of them.
+/// `with_staff`: also those for the staff and for owners, and credentials count on all of them.
 std::vector<Route> public_routes(std::vector<Route> routes, bool with_staff = false);
 
 /// Several servers may share one. A server for the public gets a router of its own, with
@@ -106,6 +134,10 @@ private:
         std::vector<std::string> parameters; ///< as listed in the pattern
     };
 
+    std::optional<std::string_view> staff_token(const Request& request) const;
+    boost::asio::awaitable<void> identify(std::string token, Request request, Responder responder) const;
+    void dispatch(Request& request, Responder responder) const;
+    Response not_admitted(const Route& route, const Request& request) const;
     const Entry* find(Request& request) const;
     std::string allowed(std::string_view path) const;
     Response not_served(const Request& request) const;
@@ -115,6 +147,7 @@ private:
     std::vector<Entry> routes_; ///< those without a {name} first
     std::size_t exact_count_;   ///< how many those are
     Credentials credentials_;
+    StaffDirectory* staff_ = nullptr;
     std::shared_ptr<TokenGuard> guard_; ///< null: wrong tokens are not limited
 };
 

@@ -21,7 +21,7 @@
 #include "roles/frontend/orders/purchase_handler.hpp"
 #include "roles/frontend/pages/web_pages.hpp"
 #include "roles/frontend/replica_selector.hpp"
-#include "roles/frontend/settings/tariff.hpp"
+#include "roles/frontend/settings/staff_routes.hpp"
 #include "roles/frontend/status.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/link/change_route.hpp"
@@ -69,6 +69,8 @@ private:
     frontend::ReplicaSelector selector_;
     frontend::LeasedCache cache_;
     frontend::LeaseRenewer lease_;
+    frontend::SettingsCache settings_{context_, catalog_, cache_, lease_, monitor_};
+    frontend::LeasedStaff staff_{context_, settings_};
     frontend::ReadHandler reads_;
     frontend::PurchaseHandler purchases_;
     frontend::JournalHandler journal_;
@@ -90,14 +92,14 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
              context.config.timings.lease),
       lease_(context, catalog_, cache_, metrics_, events_),
       reads_(context, cache_, lease_, selector_, metrics_),
-      purchases_(context, selector_, metrics_, events_),
+      purchases_(context, selector_, settings_, metrics_, events_),
       journal_(context, selector_),
       files_(context.scheduler, context.config.currency),
       link_(context, catalog_, std::bind_front(&frontend::PurchaseHandler::ask_orders, &purchases_),
             [this] { return selector_.shop_feature_level(); }),
       changes_{link_, [this] { return selector_.full_disks(); },
                std::bind_front(&frontend::ReadHandler::answer, &reads_)},
-      checkout_{link_, cashier_, selector_} {}
+      checkout_{link_, cashier_, selector_, settings_} {}
 
 std::vector<http::Route> FrontendNode::routes() {
     using http::Access;
@@ -114,6 +116,12 @@ std::vector<http::Route> FrontendNode::routes() {
         [this, reserved = frontend::reserved_order_route(checkout_).handler](Request& r, http::Responder to) {
             purchases_.create_order(r, std::move(to), reserved);
         };
+    // The whole journal is an export of all sales.
+    const auto journal = [this](Request& r, http::Responder to) {
+        if (!r.parameter("item") && !r.parameter("order") && !http::is_owner(context_.config.credentials, r))
+            return std::move(to).send(http::owners_only());
+        journal_.answer(r, std::move(to));
+    };
     const Access buyers = frontend::purchase_access(context_.config);
     std::vector<http::Route> routes{
         // The original surface.
@@ -129,11 +137,6 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/invalidate", [this](Request r) { return frontend::invalidate(cache_, r); },
          Access::cluster},
         // /v1.
-        {Verb::get, "/v1/shop",
-         [this](Request) {
-             return http::json_response(
-                 record::to_json(frontend::describe_shop(context_.config, monitor_.shop_is_closed())));
-         }},
         {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed",
          read(&parse_books)},
         {Verb::get, "/v1/books/{id}", read(&parse_book)},
@@ -150,9 +153,7 @@ std::vector<http::Route> FrontendNode::routes() {
          .body_bytes_max = context_.config.upload_bytes_max},
         {Verb::post, "/v1/orders", create_order, buyers},
         {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},
-        {Verb::get, "/v1/journal?after&limit&wait&item&order",
-         [this](Request& r, http::Responder to) { journal_.answer(r, std::move(to)); },
-         Access::administrator},
+        {Verb::get, "/v1/journal?after&limit&wait&item&order", journal, Access::administrator},
         {Verb::get, "/heartbeat",
          [this](Request) {
              return heartbeat_response(context_.config, replication::Status(), readiness().ready);
@@ -160,8 +161,8 @@ std::vector<http::Route> FrontendNode::routes() {
          Access::cluster, true, true},
         {Verb::get, "/v1/status",
          [this](Request) {
-             return http::json_response(
-                 frontend::status_page(context_, monitor_, cache_, metrics_, events_, readiness()));
+             return http::json_response(frontend::status_page(context_, monitor_, cache_, metrics_, events_,
+                                                              readiness(), settings_));
          },
          Access::internal},
         {Verb::get, "/v1/events?after", [this](const Request& r) { return events_.respond(r); },
@@ -169,15 +170,17 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/openapi.json",
          [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
     };
-    for (const auto more :
-         {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
-          &frontend::order_list_routes, &frontend::customer_routes})
+    for (const auto more : {&frontend::reservation_routes, &frontend::checkout_routes,
+                            &frontend::order_change_routes, &frontend::order_list_routes,
+                            &frontend::customer_routes, &frontend::settings_routes, &frontend::staff_routes})
         std::ranges::move(more(checkout_), std::back_inserter(routes));
-    for (http::Route& route : frontend::web_routes(context_, reads_, monitor_)) {
+    for (http::Route& route : frontend::web_routes(context_, reads_, settings_)) {
         route.pattern += "?*"; // other sites add parameters to their links
         routes.push_back(std::move(route));
     }
     if (context_.config.get_buy) routes.push_back({Verb::get, "/buy", buy, buyers, false});
+    for (http::Route& route : routes)
+        route.staff = &staff_;
     return routes;
 }
 

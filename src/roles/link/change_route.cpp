@@ -36,7 +36,7 @@ std::optional<http::Response> set_terms(const ChangeContext& context, http::Requ
         const http::Credentials& credentials = context.link.context().config.credentials;
         terms.author.at = context.link.context().scheduler.wall_now();
         if (!credentials.administrators.empty())
-            terms.author.name = http::administrator(credentials, request.headers).value_or("");
+            terms.author.name = http::administrator(credentials, request).value_or("");
     }
     return std::nullopt;
 }

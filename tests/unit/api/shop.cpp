@@ -75,6 +75,7 @@ public:
         self_->fail_pending_requests();
     }
 
+    roles::Node& node() { return *nodes_.back(); }
     bool ready() const { return nodes_.back()->readiness().ready; }
 
     /// Does the work of an http::Session for one request.
@@ -289,6 +290,14 @@ void Shop::set_clock(const std::string& process, base::Duration error) {
 }
 
 // Processes
+
+std::vector<std::string> Shop::frontend_routes() {
+    std::vector<std::string> names;
+    for (const http::Route& route : impl_->hosts.at("frontend-0").process->node().routes())
+        names.push_back(std::string(to_string(route.verb)) + " " +
+                        route.pattern.substr(0, route.pattern.find('?')));
+    return names;
+}
 
 std::string Shop::leader(const std::string& group) {
     std::string found;

@@ -71,6 +71,9 @@ public:
     /// Replaces ShopOptions::settings for processes that start from now on.
     void configure(const std::string& settings);
 
+    /// The routes of a frontend, such as "GET /v1/books/{id}".
+    std::vector<std::string> frontend_routes();
+
     /// Stripe delivers its events by itself, except for those that this call drops.
     void lose_stripe_events();
 

@@ -59,7 +59,7 @@ http::Response failure_response(boost::system::error_code failure, const Query& 
 
 /// Without secret files everybody is an administrator, but not on the public listener.
 bool comes_from_staff(const http::Request& request, const http::Credentials& credentials) {
-    return http::administrator(credentials, request.headers) &&
+    return http::administrator(credentials, request) &&
            !(request.is_public && credentials.administrators.empty());
 }
 

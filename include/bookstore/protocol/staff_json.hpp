@@ -1,0 +1,54 @@
+#pragma once
+
+/// \file
+/// The bodies of /v1/staff and /v1/sign-ins.
+
+#include <bookstore/shop/settings.hpp>
+
+namespace bookstore::roles::json {
+
+struct Invitation {
+    std::string name;
+    std::string role = {}; ///< empty: the present one, or else staff
+    std::string link = {};
+    static constexpr auto fields() {
+        return record::list(
+            record::field("name", &Invitation::name, {.min = 1, .max = shop::Employee::name_rules.max}),
+            record::field("role", &Invitation::role, {.optional = true}),
+            record::field("link", &Invitation::link, {.optional = true, .read_only = true}));
+    }
+};
+
+struct StaffMember {
+    std::string name, role;
+    std::int64_t devices = 0;     ///< that are signed in
+    std::int64_t invitations = 0; ///< that still work
+    static constexpr auto fields() {
+        using M = StaffMember;
+        return record::list(record::field("name", &M::name), record::field("role", &M::role),
+                            record::field("devices", &M::devices),
+                            record::field("invitations", &M::invitations));
+    }
+};
+
+struct StaffList {
+    std::vector<StaffMember> staff;
+    static constexpr auto fields() { return record::list(record::field("staff", &StaffList::staff)); }
+};
+
+struct SignInCode {
+    std::string code;
+    static constexpr auto fields() {
+        return record::list(record::field("code", &SignInCode::code, {.free_text = true}));
+    }
+};
+
+struct SignIn {
+    std::string token, name, role;
+    static constexpr auto fields() {
+        return record::list(record::field("token", &SignIn::token, {.optional = true}),
+                            record::field("name", &SignIn::name), record::field("role", &SignIn::role));
+    }
+};
+
+} // namespace bookstore::roles::json

@@ -1,0 +1,30 @@
+#pragma once
+
+/// \file
+/// Invitations, sign-ins and the tokens of the staff. Codes and tokens never leave the frontend, except in
+/// the answer that hands them out: the catalog gets their hashes.
+
+#include "roles/frontend/orders/checkout_routes.hpp"
+
+namespace bookstore::roles::frontend {
+
+/// /v1/staff and /v1/sign-ins.
+std::vector<http::Route> staff_routes(const RouteContext& context);
+
+/// Knows tokens only under a lease, so a removal holds at every frontend once it is answered.
+class LeasedStaff final : public http::StaffDirectory {
+public:
+    /// The references outlive this.
+    LeasedStaff(const NodeContext& context, SettingsCache& settings)
+        : context_(context), settings_(settings) {}
+
+    boost::asio::awaitable<base::result<http::Person>> find(std::string token,
+                                                            base::TimePoint deadline) override;
+    base::result<http::Person> find_now(std::string_view token) override;
+
+private:
+    const NodeContext& context_;
+    SettingsCache& settings_;
+};
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,215 @@
+#include <map>
+
+#include <catch2/catch.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::staff_test {
+namespace {
+
+const std::string with_office = pay_later + "[frontend]\npublic = 127.0.0.1:8080\npublic-office = yes\n";
+
+std::string code_in(const Answer& invitation) {
+    const std::string link = invitation.expect(201).text("/link");
+    return link.substr(link.rfind('/') + 1);
+}
+
+std::string invite(Shop& shop, std::string_view name, std::string_view role = "staff") {
+    return code_in(shop.staff.post("/v1/staff", filled(R"({"name": $, "role": $})", name, role)));
+}
+
+Answer sign_in(const Client& client, std::string_view code) {
+    return client.post("/v1/sign-ins", filled(R"({"code": $})", code));
+}
+
+Client device_of(Shop& shop, std::string_view name, std::string_view role = "staff") {
+    return shop.guest.with("Authorization",
+                           "Bearer " +
+                               sign_in(shop.guest, invite(shop, name, role)).expect(201).text("/token"));
+}
+
+enum class Needs { nothing, office, own_listener, staff, owner, cluster };
+
+/// Each route of a frontend in a shop with a checkout. A new route must be entered here.
+const std::map<Needs, std::vector<std::string_view>> routes_by_need{
+    {Needs::nothing,
+     {"GET /", "GET /web/{file}", "GET /openapi.json", "GET /search", "GET /lookup", "GET /v1/shop",
+      "GET /v1/books", "GET /v1/books/{id}", "GET /v1/topics", "GET /v1/orders/{number}", "POST /v1/quotes",
+      "POST /v1/checkouts", "GET /v1/checkouts/{id}", "DELETE /v1/checkouts/{id}", "POST /v1/stripe/events"}},
+    {Needs::office, {"GET /office", "POST /v1/sign-ins"}},
+    {Needs::own_listener,
+     {"GET /ui", "GET /getcatalog", "GET /getorder", "GET /crashed", "GET /v1/status", "GET /v1/events"}},
+    {Needs::staff,
+     {"GET /buy",
+      "POST /buy",
+      "POST /v1/orders",
+      "POST /v1/reservations",
+      "DELETE /v1/reservations/{key}",
+      "POST /v1/books",
+      "PATCH /v1/books/{id}",
+      "POST /v1/stock-changes",
+      "POST /v1/book-batches",
+      "POST /v1/book-files",
+      "GET /v1/orders",
+      "POST /v1/orders/{number}/payment",
+      "POST /v1/orders/{number}/shipment",
+      "POST /v1/orders/{number}/cancellation",
+      "POST /v1/orders/{number}/returns",
+      "PATCH /v1/orders/{number}/customer",
+      "DELETE /v1/orders/{number}/customer",
+      "GET /v1/checkouts",
+      "GET /v1/overdue",
+      "GET /v1/mails",
+      "DELETE /v1/mails",
+      "POST /v1/mails/retry",
+      "GET /v1/payments",
+      "POST /v1/payments/{id}/refund",
+      "POST /v1/payments/{id}/settlement",
+      "GET /v1/settings",
+      "GET /v1/sign-ins/current",
+      "DELETE /v1/sign-ins/current"}},
+    {Needs::owner,
+     {"PATCH /v1/settings", "POST /v1/settings/test-mail", "POST /v1/settings/stripe-check", "GET /v1/staff",
+      "POST /v1/staff", "DELETE /v1/staff/{name}", "GET /v1/reports/sales", "GET /v1/journal"}},
+    {Needs::cluster, {"GET /invalidate", "GET /heartbeat"}},
+};
+
+std::string expected_of(Needs needs, std::string_view caller, bool is_public, bool has_office) {
+    if (is_public && !has_office) return needs == Needs::nothing ? "served" : "absent";
+    if (is_public && (needs == Needs::own_listener || needs == Needs::cluster)) return "absent";
+    if (caller == "removed") return "403";
+    if (needs < Needs::staff) return "served";
+    if (caller == "stranger") return "401";
+    if (needs == Needs::cluster) return caller == "peer" ? "served" : "403";
+    return caller == "file" || caller == "owner" || (caller == "staff" && needs == Needs::staff) ? "served"
+                                                                                                 : "403";
+}
+
+/// The request has no body, and names nothing that exists.
+std::string outcome_of(const Client& client, std::string route) {
+    for (auto at = route.find('{'); at != std::string::npos; at = route.find('{'))
+        route.replace(at, route.find('}') + 1 - at, "999");
+    const std::size_t space = route.find(' ');
+    const Answer answer = client.send(route.substr(0, space), route.substr(space + 1));
+    const int status = answer.status();
+    if (status == 405 || (status == 404 && answer.text("/detail").starts_with("There is nothing at /")))
+        return "absent";
+    return status == 401 || status == 403 || status >= 500 ? std::to_string(status) : "served";
+}
+
+TEST_CASE("every route admits exactly its roles, on both listeners", "[api][staff]") {
+    const bool has_office = GENERATE(true, false);
+    Shop shop({.settings = has_office ? with_office : pay_later});
+    std::map<std::string, Client> callers{{"stranger", shop.guest},
+                                          {"guesser", shop.guest.with("Authorization", "Bearer guessed")},
+                                          {"removed", device_of(shop, "former", "owner")},
+                                          {"staff", device_of(shop, "staff")},
+                                          {"owner", device_of(shop, "owner", "owner")},
+                                          {"file", shop.staff},
+                                          {"peer", shop.peer}};
+    shop.staff.remove("/v1/staff/former").expect(204);
+
+    for (const std::string& route : shop.frontend_routes()) {
+        const auto known = std::ranges::find_if(
+            routes_by_need, [&](const auto& group) { return std::ranges::count(group.second, route) > 0; });
+        if (known == routes_by_need.end()) {
+            FAIL_CHECK("routes_by_need lacks " << route);
+            continue;
+        }
+        for (auto& [caller, client] : callers) {
+            for (const bool is_public : {false, true}) {
+                CAPTURE(route, caller, is_public, has_office);
+                CHECK(outcome_of(is_public ? client.in_public() : client, route) ==
+                      expected_of(known->first, caller, is_public, has_office));
+                if (route == "DELETE /v1/sign-ins/current" && (caller == "staff" || caller == "owner"))
+                    client = device_of(shop, caller, caller);
+            }
+        }
+    }
+}
+
+TEST_CASE("an employee works under a name, also on routes that are open to all", "[api][staff]") {
+    Shop shop({.settings = with_office});
+    const Client packer = device_of(shop, "Jörg M").in_public();
+    check_out(shop).expect(201);
+    packer.get("/v1/sign-ins/current").expect(200, R"({"name": "Jörg M", "role": "staff", "token": null})");
+    packer.get("/v1/orders/1").expect(200);
+    packer.get("/v1/books?listed=false").expect(200);
+    packer.post("/v1/orders/1/payment", "{}").expect(200);
+    packer.patch("/v1/books/2", R"({"cost": 5})").expect(200);
+    for (const char* target : {"/v1/journal?order=1", "/v1/journal?item=2"})
+        CHECK_THAT(packer.get(target).expect(200).response.body, Catch::Contains("Jörg M"));
+    for (const char* target : {"/v1/journal?order=0", "/v1/journal?item="})
+        packer.get(target).expect(400);
+
+    const std::string large =
+        R"({"books": [{"title": "T", "topic": "t", "cost": 1, "stock": 1}]})" + std::string(100'000, ' ');
+    packer.post("/v1/book-batches", large).expect(200);
+    invite(shop, "Jörg M", "owner");
+    packer.get("/v1/staff").expect(200, R"({"staff": [{"role": "owner", "devices": 1, "invitations": 1}]})");
+    packer.post("/v1/staff", R"({"name": "Jörg M"})").expect(201, R"({"role": "owner"})");
+    shop.staff.remove("/v1/staff/J%C3%B6rg%20M").expect(204);
+    packer.post("/v1/book-batches", large).expect(403);
+}
+
+TEST_CASE("a link works once, but a repeated request gets the same answer at any frontend", "[api][staff]") {
+    Shop shop({.frontends = 2, .settings = with_office});
+    const Answer invited = shop.staff.key("invite").post("/v1/staff", R"({"name": "packer"})");
+    const std::string code = code_in(invited);
+    CHECK(invited.text("/link") == "https://books.example/office#/join/" + code);
+    CHECK(code_in(shop.staff.at("frontend-1").key("invite").post("/v1/staff", R"({"name": "packer"})")) ==
+          code);
+    shop.staff.key("invite").post("/v1/staff", R"({"name": "other"})").expect(422);
+
+    const std::string token = sign_in(shop.guest.key("join"), code).expect(201).text("/token");
+    CHECK(sign_in(shop.guest.at("frontend-1").key("join"), code).expect(201).text("/token") == token);
+    shop.staff.key("invite").post("/v1/staff", R"({"name": "packer"})").expect(201);
+    sign_in(shop.guest.key("another"), code).expect(403);
+    sign_in(shop.guest, code).expect(403);
+    sign_in(shop.guest, token).expect(403);
+
+    const Client phone = shop.guest.with("Authorization", "Bearer " + token),
+                 tablet = device_of(shop, "packer");
+    phone.remove("/v1/sign-ins/current").expect(204);
+    phone.at("frontend-1").get("/v1/orders").expect(403);
+    sign_in(shop.guest.key("join"), code).expect(403);
+
+    const std::string contested = filled(R"({"code": $})", invite(shop, "packer"));
+    const Pending first = shop.guest.begin("POST", "/v1/sign-ins", contested);
+    const Pending second = shop.guest.at("frontend-1").begin("POST", "/v1/sign-ins", contested);
+    CHECK(shop.wait(first).status() + shop.wait(second).status() == 201 + 403);
+
+    const std::string late = invite(shop, "packer");
+    shop.skip(std::chrono::hours(25));
+    sign_in(shop.guest, late).expect(403);
+    tablet.get("/v1/orders").expect(200);
+}
+
+TEST_CASE("wrong invitations change nothing", "[api][staff]") {
+    Shop shop;
+    for (const std::string& name :
+         std::vector<std::string>{"", " ", "a/b", "..", "a\nb", std::string(65, 'a')})
+        shop.staff.post("/v1/staff", filled(R"({"name": $})", name)).expect(400);
+    for (const char* body : {"{}", R"({"name": "a", "role": "king"})", R"({"name": "a", "token": "mine"})"})
+        shop.staff.post("/v1/staff", body).expect(400);
+    shop.staff.remove("/v1/staff/nobody").expect(404);
+    shop.staff.remove("/v1/staff/" + std::string(65, 'a')).expect(404);
+    shop.staff.get("/v1/staff").expect(200, R"({"staff": []})");
+}
+
+TEST_CASE("a frontend that is cut off never admits a removed employee", "[api][staff]") {
+    Shop shop({.frontends = 2, .settings = with_office});
+    const Client packer = device_of(shop, "packer");
+    const std::string unused = invite(shop, "packer");
+    packer.at("frontend-1").get("/v1/sign-ins/current").expect(200);
+    shop.cut("frontend-1", "catalog-0");
+    shop.staff.new_key().repeating().remove("/v1/staff/packer").expect(204);
+    packer.at("frontend-1").get("/v1/sign-ins/current").expect(503);
+    shop.staff.at("frontend-1").get("/v1/sign-ins/current").expect(200);
+    invite(shop, "packer");
+    packer.get("/v1/sign-ins/current").expect(403);
+    sign_in(shop.guest, unused).expect(403);
+}
+
+} // namespace
+} // namespace bookstore::api::staff_test
