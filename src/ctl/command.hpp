@@ -125,6 +125,6 @@ struct Command {
 extern const Command search_command, lookup_command, buy_command, order_command, restock_command,
     price_command, status_command, audit_command, member_command, verify_command, import_command,
     recover_command, backup_command, restore_command, init_command, host_command, doctor_command,
-    upgrade_command, journal_command;
+    upgrade_command, journal_command, setup_command, settings_command, staff_command;
 
 } // namespace bookstore::ctl

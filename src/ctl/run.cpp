@@ -29,8 +29,8 @@ Commands shop_commands() {
                      {&import_command, &export_command, &set_command, &price_command, &unlist_command,
                       &restock_command, &count_command, &journal_command}},
         CommandGroup{"to set up and watch a shop",
-                     {&init_command, &host_command, &status_command, &doctor_command, &audit_command,
-                      &member_command}},
+                     {&setup_command, &settings_command, &staff_command, &init_command, &host_command,
+                      &status_command, &doctor_command, &audit_command, &member_command}},
         CommandGroup{
             "to protect its data",
             {&backup_command, &verify_command, &restore_command, &recover_command, &upgrade_command}},

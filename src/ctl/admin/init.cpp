@@ -207,6 +207,11 @@ std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments) 
     return hosts;
 }
 
+std::map<std::string, std::string> single_host_files() {
+    const InitPlan plan = make_plan({"localhost"}, false);
+    return {{"bookstored.conf", plan.config}, {"secret", plan.secret}, {"admin-secret", plan.admin_secret}};
+}
+
 void write_file(const fs::path& file, const std::string& content, fs::perms permissions) {
     std::ofstream stream(file, std::ios::binary);
     fs::permissions(file, permissions);

@@ -20,6 +20,9 @@ inline constexpr std::size_t usual_replicas_max = 5;
 /// Names or IP addresses that are safe in paths and shell commands. Throws UsageError.
 std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments);
 
+/// bookstored.conf and new secrets for a shop on localhost, by the file's name.
+std::map<std::string, std::string> single_host_files();
+
 /// Throws CommandFailed.
 void write_file(const std::filesystem::path& file, const std::string& content,
                 std::filesystem::perms permissions);
