@@ -60,7 +60,7 @@ def require_browser():
 class Browser:
     """`page` is the address of a shop, without a path."""
 
-    def __init__(self, page, width=1280, height=900):
+    def __init__(self, page, width=1280, height=900, arguments=()):
         require_browser()
         self.page = page
         options = webdriver.ChromeOptions()
@@ -70,7 +70,7 @@ class Browser:
             options.add_argument('--enable-bfcache')    # Back shows a page as it was left, as in other browsers
         else:
             options.add_argument('--headless=new')
-        for option in OPTIONS:
+        for option in (*OPTIONS, *arguments):
             options.add_argument(option)
         options.set_capability('goog:loggingPrefs', {'browser': 'ALL'})
         self.driver = webdriver.Chrome(options=options, service=Service(shutil.which('chromedriver')))

@@ -181,7 +181,7 @@ public:
         const std::int64_t customers = context_.options.number("customers", 3, 1, 100);
         const base::Duration time = context_.options.duration("seconds", base::seconds(86'400));
         print("The lab:  " + page_.url() + "\nThe shop: " + shop_url() + "\nThe back office: " + shop_url() +
-              "office");
+              "office\nIts settings: " + shop_url() + "office?settings");
         open_in_browser(page_.url());
         cluster_.start(tasks_);
         const auto ticks = [this] { return record_moments(); };

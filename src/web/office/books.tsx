@@ -72,7 +72,7 @@ function Search({words, unlisted}: {words: string; unlisted: boolean}) {
     );
 }
 
-export function BooksPage({words, unlisted}: {words: string; unlisted: boolean}) {
+export function BooksPage({words, unlisted, children}: {words: string; unlisted: boolean; children: ComponentChildren}) {
     const isbn = parse_isbn(words);
     const order: Record<string, string> = words ? {q: words, sort: 'relevance'} : {sort: 'title'};
     const empty = isbn ? <><p>{t.unknown_isbn}</p><a class="button" href={link({new: '', isbn})}>{t.add_this}</a></>
@@ -83,6 +83,7 @@ export function BooksPage({words, unlisted}: {words: string; unlisted: boolean})
                 <a class="button" href="?upload">{t.upload}</a>
                 <a class="button main" href="?new">{t.add_book}</a>
             </PageHead>
+            {children}
             <section class="card">
                 <div class="tools">
                     <Search words={words} unlisted={unlisted} />

@@ -2,11 +2,13 @@
 import '../common/style.css';
 import './office.css';
 import './orders.css';
+import './settings.css';
 import {render} from 'preact';
 import {useEffect, useState} from 'preact/hooks';
+import {useAnswer} from '../common/answer';
 import {Heading, Notice} from '../common/parts';
 import {Refusal} from '../common/request';
-import {route} from '../common/route';
+import {go, route} from '../common/route';
 import {name} from '../common/settings';
 import {resume_actions} from './actions';
 import {BookPage, NewBookPage} from './book';
@@ -17,7 +19,8 @@ import {OrdersPage} from './orders';
 import {PaymentsPage} from './payments';
 import {ScanPage} from './scanning';
 import {scan_lists} from './scans';
-import {repeating, sign_in, token} from './session';
+import {is_personal, join, repeating, sign_in, sign_out, staff_request, token} from './session';
+import {Guide, SettingsPage} from './settings';
 import {useShop} from './shop';
 import {TakingsPage} from './takings';
 import {t} from './texts';
@@ -32,7 +35,9 @@ const menu = [
     {parameter: 'count', label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
     {parameter: 'low', label: t.running_out, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'},
     {parameter: 'upload', label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
+    {parameter: 'settings', label: t.settings.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'},
 ];
+const owners_pages = ['takings', 'settings'];
 
 function sign_in_problem(failure: unknown) {
     const status = failure instanceof Refusal ? failure.status : 0;
@@ -56,6 +61,7 @@ function SignIn() {
         <main class="sign-in">
             <form class="card padded" onSubmit={submit}>
                 <div><p class="name">{name}</p><Heading>{t.sign_in_title}</Heading></div>
+                <p>{t.staff.use_link}</p>
                 <div class="labelled">
                     <label for="token">{t.token}</label>
                     <input id="token" class="field" type="password" autocomplete="current-password" aria-describedby="token-hint" />
@@ -64,6 +70,21 @@ function SignIn() {
                 {problem && <Notice kind="bad">{problem}</Notice>}
                 <button class="button main">{t.sign_in}</button>
             </form>
+        </main>
+    );
+}
+
+function Join({code}: {code: string}) {
+    const [is_refused, setRefused] = useState(false);
+    const enter = () => go(location.pathname, {replace: true});
+    // People open their used link again, as they would a bookmark.
+    useEffect(() => { join(code).then(enter, () => is_personal(token.value) ? enter() : setRefused(true)); }, []);
+    return (
+        <main class="sign-in">
+            <div class="card padded">
+                <div><p class="name">{name}</p><Heading>{t.sign_in_title}</Heading></div>
+                {is_refused ? <Notice kind="bad">{t.staff.used_link}</Notice> : <p role="status">{t.staff.joining}</p>}
+            </div>
         </main>
     );
 }
@@ -78,7 +99,10 @@ function SalesPage({query}: {query: URLSearchParams}) {
     return <OrdersPage chosen={query.get('orders')!} words={query.get('q') ?? ''} shop={shop} />;
 }
 
-function Page({query}: {query: URLSearchParams}) {
+/** `role` is undefined until the shop has named it. */
+function Page({query, role}: {query: URLSearchParams; role?: string}) {
+    if (role !== 'owner' && owners_pages.some(page => query.has(page))) return role ? <Notice kind="warn">{t.problems[403]}</Notice> : null;
+    if (query.has('settings')) return <SettingsPage chosen={query.get('settings')!} />;
     const kinds = ['delivery', 'count'] as const;
     const kind = kinds.find(parameter => query.has(parameter)), book = query.get('book');
     if (book !== null) return <BookPage key={book} id={Number(book)} />;
@@ -87,33 +111,44 @@ function Page({query}: {query: URLSearchParams}) {
     if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
     if (query.has('upload')) return <UploadPage />;
-    return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')} />;
+    return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')}>{role === 'owner' && <Guide />}</BooksPage>;
 }
 
-function Office() {
-    const query = route.use(), secret = token.use(), is_repeating = repeating.use() > 0;
-    if (secret === null) return <SignIn />;
+function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
+    const is_repeating = repeating.use() > 0, shop = useShop();
+    const person = useAnswer<{name: string; role: string}>(is_personal(secret) ? 'v1/sign-ins/current' : null, staff_request).value;
+    const role = is_personal(secret) ? person?.role : 'owner';
     const current = menu.find(({parameter, below = []}) => parameter && [parameter, ...below].some(page => query.has(page))) ?? menu[0];
     return (
         <div class="office">
             <header>
-                <p><span class="name">{name}</span><span class="soft small">{t.office}</span></p>
+                <p><span class="name">{shop?.name ?? name}</span><span class="soft small">{t.office}{person && ` · ${person.name}`}</span></p>
                 <nav aria-label={t.office}>
-                    {menu.map(entry => (
+                    {menu.filter(entry => role === 'owner' || !owners_pages.includes(entry.parameter)).map(entry => (
                         <a key={entry.parameter} href={entry.parameter ? `?${entry.parameter}` : location.pathname} aria-current={entry === current ? 'page' : undefined}>
                             <svg viewBox="0 0 24 24" aria-hidden="true"><path d={entry.icon} /></svg>{entry.label}
                         </a>
                     ))}
                 </nav>
                 <div class="leave small">
+                    {role === 'owner' && <a class="to-settings" href="?settings">{t.settings.title}</a>}
                     <a href="./">{t.to_shop}</a>
-                    {secret && <button type="button" onClick={() => { token.value = null; }}>{t.sign_out}</button>}
+                    {secret && <button type="button" onClick={() => { if (!is_personal(secret) || confirm(t.staff.ask_sign_out)) sign_out(); }}>{t.sign_out}</button>}
                 </div>
             </header>
-            <main><Page query={query} /></main>
+            <main>
+                {shop?.paused && <p class="notice warn paused">{t.settings.is_paused}</p>}
+                <Page query={query} role={role} />
+            </main>
             <div class="toast" role="status">{is_repeating && <p>{t.still_asking}</p>}</div>
         </div>
     );
+}
+
+function Office() {
+    const query = route.use(), secret = token.use(), code = /^#\/join\/(\w*)/.exec(location.hash)?.[1];
+    if (code !== undefined) return <Join key={code} code={code} />;
+    return secret === null ? <SignIn /> : <SignedIn key={secret} query={query} secret={secret} />;
 }
 
 // The second click of a double click could hit the button's next meaning, such as "Sell again" after "Stop selling".

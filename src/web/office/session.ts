@@ -1,23 +1,61 @@
 /** The staff's token, and requests with it. A change keeps its Idempotency-Key until the shop itself has answered. */
-import type {Problem} from '../common/api';
+import type {Problem, SignIn} from '../common/api';
 import {Options, Refusal, random_key, repeat, request} from '../common/request';
 import {retention_ms} from '../common/settings';
-import {signal, stored} from '../common/signal';
+import {Signal, signal, stored} from '../common/signal';
+
+/** A token from a link stays on the device, because an owner can revoke it. A token of the hosts' files ends with the tab. */
+const tab_token = stored<string | null>('office-token', null, value => typeof value === 'string', 'sessionStorage');
+const device_token = stored<string | null>('office-device', null, value => typeof value === 'string');
+export const is_personal = (secret: string | null) => secret?.startsWith('staff_') === true;
 
 /** null: not signed in. Empty: the shop needs no token. */
-export const token = stored<string | null>('office-token', null, value => typeof value === 'string', 'sessionStorage');
+export const token: Signal<string | null> = {
+    get value() { return device_token.value ?? tab_token.value; },
+    set value(next) {
+        device_token.value = is_personal(next) ? next : null;
+        tab_token.value = is_personal(next) ? null : next;
+    },
+    use() {
+        const of_tab = tab_token.use();
+        return device_token.use() ?? of_tab;
+    },
+};
 /** The number of requests that have failed and are being repeated. */
 export const repeating = signal(0);
 
 const after_sign_in: (() => void)[] = [];
+const resume_requests = () => after_sign_in.splice(0).forEach(resume => resume());
+// A link may be opened in another tab.
+addEventListener('storage', () => { if (token.value !== null) resume_requests(); });
 const credential = (secret: string | null): Record<string, string> => secret ? {Authorization: `Bearer ${secret}`} : {};
 
 /** Throws unless the shop accepts the token. */
 export async function sign_in(secret: string) {
     await request('v1/books?listed=false&limit=1', {headers: credential(secret)});
     token.value = secret;
-    after_sign_in.splice(0).forEach(resume => resume());
+    resume_requests();
 }
+
+const join_key = stored('office-join', '', value => typeof value === 'string', 'sessionStorage');
+
+/** Exchanges the code of a link. The code works once, so the key outlives a reload. Throws Refusal. */
+export async function join(code: string) {
+    const headers = {'Idempotency-Key': join_key.value ||= random_key()};
+    const answer = await repeat(() => request<SignIn>('v1/sign-ins', {method: 'POST', headers, body: {code}}), ({temporary}) => !temporary);
+    token.value = answer.token ?? null;
+    join_key.value = '';
+    resume_requests();
+}
+
+/** The device forgets the token at once, also while the shop does not answer. */
+export function sign_out() {
+    const secret = token.value;
+    token.value = null;
+    if (is_personal(secret)) repeat(() => request('v1/sign-ins/current', {method: 'DELETE', headers: credential(secret)}), ({temporary}) => !temporary).catch(() => null);
+}
+
+const is_signed_out = ({status, problem}: Refusal) => status === 401 || problem.type === 'urn:bookstored:signed-out';
 
 /** One attempt. Signs out when the shop no longer accepts the token. */
 export async function staff_request<T>(path: string, options: Options = {}): Promise<T> {
@@ -25,7 +63,7 @@ export async function staff_request<T>(path: string, options: Options = {}): Pro
     try {
         return await request<T>(path, {...options, headers: {...credential(secret), ...options.headers}});
     } catch (failure) {
-        if (failure instanceof Refusal && failure.status === 401 && token.value === secret) token.value = null;
+        if (failure instanceof Refusal && is_signed_out(failure) && token.value === secret) token.value = null;
         throw failure;
     }
 }
@@ -37,7 +75,7 @@ export function persist<T>(attempt: (failures: number) => Promise<T>): Promise<T
         if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume));
         return attempt(failures);
     };
-    return repeat(signed_in, ({temporary, status}) => !temporary && status !== 401, () => { if (++failures === 1) ++repeating.value; })
+    return repeat(signed_in, refusal => !refusal.temporary && !is_signed_out(refusal), () => { if (++failures === 1) ++repeating.value; })
         .finally(() => { if (failures > 0) --repeating.value; });
 }
 

@@ -6,17 +6,21 @@ import {locale} from '../common/settings';
 import {signal} from '../common/signal';
 import {persist} from './session';
 
-export interface Shop { time_zone?: string; checkout?: CheckoutChoices }
+export interface Shop { name?: string; paused?: boolean; time_zone?: string; checkout?: CheckoutChoices }
 
 const shop = signal<Shop | undefined>(undefined);
 let is_asked = false;
+
+export function reload_shop() {
+    void persist(() => request<Shop>('v1/shop')).catch(() => ({})).then(answer => { shop.value = answer; });
+}
 
 /** Undefined until the shop has answered. The page asks once. */
 export function useShop() {
     useEffect(() => {
         if (is_asked) return;
         is_asked = true;
-        void persist(() => request<Shop>('v1/shop')).catch(() => ({})).then(answer => { shop.value = answer; });
+        reload_shop();
     }, []);
     return shop.use();
 }

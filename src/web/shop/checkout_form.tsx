@@ -7,7 +7,7 @@ import {country_name} from '../common/customer';
 import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
-import {choices, countries_of, delivery_name, fields_of, is_optional, mistake_in, offers_of, with_choices} from './choices';
+import {about, choices, countries_of, delivery_name, fields_of, is_optional, load_choices, mistake_in, offers_of, with_choices} from './choices';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
 import {Bill, BindingButton, LegalLinks, TestMark, Trouble} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
@@ -66,16 +66,25 @@ function Option({field, value, filled, title, aside, children}:
 const by_name = (codes: string[]) => [...codes].sort((a, b) => country_name(a).localeCompare(country_name(b), locale));
 const countries_named_max = 4;
 
-function Deliveries({filled, offered}: Part) {
+/** The chosen delivery shows the price of `quote`, and the others their tariff. */
+function Deliveries({filled, offered, quote}: Part & {quote?: Quote}) {
     const option = (name: string) => {
         const offers = offers_of(offered, name), countries = countries_of(offered, name);
         const exact = offers.find(offer => offers.length === 1 || offer.countries.includes(filled.country));
-        const cost = exact?.price ?? Math.min(...offers.map(offer => offer.price));
+        const quoted = name === filled.delivery ? quote?.shipping : undefined;
+        const cost = quoted ?? exact?.price ?? Math.min(...offers.map(offer => offer.price));
+        const {days, free_from, per_further_copy} = exact ?? {};
+        const terms = [
+            days && (/^[\d\s–-]+$/.test(days) ? days === '1' ? t.one_day : t.days(days) : days),
+            per_further_copy && t.per_further_copy(price(per_further_copy)),
+            free_from && t.free_from(price(free_from)),
+        ].filter(Boolean).join(' · ');
         return (
-            <Option key={name} field="delivery" value={name} filled={filled} title={delivery_name(name)}
+            <Option key={name} field="delivery" value={name} filled={filled} title={exact?.label || delivery_name(name)}
                 aside={!exact ? t.from(price(cost)) : cost === 0 ? t.free : price(cost)}>
                 {countries.length === 0 ? offered.pickup?.join('\n')
                     : countries.length > countries_named_max ? t.to_countries(countries.length) : by_name(countries).map(country_name).join(', ')}
+                {terms && <span class="terms">{terms}</span>}
             </Option>
         );
     };
@@ -144,6 +153,7 @@ function Outcome({total}: {total: number | undefined}) {
         'urn:bookstored:total-changed': total === undefined || total === now.total ? t.try_again : t.new_total(price(total), price(now.total)),
         'urn:bookstored:out-of-stock': t.try_again,
         'urn:bookstored:unknown-item': t.try_again,
+        'urn:bookstored:shop-paused': t.closed,
         'urn:bookstored:too-many': t.too_many,
         'urn:bookstored:payment-refused': t.payment_refused,
     };
@@ -166,6 +176,10 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
     const answer = useQuote(filled, !pending);
     const quote = pending?.quote ?? answer.value;
     const is_current = answer.current && !pending;
+    const {paused = false} = about.use();
+    // The owner may have changed the choices since this page was loaded.
+    const is_refused = ordering.use().state === 'refused' || answer.refused !== undefined;
+    useEffect(() => { if (is_refused) void load_choices(); }, [is_refused]);
     const part = {filled, offered, checked};
     const submit = () => {
         const wrong = fields_of(filled).find(field => mistake_in(field, filled));
@@ -184,7 +198,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                         <TextField field="name" {...part} />
                         <TextField field="email" {...part} />
                     </fieldset>
-                    <fieldset><legend><h2>{t.delivery}</h2></legend><Deliveries {...part} /></fieldset>
+                    <fieldset><legend><h2>{t.delivery}</h2></legend><Deliveries {...part} quote={is_current ? quote : undefined} /></fieldset>
                     {filled.country !== '' && <Address {...part} />}
                     <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
                 </fieldset>
@@ -195,7 +209,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                 <Trouble shown={!pending && answer.trouble} />
                 {answer.refused && !pending ? <Unavailable problem={answer.refused} /> : <Outcome total={is_current ? quote?.total : undefined} />}
                 {filled.payment === 'stripe' && <TestMark />}
-                <BindingButton disabled={!is_current} press={submit}>
+                <BindingButton disabled={!is_current || paused} press={submit}>
                     {pending ? t.ordering : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
                 </BindingButton>
                 {(offered.terms_url || offered.privacy_url) && <p class="legal soft small">{t.these_apply} <LegalLinks /></p>}

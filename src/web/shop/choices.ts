@@ -13,11 +13,15 @@ export const has_checkout = document.documentElement.dataset['checkout'] === 'tr
 export const is_closed = document.documentElement.dataset['checkout'] === 'closed';
 export const choices = signal<CheckoutChoices | null>(null);
 
+interface About { notice?: string; paused?: boolean; email?: string; phone?: string }
+export const about = signal<About>({});
+
 /** Asks until the shop answers. */
 export const load_choices = () => repeat(async () => {
-    const {checkout} = await request<{checkout?: CheckoutChoices}>('v1/shop');
-    if (!checkout) throw new Error('This frontend has no checkout.');
-    choices.value = checkout;
+    const {checkout, ...rest} = await request<About & {checkout?: CheckoutChoices}>('v1/shop');
+    about.value = rest;
+    if (!checkout && (has_checkout || is_closed)) throw new Error('This frontend has no checkout.');
+    choices.value = checkout ?? null;
 }, () => false);
 
 /** A delivery has one offer for each of its prices. */
@@ -25,8 +29,10 @@ export const offers_of = ({deliveries}: CheckoutChoices, delivery: string) => de
 /** Empty: the delivery needs no address. */
 export const countries_of = (offered: CheckoutChoices, delivery: string) => offers_of(offered, delivery).flatMap(({countries}) => countries);
 
-/** The names come from the configuration. The usual ones are translated. */
+/** The owner's label, or else the name. The usual names are translated. */
 export function delivery_name(name: string) {
+    const label = choices.value?.deliveries.find(offer => offer.name === name && offer.label)?.label;
+    if (label) return label;
     return Object.hasOwn(t.deliveries, name) ? t.deliveries[name]! : name.replace(/[-_]/g, ' ').replace(/^./, first => first.toUpperCase());
 }
 

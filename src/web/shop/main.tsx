@@ -6,7 +6,7 @@ import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {BookPage, Catalogue, list_link} from './books';
 import {progress, resume} from './checkout';
 import {CheckoutPage} from './checkout_form';
-import {has_checkout, is_closed, load_choices} from './choices';
+import {about, has_checkout, is_closed, load_choices} from './choices';
 import {LinkedOrderPage} from './order';
 import {check_payment, order_link, ordering, payment_link, resume_checkout} from './ordering';
 import {Notice} from '../common/parts';
@@ -89,6 +89,7 @@ function Shop() {
     const query = route.use();
     const count = copies(cart.use().lines);
     const purchase = progress.use();
+    const {notice, paused} = about.use();
     const elsewhere = !query.has('cart');
     useEffect(() => { if (purchase.state === 'bought' && !elsewhere) go(link({order: purchase.order}), {replace: true}); }, [purchase]);
     return (
@@ -102,7 +103,8 @@ function Shop() {
                 </nav>
             </header>
             <main>
-                {is_closed && <Notice kind="info">{t.closed}</Notice>}
+                {notice && <Notice kind="info"><p class="owners-notice">{notice}</p></Notice>}
+                {(is_closed || paused) && <Notice kind="info">{t.closed}</Notice>}
                 <Unanswered />
                 {elsewhere && purchase.state === 'sent' && <Notice kind="info">{purchase.attempts > 0 ? t.still_buying : t.buying}</Notice>}
                 {elsewhere && (purchase.state === 'refused' || purchase.state === 'repriced') && <Notice kind="bad">{t.refused} <a href="?cart">{t.cart}</a></Notice>}
@@ -119,7 +121,7 @@ function Shop() {
 
 adopt_bare_names();
 resume();
-if (has_checkout || is_closed) void load_choices();
+void load_choices();
 resume_checkout();
 // The customer may have paid without coming back.
 if (!shows_checkout()) payments.value.forEach(payment => void check_payment(payment).catch(() => null));

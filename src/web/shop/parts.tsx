@@ -3,7 +3,7 @@ import type {Quote} from '../common/api';
 import {Cover} from '../common/cover';
 import {Notice} from '../common/parts';
 import {price, rate_text} from '../common/settings';
-import {choices, delivery_name} from './choices';
+import {about, choices, delivery_name} from './choices';
 import type {Line} from './stored';
 import {t} from './texts';
 
@@ -89,7 +89,8 @@ export function LegalLinks() {
 
 export function Footer() {
     const offered = choices.use();
-    const seller = [...offered?.seller ?? [], ...offered?.tax_number ? [`${t.tax_number} ${offered.tax_number}`] : []];
+    const {email, phone} = about.use();
+    const seller = [...offered?.seller ?? [], ...[email, phone].filter(Boolean), ...offered?.tax_number ? [`${t.tax_number} ${offered.tax_number}`] : []];
     if (seller.length === 0 && !offered?.terms_url && !offered?.privacy_url) return null;
     return <footer class="soft small"><address>{seller.map(line => <span key={line}>{line}</span>)}</address><LegalLinks /></footer>;
 }

@@ -3,7 +3,7 @@ import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Order} from '../common/api';
 import {buy, progress} from './checkout';
-import {choices, has_checkout, is_closed} from './choices';
+import {about, choices, has_checkout, is_closed} from './choices';
 import {Cover} from '../common/cover';
 import {Heading, Notice} from '../common/parts';
 import {order_link} from './ordering';
@@ -57,6 +57,7 @@ function Outcome() {
 
 function ToCheckout({lines}: {lines: Line[]}) {
     const most = choices.use()?.copies_max || Infinity;
+    if (about.use().paused) return null;
     if (copies(lines) > most) return <Notice kind="warn">{t.copies_max(most)}</Notice>;
     return <><p class="hint soft small">{t.delivery_follows}</p><a class="button main" href="?checkout">{t.to_checkout}</a></>;
 }

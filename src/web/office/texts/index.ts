@@ -2,9 +2,12 @@
 import {in_language} from '../../common/settings';
 import {english} from './english';
 import {english_sales} from './english_sales';
+import {english_settings} from './english_settings';
 import {french} from './french';
 import {french_sales} from './french_sales';
+import {french_settings} from './french_settings';
 import {german} from './german';
 import {german_sales} from './german_sales';
+import {german_settings} from './german_settings';
 
-export const t = in_language({en: {...english, ...english_sales}, de: {...german, ...german_sales}, fr: {...french, ...french_sales}});
+export const t = in_language({en: {...english, ...english_sales, ...english_settings}, de: {...german, ...german_sales, ...german_settings}, fr: {...french, ...french_sales, ...french_settings}});

@@ -1,0 +1,233 @@
+/** The sections of the settings, and their fields. */
+import {useId, useMemo, useState} from 'preact/hooks';
+import type {ServiceCheck, Settings} from '../common/api';
+import {country_name} from '../common/customer';
+import {Notice} from '../common/parts';
+import {locale} from '../common/settings';
+import {Card, Field} from './parts';
+import {staff_request} from './session';
+import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, edit, limits} from './settings_draft';
+import {t} from './texts';
+
+export interface Section { form: Form; mistakes: Record<string, string>; services: Settings['services'] }
+
+const words = t.settings;
+const hints = words.hints as Record<string, string>;
+const changed_at = <T,>(rows: T[], index: number, change: Partial<T>) => rows.map((row, at) => at === index ? {...row, ...change} : row);
+const Mistake = ({text}: {text?: string}) => text ? <p class="small invalid" role="alert">{text}</p> : null;
+
+function Text({member, form, mistakes, lines, inputMode}: Section & {member: TextMember; lines?: number; inputMode?: 'numeric' | 'url'}) {
+    return <Field name={member} label={words.fields[member]} hint={hints[member]} value={form[member]} problem={mistakes[member]} lines={lines} inputMode={inputMode} change={text => edit(member, text)} />;
+}
+
+/** The present value stays a choice, also if it is not among `values`. */
+function Choice({member, form, mistakes, values, label}: Section & {member: TextMember; values: string[]; label: (value: string) => string}) {
+    const id = useId();
+    return (
+        <div class="labelled">
+            <label for={id}>{words.fields[member]}</label>
+            <select id={id} name={member} class="field" value={form[member]} aria-invalid={member in mistakes} onChange={event => edit(member, event.currentTarget.value)}>
+                {[...new Set([...values, form[member]])].map(value => <option key={value} value={value}>{label(value)}</option>)}
+            </select>
+            <Mistake text={mistakes[member]} />
+        </div>
+    );
+}
+
+function Switch({name, label, hint, checked, change}: {name: string; label: string; hint: string; checked: boolean; change: (on: boolean) => void}) {
+    return (
+        <label class="option">
+            <input type="checkbox" name={name} checked={checked} onChange={event => change(event.currentTarget.checked)} />
+            <span><strong>{label}</strong><br /><span class="soft small">{hint}</span></span>
+        </label>
+    );
+}
+
+/** Browsers name regions, but do not list them. Some of their regions are not in ISO 3166. */
+function all_countries() {
+    const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ'];
+    return letters.flatMap(first => letters.map(second => first + second))
+        .filter(code => country_name(code) !== code && new Intl.Locale(`und-${code}`).region === code && !/AC|CP|CQ|DG|EA|EU|EZ|IC|QO|TA|UN|X.|ZZ/.test(code))
+        .sort((a, b) => country_name(a).localeCompare(country_name(b), locale));
+}
+
+function Countries({name, chosen, hint, mistake, change}: {name: string; chosen: string[]; hint?: string; mistake?: string; change: (codes: string[]) => void}) {
+    const id = useId(), codes = useMemo(all_countries, []);
+    return (
+        <div class="labelled">
+            <label for={id}>{words.countries}</label>
+            <div class="buttons countries">
+                {chosen.map(code => (
+                    <button key={code} type="button" class="button compact" aria-label={words.remove_named(area_name(code))} onClick={() => change(chosen.filter(other => other !== code))}>{area_name(code)} ×</button>
+                ))}
+                <select id={id} name={name} class="field" value="" aria-invalid={Boolean(mistake)} onChange={event => change([...chosen, event.currentTarget.value])}>
+                    <option value="">{words.add_country}</option>
+                    {['EU', '*', ...codes].filter(code => !chosen.includes(code)).map(code => <option key={code} value={code}>{area_name(code)}</option>)}
+                </select>
+            </div>
+            {mistake ? <Mistake text={mistake} /> : <p class="small soft">{hint}</p>}
+        </div>
+    );
+}
+
+/** A button that tries the mail server or Stripe. The service's own words follow a failure. */
+function Check({path, body, label, results}: {path: string; body: object; label: string; results: Record<string, string>}) {
+    const [result, setResult] = useState<ServiceCheck | Error | 'sent'>();
+    const check = () => {
+        setResult('sent');
+        staff_request<ServiceCheck>(`v1/settings/${path}`, {method: 'POST', body, timeout_ms: 60_000}).then(setResult, setResult);
+    };
+    return (
+        <>
+            <p><button type="button" class="button" disabled={result === 'sent'} onClick={check}>{label}</button></p>
+            {result instanceof Error ? <Notice kind="bad"><p>{words.check_failed}</p><p lang="en" class="small">{result.message}</p></Notice>
+                : typeof result === 'object' && (
+                    <Notice kind={result.ok ? 'info' : 'bad'}>
+                        <p>{results[result.code]}</p>
+                        {['unreachable', 'refused'].includes(result.code) && <p lang="en" class="small">{result.detail}</p>}
+                    </Notice>
+                )}
+        </>
+    );
+}
+
+const usual_locales = ['de-AT', 'de-CH', 'de-DE', 'en-AU', 'en-CA', 'en-GB', 'en-IE', 'en-IN', 'en-NZ', 'en-US', 'fr-BE', 'fr-CA', 'fr-CH', 'fr-FR'];
+
+function language_name(tag: string) {
+    try {
+        return new Intl.DisplayNames(tag, {type: 'language', languageDisplay: 'standard'}).of(tag) ?? tag;
+    } catch {
+        return tag;
+    }
+}
+
+export function Details(section: Section) {
+    const to = section.form.email.trim();
+    return (
+        <>
+            <Card title={words.contact}>
+                <Text member="name" {...section} />
+                <Text member="seller" lines={3} {...section} />
+                <div class="row"><Text member="email" {...section} /><Text member="phone" {...section} /></div>
+                <Check path="test-mail" body={to ? {to} : {}} label={words.test_mail} results={words.mail_results} />
+            </Card>
+            <Card>
+                <div class="row">
+                    <Choice member="locale" values={[...usual_locales, ...navigator.languages]} label={language_name} {...section} />
+                    <Choice member="time_zone" values={['UTC', ...Intl.supportedValuesOf('timeZone')]} label={zone => zone.replaceAll('_', ' ')} {...section} />
+                </div>
+                <div class="row"><Text member="terms_url" inputMode="url" {...section} /><Text member="privacy_url" inputMode="url" {...section} /></div>
+            </Card>
+        </>
+    );
+}
+
+function DeliveryCard({index, ...section}: Section & {index: number}) {
+    const {form: {deliveries}, mistakes} = section, row = deliveries[index]!, path = `deliveries.${index}`;
+    const change = (members: Partial<DeliveryRow>) => edit('deliveries', changed_at(deliveries, index, members));
+    const text = (member: DeliveryText, inputMode?: 'decimal' | 'url') => (
+        <Field name={`${path}.${member}`} label={words.fields[member]} hint={row.is_shipped ? hints[member] : undefined} value={row[member]} inputMode={inputMode}
+            problem={mistakes[`${path}.${member}`]} change={typed => change({[member]: typed})} />
+    );
+    const is_named = !row.label && !['', 'post', 'pickup'].includes(row.name);
+    return (
+        <Card>
+            <div class="card-title">
+                <h2>{row.is_shipped ? words.shipping : words.collection}{is_named && `: ${row.name}`}</h2>
+                <button type="button" class="button compact quiet" onClick={() => edit('deliveries', deliveries.filter(other => other !== row))}>{words.remove}</button>
+            </div>
+            <div class="row">{text('label')}{row.is_shipped ? text('days') : text('price', 'decimal')}</div>
+            {row.is_shipped && (
+                <>
+                    <Countries name={`${path}.countries`} chosen={row.countries} mistake={mistakes[`${path}.countries`]} change={countries => change({countries})} />
+                    <div class="row">{text('price', 'decimal')}{text('per_further_copy', 'decimal')}{text('free_from', 'decimal')}</div>
+                    {text('tracking_url', 'url')}
+                </>
+            )}
+            {row === deliveries.find(other => !other.is_shipped) && <Text member="pickup" lines={2} {...section} />}
+            <Mistake text={mistakes[path] ?? mistakes[`${path}.name`] ?? (row.is_shipped ? undefined : mistakes[`${path}.countries`])} />
+        </Card>
+    );
+}
+
+export function Deliveries(section: Section) {
+    const {deliveries} = section.form, empty = delivery_row({name: '', price: 0, per_further_copy: 0, free_from: 0, countries: []});
+    return (
+        <>
+            {deliveries.map((_, index) => <DeliveryCard key={index} index={index} {...section} />)}
+            <Mistake text={section.mistakes['deliveries']} />
+            <div class="buttons">
+                <button type="button" class="button" onClick={() => edit('deliveries', [...deliveries, {...empty, is_shipped: true, price: ''}])}>{words.add_shipping}</button>
+                <button type="button" class="button" onClick={() => edit('deliveries', [...deliveries, {...empty, label: words.collection}])}>{words.add_collection}</button>
+            </div>
+        </>
+    );
+}
+
+export function Taxes(section: Section) {
+    const {form: {taxes}, mistakes} = section;
+    return (
+        <>
+            <Card>
+                <div class="row">
+                    <Text member="tax_number" {...section} />
+                    <Choice member="invoices" values={['on-request', 'always']} label={value => value === 'always' ? words.invoice_always : words.invoice_on_request} {...section} />
+                </div>
+                <p class="soft">{words.about_tax}</p>
+            </Card>
+            {taxes.map((tax, index) => (
+                <Card key={index}>
+                    <div class="card-title">
+                        <h2>{words.tax_rate}</h2>
+                        <button type="button" class="button compact quiet" onClick={() => edit('taxes', taxes.filter(other => other !== tax))}>{words.remove}</button>
+                    </div>
+                    <div class="row">
+                        {(['class', 'rate'] as const).map(member => (
+                            <Field key={member} name={`taxes.${index}.${member}`} label={words.fields[member]} hint={hints[member]} value={tax[member]} problem={mistakes[`taxes.${index}.${member}`]}
+                                change={text => edit('taxes', changed_at(taxes, index, {[member]: text}))} />
+                        ))}
+                    </div>
+                    <Countries name={`taxes.${index}.countries`} chosen={tax.countries} hint={words.tax_countries} mistake={mistakes[`taxes.${index}.countries`] ?? mistakes[`taxes.${index}`]}
+                        change={countries => edit('taxes', changed_at(taxes, index, {countries}))} />
+                </Card>
+            ))}
+            <Mistake text={mistakes['taxes']} />
+            <p><button type="button" class="button" onClick={() => edit('taxes', [...taxes, {class: taxes[0]?.class ?? 'books', rate: '', countries: []}])}>{words.add_rate}</button></p>
+        </>
+    );
+}
+
+export function Payments(section: Section) {
+    const {form: {payments}, mistakes, services} = section;
+    const method = (name: 'later' | 'stripe', hint: string) => (
+        <Switch name={name} label={words.methods[name]} hint={hint} checked={payments.includes(name)}
+            change={on => edit('payments', on ? [...payments, name] : payments.filter(other => other !== name))} />
+    );
+    return (
+        <>
+            <Card>
+                {method('later', words.about_later)}
+                <Text member="bank_details" lines={3} {...section} />
+                <Text member="unpaid_days" inputMode="numeric" {...section} />
+            </Card>
+            <Card>
+                {method('stripe', services?.stripe ? words.about_stripe : words.stripe_results['not-configured'])}
+                <Mistake text={mistakes['payments']} />
+                <Check path="stripe-check" body={{}} label={words.check_stripe} results={words.stripe_results} />
+            </Card>
+        </>
+    );
+}
+
+export function Limits(section: Section) {
+    return <Card><p class="soft">{words.about_limits}</p><div class="row limits">{limits.map(member => <Text key={member} member={member} inputMode="numeric" {...section} />)}</div></Card>;
+}
+
+export function Holidays(section: Section) {
+    return (
+        <Card>
+            <Text member="notice" lines={3} {...section} />
+            <Switch name="paused" label={words.fields.paused} hint={words.hints.paused} checked={section.form.paused} change={on => edit('paused', on)} />
+        </Card>
+    );
+}

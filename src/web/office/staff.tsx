@@ -1,0 +1,104 @@
+/** The people who work in the back office: inviting them, and removing them. */
+import {useEffect, useRef, useState} from 'preact/hooks';
+import {useAnswer} from '../common/answer';
+import type {Invitation, Problem, StaffList, StaffMember} from '../common/api';
+import {tidy} from '../common/customer';
+import {Notice} from '../common/parts';
+import {Card, Explained, Field} from './parts';
+import {Change, make, new_key, staff_request} from './session';
+import {t} from './texts';
+
+const words = t.staff;
+const name_bytes_max = 64;
+type Role = StaffMember['role'];
+
+/** The link has this page's address, which is also right behind a proxy. */
+function Link({name, link}: Invitation) {
+    const field = useRef<HTMLInputElement>(null), [is_copied, setCopied] = useState(false);
+    const address = location.origin + location.pathname + link.slice(link.indexOf('#'));
+    useEffect(() => { field.current!.focus(); field.current!.select(); }, []);
+    return (
+        <Notice kind="info">
+            <label for="link">{words.link_for(name)}</label>
+            <div class="joined">
+                <input id="link" ref={field} class="field" readOnly value={address} />
+                {navigator.clipboard && <button type="button" class="button" onClick={() => navigator.clipboard.writeText(address).then(() => setCopied(true), () => field.current!.select())}>{is_copied ? words.copied : words.copy}</button>}
+            </div>
+        </Notice>
+    );
+}
+
+function Person({person, is_last_owner, invite, remove}: {person: StaffMember; is_last_owner: boolean; invite: () => void; remove: () => void}) {
+    const [asks, setAsks] = useState(false);
+    return (
+        <li>
+            <div>
+                <strong>{person.name}</strong> <span class="pill">{words.roles[person.role]}</span>
+                <p class="soft small">{words.devices(person.devices)}{person.invitations > 0 && ` · ${words.invited}`}</p>
+                {asks && <p class="small invalid" role="alert">{is_last_owner ? words.last_owner : words.ask_removal}</p>}
+            </div>
+            <div class="buttons">
+                <button type="button" class="button compact" onClick={asks ? remove : invite}>{asks ? t.settings.remove_named(person.name) : words.new_link}</button>
+                <button type="button" class="button compact quiet" onClick={() => setAsks(!asks)}>{asks ? words.keep : t.settings.remove}</button>
+            </div>
+        </li>
+    );
+}
+
+function InviteForm({staff, invite}: {staff: StaffMember[]; invite: (name: string, role: Role) => Promise<boolean>}) {
+    const [typed, setTyped] = useState(''), [role, setRole] = useState<Role>('staff'), [mistake, setMistake] = useState<string>();
+    const name = tidy(typed);
+    const submit = async (event: SubmitEvent) => {
+        event.preventDefault();
+        if (name === '') setMistake(t.settings.errors.required);
+        else if (/\/|^\.\.?$/.test(name)) setMistake(t.settings.errors.characters);
+        else if (new TextEncoder().encode(name).length > name_bytes_max) setMistake(t.settings.errors['too-long']);
+        else if (await invite(name, role)) setTyped('');
+    };
+    return (
+        <form onSubmit={submit}>
+            <Card title={words.invite}>
+                <Field name="person" label={words.name} value={typed} problem={mistake} hint={staff.some(one => one.name === name) ? words.known : undefined}
+                    change={text => { setTyped(text); setMistake(undefined); }} />
+                {(['staff', 'owner'] as const).map(one => (
+                    <label key={one} class="option">
+                        <input type="radio" name="role" value={one} checked={role === one} onChange={() => setRole(one)} />
+                        <span><strong>{words.roles[one]}</strong><br /><span class="soft small">{words.rights[one]}</span></span>
+                    </label>
+                ))}
+                <p><button class="button main">{words.make_link}</button></p>
+            </Card>
+        </form>
+    );
+}
+
+export function StaffPage() {
+    const [changes, setChanges] = useState(0);
+    const [last, setLast] = useState<{is_sent?: boolean; answer?: Invitation; problem?: Problem}>({});
+    const {value, refused, trouble} = useAnswer<StaffList>(`v1/staff#${changes}`, staff_request);
+    const send = async (change: Change) => {
+        setLast({is_sent: true});
+        const outcome = await make<Invitation>(change, new_key(), change.body ? 'link' : null);
+        setLast(outcome);
+        setChanges(count => count + 1);
+        return !outcome.problem;
+    };
+    const invite = (name: string, role?: Role) => send({method: 'POST', path: 'v1/staff', body: {name, role}});
+    const staff = value?.staff ?? [], owners = staff.filter(({role}) => role === 'owner');
+    return (
+        <fieldset class="stack" disabled={last.is_sent}>
+            {trouble && <Notice kind="warn">{t.trouble}</Notice>}
+            {staff.length > 0 && (
+                <ul class="card people">
+                    {staff.map(person => (
+                        <Person key={person.name} person={person} is_last_owner={owners.length === 1 && owners[0] === person} invite={() => invite(person.name)}
+                            remove={() => send({method: 'DELETE', path: `v1/staff/${encodeURIComponent(person.name)}`})} />
+                    ))}
+                </ul>
+            )}
+            <Explained problem={last.problem ?? refused} />
+            {last.answer && <Link key={last.answer.link} {...last.answer} />}
+            <InviteForm staff={staff} invite={invite} />
+        </fieldset>
+    );
+}
