@@ -15,7 +15,7 @@ from typing import Any
 import guide
 from grow_test import AS_STAFF, longest_gap, printed_by, run_all
 from guide import ALL, HOSTS, blocks_of, follow_block, on, run, wait_until
-from shop_guide_test import MAIL_PASSWORD, OWN_VALUES, GuideTest
+from shop_guide_test import MAIL_ANSWERS, GuideTest
 
 DOMAIN = 'books.example'
 SHARED = '10.0.0.100'
@@ -80,16 +80,12 @@ class Entrance(GuideTest):
 
     def open_the_shop(self) -> None:
         set_dns('10.0.0.1')
-        self.begin({**OWN_VALUES, 'DOMAIN': DOMAIN})
-        self.follow('Install')
+        self.follow('Install', DOMAIN, 'EUR', *MAIL_ANSWERS, '')
         self.start_the_outside()
-        self.follow('Add books')
-        self.follow('Set up the checkout')
+        self.follow('Without a browser')
         # One client places all orders, and pays for none.
-        on(1, f"printf 'unpaid%s-max = {COPIES}\\n' '' -per-client >>/etc/bookstored/bookstored.conf")
-        self.follow('Send mail', MAIL_PASSWORD)
-        self.follow('Go public')
-        self.follow('Take the first order')
+        on(1, f'{AS_STAFF} settings unpaid_max={COPIES} unpaid_per_client_max={COPIES}')
+        self.take_the_first_order()
         self.follow('Back up')
         on(1, f'{AS_STAFF} restock 1 {COPIES - 8}')
 

@@ -1,7 +1,7 @@
 """A backup that follows a shop on one host, set up by the guides word for word, and restored on a third host."""
 from guide import HOSTS, blocks_of, follow_block, on, run, wait_until
 from grow_test import AS_STAFF
-from shop_guide_test import CADDYS_AUTHORITY, OWN_VALUES, GuideTest
+from shop_guide_test import DOMAIN, GuideTest
 
 FOLDER = '/var/backups/bookstored/follow'
 INSTALL = 'apt-get install -y ./bookstored_*.deb ./bookstorectl_*.deb'
@@ -10,9 +10,8 @@ INSTALL = 'apt-get install -y ./bookstored_*.deb ./bookstorectl_*.deb'
 class Following(GuideTest):
     def test_an_order_after_the_backup_outlives_its_host(self):
         self.boot(3)
-        self.begin({**OWN_VALUES, 'CURL_CA_BUNDLE': CADDYS_AUTHORITY})
-        for heading in ('Install', 'Add books', 'Set up the checkout', 'Go public'):
-            self.follow(heading)
+        on(1, f'{INSTALL} && bookstorectl setup --domain={DOMAIN} --currency=EUR')
+        self.follow('Without a browser')
         on(2, INSTALL)
         for block in blocks_of('A backup that follows'):
             follow_block(2, block)
@@ -20,7 +19,7 @@ class Following(GuideTest):
         def starts():
             return on(2, 'journalctl -u bookstored-follow').count('up to date')
         wait_until(starts, 'the first backup')
-        self.follow('Take the first order')
+        self.take_the_first_order()
         order, before = on(1, f'{AS_STAFF} order 1'), starts()
         on(2, 'systemctl kill --signal=KILL bookstored-follow')
         wait_until(lambda: starts() > before, 'the follower is back')

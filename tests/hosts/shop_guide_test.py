@@ -1,4 +1,5 @@
 """docs/open-a-shop.md, word for word, on one fresh host. The domain, the mail server and Stripe are on its loopback.
+The shop then grows to three hosts, of which one misses a change of settings and staff.
 
 SHOP_PACKAGES names a folder that has both packages already."""
 import json
@@ -10,13 +11,14 @@ import unittest
 from pathlib import Path
 
 import guide
-from guide import HOSTS, TOP, on, run, wait_until
+from grow_test import AS_STAFF, printed_by, run_all
+from guide import HOSTS, TOP, blocks_of, follow_block, on, run, wait_until
 
 # Caddy signs the certificate of a name below localhost itself, and asks no authority.
-OWN_VALUES = {'DOMAIN': 'shop.localhost', 'MAIL_SERVER': 'smtp://127.0.0.1:2525', 'MAIL_USER': 'shop',
-              'MAIL_FROM': 'shop@books.example', 'MY_ADDRESS': 'owner@books.example'}
+DOMAIN = 'shop.localhost'
 CADDYS_AUTHORITY = '/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt'
 MAIL_PASSWORD = 'pass word #1'
+MAIL_ANSWERS = 'smtp://127.0.0.1:2525', 'shop@books.example', 'shop', MAIL_PASSWORD, 'owner@books.example'
 STAND_IN = 'http://127.0.0.1:3290'
 EXTRA_PACKAGES = ('caddy', 'keepalived', 'pebble', 'python3-aiosmtpd', 'openssl')
 
@@ -50,17 +52,19 @@ class GuideTest(unittest.TestCase):
             for host in range(1, count + 1):
                 run(HOSTS, 'copy', file, host, f'/root/{file.name}', check=True)
 
-    def begin(self, values):
-        """Sets the variables of the guide's first block."""
-        self.scripts = commands_by_heading()
-        self.assertEqual(list(OWN_VALUES), re.findall(r'(?m)^(\w+)=', self.scripts.pop('Open a shop')))
-        on(1, f"printf '%s\\n' {' '.join(f'{name}={value}' for name, value in values.items())} >variables")
-
     def follow(self, heading, *typed):
-        """Runs the commands of a section with the variables of those before. The owner types `typed`."""
-        script = f'set -aeo pipefail\n. ./variables\n{self.scripts.pop(heading)}declare -px >variables'
+        """Runs the commands of a section in a terminal. The owner types `typed` into the last one."""
+        *first, last = commands_by_heading()[heading].splitlines()
+        follow_block(1, '\n'.join(first if typed else [*first, last]))
         keyboard = shlex.quote('\n'.join(typed))
-        return on(1, f'bash -c {shlex.quote(script)} <<<{keyboard}')
+        return on(1, f'script -qec {shlex.quote(last)} /dev/null <<<{keyboard}') if typed else ''
+
+    def take_the_first_order(self) -> None:
+        customer = {'name': 'Test', 'email': 'customer@books.example'}
+        wanted = {'lines': [{'item': 1}], 'delivery': 'pickup', 'payment': 'later', 'customer': customer}
+        on(1, f"curl -fsS --retry 10 --retry-all-errors 127.0.0.1:8080/v1/checkouts --json '{json.dumps(wanted)}' "
+              "-H 'Idempotency-Key: the-key-of-the-first-order'")
+        on(1, f'{AS_STAFF} paid 1 && {AS_STAFF} ship 1')
 
     def start_the_outside(self):
         on(1, 'mkdir mail && touch mail/inbox.jsonl && openssl req -x509 -newkey ed25519 -nodes -subj /CN=mail '
@@ -81,31 +85,63 @@ class OpenAShop(GuideTest):
         on(1, f"curl -fsS -X POST {STAND_IN}/sessions/{checkout['payment_url'].rsplit('/', 1)[1]}/pay")
         wait_until(lambda: 'Order 2' in on(1, f"bookstorectl order 2 --key={checkout['key']}", None), 'the paid order')
 
-    def test_from_the_packages_to_the_first_paid_order(self):
-        self.boot()
-        self.begin({**OWN_VALUES, 'CURL_CA_BUNDLE': CADDYS_AUTHORITY})
-        self.follow('Install')
-        self.start_the_outside()
-        self.follow('Add books')
-        self.follow('Set up the checkout')
-        self.follow('Send mail', MAIL_PASSWORD)
-        self.follow('Go public')
+    def cut_off_a_host_during_changes(self) -> None:
+        install, rename, *_ = blocks_of('From one host to three')
+        for host in (2, 3):
+            follow_block(host, install)
+        follow_block(1, rename)
+        run_all(printed_by('bookstorectl host add shop-2 shop-3'))
+        wait_until(guide.is_whole, 'three hosts')
+        code = on(1, f'{AS_STAFF} staff add packer').rsplit('/', 1)[1]
+        token = json.loads(on(1, f"curl -fsS shop-3:3213/v1/sign-ins --json '{json.dumps({'code': code})}'"))['token']
+        cart = json.dumps({'lines': [{'item': 1}], 'delivery': 'post', 'country': 'DE'})
 
-        shown = self.follow('Take the first order')
-        for part in ('open, unpaid', 'Packing slip for order 1', 'completed, paid'):
-            self.assertIn(part, shown)
-        self.assertRegex(shown, r'\ntotal +1 +18\.89 +0\.00 +1\.24$')
+        def seen_at_third_host() -> tuple[int, ...]:
+            """The postage in a quote and among the choices, or the refusal's status; the employee's status."""
+            quote, shop, person = (json.loads(on(3, f'curl -sS 10.0.0.3:3213/v1/{request}')) for request in (
+                f"quotes --json '{cart}'", 'shop', f"sign-ins/current -H 'Authorization: Bearer {token}'"))
+            return (quote.get('status') or quote['shipping'],
+                    shop.get('status') or shop['checkout']['deliveries'][1]['price'], person.get('status', 200))
+
+        def has_caught_up() -> bool:
+            seen = seen_at_third_host()
+            self.assertLessEqual(set(seen), {490, 403, 503})
+            return seen == (490, 490, 403)
+
+        wait_until(lambda: seen_at_third_host() == (390, 390, 200), 'the third host serves')
+        on(0, 'ip link set shop-3 nomaster')
+        on(1, f'{AS_STAFF} --timeout=60 settings deliveries.post.price=4.90')
+        on(1, f'{AS_STAFF} --timeout=60 staff remove packer')
+        self.assertEqual((503, 503, 503), seen_at_third_host())
+        on(3, 'systemctl restart bookstored@frontend-2')
+        self.assertEqual((503, 503, 503), seen_at_third_host())
+        on(0, 'ip link set shop-3 master switch')
+        wait_until(has_caught_up, 'the third host is back')
+
+    def test_from_the_packages_to_a_shipped_order_and_to_three_hosts(self):
+        self.boot(3)
+        caddyfile = on(1, 'cat /etc/caddy/Caddyfile')
+        link, = re.findall(r'https://\S+/join/\w+', self.follow('Install', DOMAIN, 'EUR', *MAIL_ANSWERS, ''))
+        self.assertEqual('403', on(1, "curl -s -o /dev/null -w '%{http_code}' -X POST '127.0.0.1:8080/buy?item=1'"))
+        self.start_the_outside()
+        on(0, f'ip link set lo up && cd {shlex.quote(str(TOP))}/tests && '
+              f"PYTHONPATH=system /usr/bin/python3 -B browser/owner.py '{link}' 10.0.0.1")
+        self.assertIn('completed, paid', on(1, f'{AS_STAFF} order 1'))
+        self.assertRegex(on(1, f'{AS_STAFF} sales'), r'\ntotal +1 +18\.89 +0\.00 +1\.24$')
         wait_until(lambda: len(mails()) >= 3, 'the confirmation, the note to the staff and the shipment')
         self.assertTrue(all(mail['authenticated'] for mail in mails()))
         for path, status in (('/', '200'), ('/office', '200'), ('/v1/orders', '401'), ('/metrics', '404')):
             self.assertEqual(status, on(1, f"curl -s --cacert {CADDYS_AUTHORITY} -o /dev/null -w '%{{http_code}}' "
                                            f'https://shop.localhost{path}'), path)
 
-        self.follow('Take cards', 'sk_test_stand_in', 'whsec_test_stand_in')
+        self.follow('Take cards', *[''] * 7, 'sk_test_stand_in', 'whsec_test_stand_in')
+        self.assertEqual(f'{caddyfile}\nimport /etc/bookstored/*Caddyfile', on(1, 'cat /etc/caddy/Caddyfile'))
+        self.assertEqual('', on(1, 'find /var/lib/bookstored -name new-shop'))
+        on(1, f'{AS_STAFF} settings payments=later payments=stripe')
         self.pay_by_card()
-        self.assertIn('cancelled, paid', self.follow('Try a payment and a refund'))
+        self.assertIn('cancelled, paid', on(1, f'{AS_STAFF} cancel 2 && bookstorectl audit'))
         session, = json.loads(on(1, f'curl -fsS {STAND_IN}/sessions'))
         self.assertEqual([1499], [refund['amount'] for refund in session['refunds']])
         self.follow('Back up')
         on(1, 'bookstorectl verify /var/backups/bookstored/*.shop')
-        self.assertEqual({}, self.scripts)
+        self.cut_off_a_host_during_changes()
