@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <unicode/datefmt.h>
 #include <unicode/numberformatter.h>
 #include <unicode/timezone.h>
@@ -94,7 +95,7 @@ public:
         if (entry_.type == shop::entry_type::order_placed)
             confirmation(order, customer.name, address);
         else if (entry_.type == shop::entry_type::order_shipped)
-            shipment(order, address == nullptr);
+            shipment(order, address);
         else if (entry_.type == shop::entry_type::order_cancelled)
             cancellation(order);
         else
@@ -221,11 +222,17 @@ private:
         indented({fill(t_.reference, {number_})});
     }
 
-    void shipment(const shop::OrderView& order, bool handed_over) {
+    void shipment(const shop::OrderView& order, const shop::Address* address) {
+        const bool handed_over = address == nullptr;
         subject(handed_over ? t_.hand_over_subject : t_.shipment_subject);
         paragraph(handed_over ? t_.hand_over : t_.shipment, {number_});
         books(order);
         if (!order.tracking.empty()) paragraph(t_.labelled, {t_.tracking, order.tracking});
+        for (const cluster::DeliveryOption& option : config_.checkout.deliveries)
+            if (option.name == order.delivery && !order.tracking.empty() && !option.tracking_url.empty() &&
+                !handed_over && std::ranges::count(option.countries, address->country) > 0)
+                line("{}", {boost::replace_all_copy(option.tracking_url, "{tracking}",
+                                                    http::percent_encode(order.tracking))});
         if (!order.is_unpaid()) return;
         paragraph(t_.still_to_pay, {formats_.money(order.total)});
         ways_to_pay(false);
@@ -261,6 +268,8 @@ private:
         if (settings.seller.empty()) line("{}", {config_.shop_name});
         for (const std::string& text : settings.seller)
             line("{}", {text});
+        for (const std::string& contact : {settings.email, settings.phone})
+            if (!contact.empty()) line("{}", {contact});
         labelled(t_.tax_number, settings.tax_number);
         labelled(t_.terms, settings.terms_url);
         labelled(t_.privacy, settings.privacy_url);

@@ -324,6 +324,10 @@ Tag all_tag() {
     return "all";
 }
 
+Tag settings_tag() {
+    return "settings";
+}
+
 /// These decide which lists, searches and look-ups find a book.
 constexpr std::array placing_members{"title", "topic", "listed", "isbn", "variant", "authors"};
 
@@ -362,6 +366,19 @@ struct AffectedTags::Visitor {
             (*this)(book->id);
     }
 
+    void operator()(const std::same_as<shop::Settings> auto& /*settings*/) const {
+        if (!MUTANT("keeps-old-settings")) tags.changes_settings_ = true;
+    }
+
+    void operator()(const std::same_as<shop::ChangeStaff> auto& change) const {
+        if (change.action != shop::ChangeStaff::Action::remove || !MUTANT("keeps-old-staff"))
+            tags.changes_settings_ = true;
+    }
+
+    void operator()(const std::same_as<shop::StaffEntry> auto& /*taken_over*/) const {
+        tags.changes_settings_ = true;
+    }
+
     void affect_all() const {
         tags.places_books_ = true;
         tags.others_.push_back(all_tag());
@@ -375,7 +392,9 @@ void AffectedTags::add(const shop::CatalogCommand& command) {
 }
 
 std::vector<Tag> AffectedTags::take() {
-    if (std::ranges::find(others_, all_tag()) != others_.end()) return {all_tag()};
+    if (std::ranges::find(others_, all_tag()) != others_.end())
+        return changes_settings_ ? std::vector{all_tag(), settings_tag()} : std::vector{all_tag()};
+    if (changes_settings_) others_.push_back(settings_tag());
     if (places_books_ || (!topics_current_ && !items_.empty())) others_.push_back(new_books_tag());
     // A batch sells many books of few topics: remove duplicates before building strings.
     remove_duplicates(items_);

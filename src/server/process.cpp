@@ -565,7 +565,7 @@ void Process::open_public_listener() {
 
 int run(const cluster::Config& configured, Reread reread) {
     cluster::Config config = configured;
-    if (is_rehearsal(config)) config.shop_name = "Rehearsal: " + config.shop_name;
+    if (is_rehearsal(config)) config.name_prefix = "Rehearsal: ";
     if (config.retired()) config.former_address = former_address(config);
     base::log::start(config.name(), config.log_level);
     std::signal(SIGPIPE, SIG_IGN);

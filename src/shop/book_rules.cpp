@@ -275,6 +275,7 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
 }
 
 CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry) {
+    if (entry.subject() == Subject::settings) return outcome_of_settings(entry);
     StockChanged changed;
     for (const ItemId item : entry.items()) {
         const StoredBook* book = catalog.inventory.find(item);

@@ -39,6 +39,14 @@ struct Catalog {
     std::uint64_t refusals_bytes_max() const { return memory_max() / 16; }
     std::uint64_t changes_bytes_max() const { return memory_max() / 8; }
 
+    const Settings* settings() const {
+        return settings_versions.empty() ? nullptr : &settings_versions.back().value;
+    }
+    EntryNumber settings_version() const {
+        return settings() == nullptr ? EntryNumber{} : settings()->version;
+    }
+    Staff staff() const { return staff_versions.empty() ? Staff() : staff_versions.back().value; }
+
     record::Tables tables;
     ShopRow shop;
     record::Numbers<ShopRow> shop_rows{tables, {shop_table, "shop"}, shop};
@@ -48,6 +56,9 @@ struct Catalog {
     Journal journal{tables, shop};
     record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
     Holdings holdings{tables, shop};
+    record::Table<Versioned<Settings>> settings_versions{tables,
+                                                         {settings_table, "settings", settings_level}};
+    record::Table<Versioned<Staff>> staff_versions{tables, {staff_table, "staff", settings_level}};
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
@@ -103,6 +114,19 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry);
 CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import);
 /// The outcome of the change that has just published `entry`.
 CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry);
+
+// ---- settings_rules.cpp ----
+
+CatalogOutcome change(Catalog& catalog, const SaveSettings& command, Entry entry);
+CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry);
+CatalogOutcome outcome_of_settings(const Entry& entry);
+void enact_settings(Catalog& catalog, const Entry& entry);
+void undo_settings(Catalog& catalog, const Entry& entry);
+/// Copies settings and staff into `entry`, for an order group that has missed their entries.
+void restate_settings(const Catalog& catalog, Entry& entry);
+std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout);
+/// At the present prices of the books.
+std::int64_t shipping_of(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff);
 
 // ---- journal_rules.cpp ----
 

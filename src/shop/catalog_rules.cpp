@@ -288,7 +288,7 @@ CatalogOutcome decide(Catalog& catalog, const RenumberChanges& renumber) {
 bool is_final(const CatalogOutcome& outcome) {
     return !std::holds_alternative<ConditionFailed>(outcome) &&
            !std::holds_alternative<InvalidCommand>(outcome) && !std::holds_alternative<Outdated>(outcome) &&
-           !std::holds_alternative<NotReady>(outcome) &&
+           !std::holds_alternative<NotReady>(outcome) && !std::holds_alternative<Denied>(outcome) &&
            outcome != CatalogOutcome(Refused{Refused::Reason::other_version});
 }
 

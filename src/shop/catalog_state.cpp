@@ -166,6 +166,14 @@ std::vector<CatalogCommand> CatalogState::expiries(base::WallTime now, std::size
     return impl_->is_waiting() ? std::vector<CatalogCommand>() : impl_->holdings.expiries(now, limit);
 }
 
+const Settings* CatalogState::settings() const {
+    return impl_->settings();
+}
+
+Staff CatalogState::staff() const {
+    return impl_->staff();
+}
+
 ShopId CatalogState::shop_id() const {
     return {impl_->shop.shop_id, impl_->shop.shop_id_after};
 }

@@ -18,6 +18,7 @@ void place(OrderView& order, const Entry& entry) {
     order.shipping = entry.checkout->shipping;
     order.tax = entry.checkout->tax;
     order.customer = entry.checkout->customer;
+    order.settings = entry.checkout->settings;
     order.pay_by = entry.expires_at;
     order.payment_id = entry.payment_id;
     order.refunded = 0;

@@ -94,6 +94,7 @@ EntryNumber reserve(Catalog& catalog, const Reserve& command, Quote quote) {
     if (const auto& wanted = command.checkout) {
         entry.checkout = {wanted->method,   wanted->delivery, quote.shipping,  std::move(quote.tax),
                           wanted->currency, wanted->url,      wanted->customer};
+        entry.checkout->settings = wanted->settings;
         if (wanted->method == payment_method::later) {
             entry.type = entry_type::order_placed;
             entry.order = OrderNumber{number(catalog.shop.orders) + 1};
@@ -265,10 +266,12 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     if (const Reservation* made = catalog.holdings.reservation(command.key))
         return made->request == request_hash(command) ? CatalogOutcome(Reserved{*made}) : KeyReused{};
 
+    if (checkout != nullptr)
+        if (auto refusal = refuse_by_settings(catalog, *checkout)) return std::move(*refusal);
     const Tariff tariff = checkout != nullptr ? checkout->tariff : Tariff();
     std::optional<std::int64_t> books_total;
     if (command.expected_total && !MUTANT("ignores-expected-total"))
-        books_total = *command.expected_total - tariff.shipping;
+        books_total = *command.expected_total - shipping_of(catalog, command.lines, tariff);
     auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at}, books_total);
     if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) return std::move(*refusal);
     catalog.holdings.make_room();

@@ -42,6 +42,7 @@ void enact(Catalog& catalog, Entry& entry) {
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, entry.key);
+    enact_settings(catalog, entry);
 }
 
 /// Takes back an entry that was never committed. A change to a book stays, but for its copies and its key,
@@ -49,6 +50,8 @@ void enact(Catalog& catalog, Entry& entry) {
 void undo(Catalog& catalog, const Entry& entry) {
     if (is_held(entry.subject())) {
         undo_holdings(catalog, entry);
+    } else if (entry.subject() == Subject::settings) {
+        undo_settings(catalog, entry);
     } else {
         if (entry.type == entry_type::stock_opened || entry.stock.empty()) return;
         for (const StockDelta& change : entry.stock)
@@ -233,6 +236,7 @@ CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume) {
     entry.at = resume.at;
     entry.type = entry_type::shop_restored;
     entry.kept = resume.after.number;
+    if (!explained) restate_settings(catalog, entry);
     catalog.journal.append(entry);
     if (!explained) open_all_again(shop);
     open_page(catalog, resume.at);

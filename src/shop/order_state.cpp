@@ -241,6 +241,10 @@ struct OrderState::Impl {
         cursor.hash = stored.hash;
         note_checkout(entry);
         customers.follow(entry);
+        if (entry.settings) {
+            if (!settings.empty()) settings.erase(settings.front().entry);
+            settings.put({entry.number, *entry.settings});
+        }
     }
 
     void note_checkout(const Entry& entry) {
@@ -311,6 +315,7 @@ struct OrderState::Impl {
     record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
     Customers customers{tables};
     Outbox outbox{tables};
+    record::Table<Versioned<Settings>> settings{tables, {settings_table, "settings", settings_level}};
     std::vector<StoredEntry> followed; ///< the present page; entries are large, so its memory is used again
 };
 
@@ -369,6 +374,10 @@ std::vector<OrderRange> OrderState::recorded(OrderNumber first, std::size_t limi
 
 Cursor OrderState::cursor() const {
     return {impl_->cursor.number, impl_->cursor.hash};
+}
+
+const Settings* OrderState::settings() const {
+    return impl_->settings.empty() ? nullptr : &impl_->settings.back().value;
 }
 
 ShopId OrderState::shop_id() const {
@@ -470,6 +479,7 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
     case recorded_table:
     case movements_table:
     case stock_table:
+    case settings_table:
         return; // these follow from the others
     }
 }

@@ -13,12 +13,6 @@ __extension__ using Wide = __int128;
 
 constexpr std::int64_t whole_rate = 100 * TaxRate::per_percent;
 
-std::string percent_text(std::int64_t rate) {
-    std::string fraction = std::to_string(TaxRate::per_percent + rate % TaxRate::per_percent).substr(1);
-    fraction.erase(fraction.find_last_not_of('0') + 1);
-    return std::to_string(rate / TaxRate::per_percent) + (fraction.empty() ? "" : "." + fraction);
-}
-
 TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
     const Wide divisor = whole_rate + rate;
     return {percent_text(rate), static_cast<std::int64_t>((2 * Wide{gross} * rate + divisor) / (2 * divisor)),
@@ -26,6 +20,20 @@ TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
 }
 
 } // namespace
+
+std::string percent_text(std::int64_t rate) {
+    std::string fraction = std::to_string(TaxRate::per_percent + rate % TaxRate::per_percent).substr(1);
+    fraction.erase(fraction.find_last_not_of('0') + 1);
+    return std::to_string(rate / TaxRate::per_percent) + (fraction.empty() ? "" : "." + fraction);
+}
+
+std::int64_t Tariff::shipping_for(const std::vector<SoldLine>& lines) const {
+    if (free_from > 0 && total_of(lines) >= free_from) return 0;
+    std::int64_t copies = 0;
+    for (const SoldLine& line : lines)
+        copies += line.quantity;
+    return std::min(shipping + std::max<std::int64_t>(copies - 1, 0) * per_further_copy, amount_max);
+}
 
 std::vector<std::int64_t> apportion(std::int64_t amount, const std::vector<std::int64_t>& weights) {
     std::vector<std::int64_t> parts(weights.size());
@@ -50,7 +58,8 @@ std::vector<std::int64_t> apportion(std::int64_t amount, const std::vector<std::
 }
 
 Quote make_quote(std::vector<SoldLine> lines, const std::vector<std::string>& classes, const Tariff& tariff) {
-    Quote quote{std::move(lines), tariff.shipping};
+    Quote quote{std::move(lines)};
+    quote.shipping = tariff.shipping_for(quote.lines);
     quote.total = total_of(quote.lines) + quote.shipping;
     if (tariff.rates.empty()) return quote;
 

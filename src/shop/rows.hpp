@@ -134,4 +134,14 @@ std::optional<RememberedChange> parse_change(std::string_view text);
 std::optional<std::vector<OrderRange>> parse_ranges(std::string_view text);
 std::optional<KeyHash> parse_key_hash(std::string_view text);
 
+/// Settings or staff as an entry has left them.
+template <typename T>
+struct Versioned {
+    EntryNumber entry{};
+    T value{};
+    static constexpr auto fields() {
+        return list(field("entry", &Versioned::entry, {.min = 1}), field("value", &Versioned::value));
+    }
+};
+
 } // namespace bookstore::shop

@@ -86,6 +86,16 @@ ACCESS = {
                  'POST /v1/payments/{payment_id}/settlement': 'administrator',
                  'GET /v1/reports/sales': 'administrator',
                  'GET /v1/journal': 'administrator',
+                 'GET /v1/settings': 'administrator',
+                 'PATCH /v1/settings': 'administrator',
+                 'POST /v1/settings/test-mail': 'administrator',
+                 'POST /v1/settings/stripe-check': 'administrator',
+                 'GET /v1/staff': 'administrator',
+                 'POST /v1/staff': 'administrator',
+                 'DELETE /v1/staff/{name}': 'administrator',
+                 'GET /v1/sign-ins/current': 'administrator',
+                 'DELETE /v1/sign-ins/current': 'administrator',
+                 'POST /v1/sign-ins': 'internal',       # with a code
                  'GET /v1/status': 'internal',
                  'GET /v1/events': 'internal',
                  'GET /': 'public',
@@ -97,11 +107,13 @@ ACCESS = {
 QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0', '/v1/reports/sales': 'from=2026-01-01&to=2026-01-01',
            **dict.fromkeys(('/lookup', '/buy', '/query', '/update', '/invalidate'), 'item=1')}
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
+          'PATCH /v1/settings': {'notice': 'A'}, 'POST /v1/staff': {'name': 'a'}, 'POST /v1/sign-ins': {'code': 'a'},
           'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
           'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
+             'DELETE /v1/staff/{name}': [404], 'DELETE /v1/sign-ins/current': [404], 'POST /v1/sign-ins': [403],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],
              **dict.fromkeys(('DELETE /v1/reservations/{key}', 'POST /v1/checkouts', 'GET /v1/checkouts/{id}', 'DELETE /v1/checkouts/{id}',
@@ -125,7 +137,7 @@ class Credentials(unittest.TestCase):
     def ask(self, role, operation, headers, address=None):
         method, path = operation.split(' ')
         target = path.replace('{id}', '1').replace('{number}', '1').replace('{node}', NODE).replace('{backup}', 'none')
-        target = target.replace('{key}', 'none').replace('{payment_id}', 'none')
+        target = target.replace('{key}', 'none').replace('{name}', 'none').replace('{payment_id}', 'none')
         if path in QUERIES:
             target += '?' + QUERIES[path]
         return http.request(address or self.shop[role, 0].address, method, target, BODIES.get(operation), headers, repeat=True)

@@ -28,6 +28,7 @@ CHECKOUT = {**LINES, 'payment': 'later', 'customer': CUSTOMER}
 BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0},
           'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n',
           'createReservation': LINES, 'createQuote': {**LINES, 'delivery': 'post', 'country': 'DE'}, 'createCheckout': CHECKOUT, 'receiveStripeEvent': '{}',
+          'saveSettings': {'notice': 'Hello'}, 'inviteStaff': {'name': 'packer'}, 'signIn': {'code': 'none'},
           'shipOrder': {'tracking': '1Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
@@ -113,6 +114,12 @@ REFUSALS = [
     *((name, 409, dict(number=1, body={'refund': 99_999} if name == 'returnOrder' else None)) for name in ORDER_CHANGES),
     *((name, 412, {'If-Match': '"999999"'}) for name in ORDER_CHANGES),
     *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES),
+    ('saveSettings', 400, dict(body={'copies_max': -1})),
+    *((name, 412, {'If-Match': '"999999"'}) for name in ('getSettings', 'saveSettings')),
+    *((name, status, arguments) for name in ('saveSettings', 'sendTestMail', 'inviteStaff', 'signIn')
+      for status, arguments in ((413, dict(body=LARGE)), (415, dict(body='a=1', headers=FORM)))),
+    *((name, 422, {'Idempotency-Key': 'the-first'}) for name in ('saveSettings', 'inviteStaff', 'removeStaff')),
+    *((name, 412, dict(headers={'If-Match': '"1"'})) for name in ('inviteStaff', 'removeStaff')),
     ('releaseReservation', 404, dict(key='none')),
     ('createCheckout', 429, dict(body={**CHECKOUT, 'lines': [{'item': 1, 'quantity': 101}]})),
     ('getCheckout', 404, {'Idempotency-Key': 'guess'}),
@@ -198,6 +205,8 @@ class OpenApi(unittest.TestCase):
             return self.ask('createOrder', 'frontend').json()['order']
         if name == 'number' and operation in ORDER_CHANGES:
             return self.checkout()['order']
+        if operation == 'removeStaff':
+            return self.ask('inviteStaff', 'frontend').json()['name'] if self.has_majority else 'packer'
         return EXAMPLES[name]
 
     def checkout(self, **members):
@@ -206,7 +215,7 @@ class OpenApi(unittest.TestCase):
         self.assertEqual(201, answer.status, answer.text)
         return answer.json()
 
-    def ask(self, name, role, headers=None, body=None, more='', **given):
+    def ask(self, name, role, /, headers=None, body=None, more='', **given):
         """Calls an operation with what it needs, the parameters given, and `more` in the query. The answer must be documented."""
         operation = OPERATIONS[name]
         path, query, headers = operation.path, {}, {**self.credential(operation, role), **(headers or {})}
@@ -274,8 +283,9 @@ class OpenApi(unittest.TestCase):
             self.try_reservations()
             self.try_checkouts()
             self.try_stray_payments()
+            self.try_sign_ins()
             for operation in OPERATIONS.values():
-                for role in operation.roles:
+                for role in operation.roles if operation.name not in ('signIn', 'signOut') else ():
                     with self.subTest(f'{operation.name} at {role}'):
                         self.try_operation(operation, role)
             for name, status, arguments in REFUSALS:
@@ -311,6 +321,20 @@ class OpenApi(unittest.TestCase):
                 self.assertTrue(status < 300 or status in refused, f"{parameter['name']}: {status}")
             for wrong in self.wrong_values(parameter):
                 self.assertEqual(400, self.ask(operation.name, role, **{parameter['name']: wrong}).status, f"{parameter['name']}={wrong}")
+
+    def try_sign_ins(self) -> None:
+        """A code and a token can be given up only once."""
+        code = {'code': self.ask('inviteStaff', 'frontend').json()['link'].rsplit('/', 1)[1]}
+        self.assertEqual(412, self.ask('signIn', 'frontend', {'If-Match': '"1"'}, code).status)
+        self.token = {'Authorization': 'Bearer ' + self.ask('signIn', 'frontend', body=code).json()['token']}
+        self.assertEqual([403, 400], [self.ask('signIn', 'frontend', body=body).status for body in (code, {'a': 1})])
+        for status, headers in ((400, {'If-Match': '1'}), (401, {'Authorization': 'none'}), (412, {'If-Match': '"1"'}),
+                                (404, self.shop.administrator), (422, {'Idempotency-Key': 'the-first'}),
+                                (204, {}), (403, {})):
+            self.assertEqual(status, self.ask('signOut', 'frontend', {**self.token, **headers}).status)
+        self.assertEqual(404, self.ask('removeStaff', 'frontend', name='nobody').status)
+        invited = [self.ask('inviteStaff', 'frontend', body={'name': str(i)}).status for i in range(50)]
+        self.assertEqual([201] * 49 + [409], invited)
 
     def try_backup(self):
         name = self.ask('beginBackup', 'catalog').json()['backup']
@@ -376,7 +400,8 @@ class OpenApi(unittest.TestCase):
         self.shop.kill('order', 0)
         self.shop.frontend().start()
         wait_until(self.shop.frontend().readiness, what='the frontend listening')
-        wait_refusals([(o.name, 'frontend') for o in refusing if 'frontend' in o.roles])
+        wait_refusals([(o.name, 'frontend', self.token if o.name == 'getSignIn' else {})
+                       for o in refusing if 'frontend' in o.roles])
 
     def test_every_405_names_the_documented_methods(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:

@@ -139,6 +139,14 @@ class RollingUpgrade(unittest.TestCase):
             self.finish(checkout, *story)
         self.check_payments()
         self.check_shop()
+        self.check_first_save()
+
+    def check_first_save(self) -> None:
+        """The file of the last release has counted so far."""
+        settings = self.send('GET', '/v1/settings')
+        self.assertEqual((0, ['later', 'stripe']), (settings['version'], settings['payments']))
+        self.send('PATCH', '/v1/settings', {'deliveries': [{**settings['deliveries'][0], 'price': 490}]})
+        self.assertEqual([TOTAL + 100] * 3, [self.check_out('later')['total'] for _ in range(3)])
 
     def check_payments(self):
         expected = {checkout['payment_url']: (TOTAL, [TOTAL if cancelled else COST])

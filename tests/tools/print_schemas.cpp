@@ -8,6 +8,7 @@
 
 #include <bookstore/protocol/checkout_protocol.hpp>
 #include <bookstore/protocol/json.hpp>
+#include <bookstore/protocol/settings.hpp>
 #include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/orders/checkout_json.hpp"
@@ -159,6 +160,20 @@ void add_checkout(Places& places) {
     places.response<roles::frontend::SalesReport>("/v1/reports/sales get");
 }
 
+void add_settings(Places& places) {
+    places.component<roles::ShownSettings>("Settings", Source::own);
+    places.component<shop::FieldError>("FieldError", Source::own);
+    places.component<roles::ServiceCheck>("ServiceCheck", Source::own);
+    places.request<roles::TestMail>("/v1/settings/test-mail post");
+    // The patch shares the schemas of deliveries and taxes with the answer.
+    object& patch = places.request<shop::Settings>("/v1/settings patch") =
+        schema_of<shop::Settings>(Source::own);
+    patch.erase("required");
+    patch.at("properties").as_object().erase("version");
+    for (auto& member : patch.at("properties").as_object())
+        member.value().at("type") = array{member.value().at("type"), "null"};
+}
+
 } // namespace
 
 int main() try {
@@ -191,6 +206,7 @@ int main() try {
     places.refusal<shop::TotalChanged>();
     places.component<shop::Entry>("JournalEntry", Source::own);
     add_checkout(places);
+    add_settings(places);
     std::cout << boost::json::serialize(places.schemas) << '\n';
 } catch (const std::exception& e) {
     std::cerr << "print_schemas: " << e.what() << '\n';

@@ -16,6 +16,7 @@ struct DeliveryOption {
     std::string name;
     std::int64_t price = 0;                  ///< in the currency's smallest unit
     std::vector<std::string> countries = {}; ///< empty: it needs no address. A name may have several lines.
+    std::string label = {}, days = {}, tracking_url = {}; ///< only from saved settings
 };
 
 struct TaxOption {
@@ -36,6 +37,7 @@ struct CheckoutSettings {
     // Texts for pages, mails and receipts. A list has one element for each line.
     std::vector<std::string> seller, bank_details, pickup;
     std::string tax_number, terms_url, privacy_url;
+    std::string email, phone; ///< only from saved settings
 
     /// From the checkout until its personal data is erased, unless the order is open. 0: never.
     base::Duration keep_customers = std::chrono::days(730);

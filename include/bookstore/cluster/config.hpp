@@ -132,9 +132,10 @@ struct Config {
     base::Duration sale_retention = std::chrono::hours(24); ///< [shop] sale-retention-hours
     std::size_t remembered_bytes_max = 1u << 30;            ///< [shop] remembered-mb
     std::string shop_name = "Bookshop";                     ///< [shop] name
-    std::string currency = "USD";                           ///< [shop] currency
-    std::string locale = "en-US";                           ///< [shop] locale
-    base::Duration drain_time = base::seconds(8);           ///< [process] drain-ms
+    std::string name_prefix;                      ///< pages show it before the name, to mark a rehearsal
+    std::string currency = "USD";                 ///< [shop] currency
+    std::string locale = "en-US";                 ///< [shop] locale
+    base::Duration drain_time = base::seconds(8); ///< [process] drain-ms
     /// [frontend] public-cert-file and public-key-file: both or neither, also without [tls], never with
     /// public-tls = no. A reload may name other files, but neither add nor remove the pair.
     std::filesystem::path public_cert_file, public_key_file;

@@ -29,6 +29,8 @@ Tag new_books_tag();
 /// "all": every response depends on it without naming it. A correction can move a book into lists and
 /// searches that do not show it yet.
 Tag all_tag();
+/// "settings": the settings and the staff. No other tag stands for it.
+Tag settings_tag();
 
 /// Collects the tags that commands may affect, before they are proposed: those of every item and book in
 /// them. `state` may be behind the log. A command for an unknown item therefore affects "new" besides the
@@ -52,6 +54,7 @@ private:
     const shop::CatalogState& state_;
     const bool topics_current_;
     bool places_books_ = false;
+    bool changes_settings_ = false;
     std::vector<shop::ItemId> items_;
     std::vector<std::string_view> topics_; ///< of existing books
     std::vector<Tag> others_;

@@ -51,7 +51,11 @@ struct FoundReservations {
 struct QuoteRequest {
     std::vector<shop::Line> lines;
     shop::Tariff tariff;
-    static constexpr auto fields() { return list(&QuoteRequest::lines, &QuoteRequest::tariff); }
+    shop::EntryNumber settings{}; ///< the outcome is NotReady unless the catalog has this version
+    static constexpr auto fields() {
+        return list(&QuoteRequest::lines, &QuoteRequest::tariff,
+                    field(&QuoteRequest::settings, {.since = shop::settings_level}));
+    }
 };
 
 /// By id.
@@ -113,11 +117,13 @@ struct ShownOrder : shop::OrderView {
     std::vector<std::int64_t> gross_by_rate = {};
     std::vector<shop::UnsentMail> unsent_mails = {};
     static constexpr auto fields() {
-        return OrderView::fields() +
+        constexpr std::size_t original = record::original_count<OrderView>;
+        return record::slice<0, original>(OrderView::fields()) +
                list(field("customer", &ShownOrder::person, {.optional = true}),
                     field("gross_by_rate", &ShownOrder::gross_by_rate, {.optional = true}),
                     field("unsent_mails", &ShownOrder::unsent_mails,
-                          {.since = shop::outbox_level, .optional = true}));
+                          {.since = shop::outbox_level, .optional = true})) +
+               record::slice<original>(OrderView::fields());
     }
 
     static ShownOrder of(shop::OrderView order, std::optional<shop::Customer> person,

@@ -63,20 +63,10 @@ struct OrderPage {
     }
 };
 
-struct DeliveryChoice {
-    std::string name;
-    std::int64_t price = 0;
-    std::vector<std::string> countries = {};
-    static constexpr auto fields() {
-        using D = DeliveryChoice;
-        return list(field("name", &D::name), field("price", &D::price), field("countries", &D::countries));
-    }
-};
-
-/// The public part of [checkout].
+/// The public part of the settings.
 struct CheckoutChoices {
     std::vector<std::string> payments;
-    std::vector<DeliveryChoice> deliveries;
+    std::vector<shop::Delivery> deliveries;
     std::int64_t copies_max = 0;
     bool test_mode = false; ///< payments with Stripe move no money
     std::vector<std::string> seller = {}, bank_details = {}, pickup = {};
@@ -102,12 +92,18 @@ struct Shop {
     std::vector<std::string> cover_origins = {};
     std::optional<CheckoutChoices> checkout = {};
     std::string time_zone = {}; ///< empty: UTC
+    std::string email = {}, phone = {}, notice = {};
+    bool paused = false;
     static constexpr auto fields() {
         return list(field("name", &Shop::name), field("currency", &Shop::currency),
                     field("decimals", &Shop::decimals), field("locale", &Shop::locale),
                     field("cover_origins", &Shop::cover_origins, {.optional = true}),
                     field("checkout", &Shop::checkout, {.optional = true}),
-                    field("time_zone", &Shop::time_zone, {.optional = true}));
+                    field("time_zone", &Shop::time_zone, {.optional = true}),
+                    field("email", &Shop::email, {.optional = true}),
+                    field("phone", &Shop::phone, {.optional = true}),
+                    field("notice", &Shop::notice, {.optional = true}),
+                    field("paused", &Shop::paused, {.optional = true}));
     }
 };
 

@@ -46,6 +46,8 @@ enum CatalogTable : std::uint8_t {
     reservations_table,
     held_orders_table,
     stray_payments_table,
+    settings_table,
+    staff_table,
 };
 
 struct Catalog;
@@ -105,6 +107,8 @@ struct Catalog;
 ///       the others of the retention time, in encoded pages. For an order group that has lost them.
 ///   former_books(version, book, description_hash)
 ///       the last books before a correction, for the outcomes of repeated changes
+///   settings(entry, value), staff(entry, value)
+///       JSON. The last row counts; the others are there in case a waiting entry is taken back.
 class CatalogState final : public record::Machine {
 public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
@@ -165,6 +169,9 @@ public:
     /// At most `limit` commands for the reservations and unpaid orders whose time is over.
     std::vector<CatalogCommand> expiries(base::WallTime now, std::size_t limit) const;
     NoteTime time_note() const; ///< the last one that was applied, or the default value
+
+    const Settings* settings() const; ///< null until the first save
+    Staff staff() const;
 
     ShopId shop_id() const;
     JournalStatus journal() const;

@@ -30,6 +30,36 @@ inline constexpr std::string_view stripe = word(words, "stripe");
 /// Ids that Stripe gives.
 inline constexpr record::Rules stripe_id_rules{.max = 255, .optional = true};
 
+/// The part of the settings that an order keeps when they change.
+struct Seller {
+    static constexpr record::Rules text{.max = 500}, text_lines{.max = 20};
+
+    std::string name = {};                ///< of the shop
+    std::vector<std::string> seller = {}; ///< the legal name and the address, in lines
+    std::string email = {}, phone = {}, tax_number = {};
+    static constexpr auto fields() {
+        return list(field("name", &Seller::name, {.min = 1, .max = 200}),
+                    field("seller", &Seller::seller, text_lines),
+                    field("email", &Seller::email, {.max = 254}), field("phone", &Seller::phone, {.max = 50}),
+                    field("tax_number", &Seller::tax_number, text));
+    }
+    bool operator==(const Seller&) const = default;
+};
+
+/// The settings of a checkout: a saved version, or else the seller in the frontend's file. Checkouts from
+/// below settings_level have neither.
+struct PlacedUnder {
+    static constexpr record::Rules rules{.since = settings_level, .optional = true, .hidden = true};
+
+    EntryNumber version{};
+    std::optional<Seller> seller = {};
+    static constexpr auto fields() {
+        return list(field("version", &PlacedUnder::version, {.optional = true}),
+                    field("seller", &PlacedUnder::seller, {.optional = true}));
+    }
+    bool operator==(const PlacedUnder&) const = default;
+};
+
 /// The additions of a checkout to a reservation or an order. They never change.
 struct CheckoutTerms {
     std::string method;   ///< a payment_method
@@ -39,6 +69,7 @@ struct CheckoutTerms {
     std::string currency = {};  ///< ISO 4217
     std::string url = {};       ///< of the shop; Stripe sends the customer back there
     std::uint64_t customer = 0; ///< the id of the personal data in the order group
+    PlacedUnder settings = {};
     static constexpr auto fields() {
         using T = CheckoutTerms;
         constexpr record::Rules hidden{.optional = true, .hidden = true};
@@ -46,7 +77,7 @@ struct CheckoutTerms {
             field("payment_method", &T::method, {.level_of = record::level_in<payment_method::words>}),
             field("delivery", &T::delivery), field("shipping", &T::shipping, amount_rules),
             field("tax", &T::tax), field("currency", &T::currency), field("url", &T::url, hidden),
-            field("customer", &T::customer, hidden));
+            field("customer", &T::customer, hidden), field("settings", &T::settings, PlacedUnder::rules));
     }
     bool operator==(const CheckoutTerms&) const = default;
 };
@@ -148,6 +179,7 @@ struct OrderView {
     std::string dispute = {};  ///< the status of a dispute, as Stripe names it
     std::uint64_t version = 1; ///< one more with each entry; the entity tag
     std::uint64_t customer = 0;
+    PlacedUnder settings = {};
 
     static constexpr auto fields() {
         using O = OrderView;
@@ -166,7 +198,8 @@ struct OrderView {
                     field("refunded", &O::refunded, {.min = 0, .optional = true}),
                     field("refunds", &O::refunds, {.max = Refund::count_max, .optional = true}),
                     field("tracking", &O::tracking, optional), field("dispute", &O::dispute, optional),
-                    field("version", &O::version, hidden), field("customer_id", &O::customer, hidden));
+                    field("version", &O::version, hidden), field("customer_id", &O::customer, hidden),
+                    field("settings", &O::settings, PlacedUnder::rules));
     }
     bool operator==(const OrderView&) const = default;
 

@@ -26,6 +26,7 @@ struct NewCheckout {
     std::uint64_t customer = 0;
     std::int64_t seconds = 0; ///< the time to pay
     Quota quota = {};
+    PlacedUnder settings = {}; ///< the outcome is NotReady unless the catalog has this version
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
@@ -34,7 +35,8 @@ struct NewCheckout {
             field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
             field("currency", &C::currency, own), field("url", &C::url, own), field(&C::customer, own),
             field("seconds", &C::seconds, {.min = 1, .max = std::int64_t{366} * 86'400, .read_only = true}),
-            field(&C::quota, own));
+            field(&C::quota, own),
+            field("settings", &C::settings, {.since = settings_level, .read_only = true}));
     }
     bool operator==(const NewCheckout&) const = default;
 };

@@ -354,11 +354,57 @@ struct NoteTime {
     bool operator==(const NoteTime&) const = default;
 };
 
+/// Replaces the settings. Outcome: SettingsSaved, or Outdated unless `settings.version` is the current one.
+struct SaveSettings {
+    static constexpr std::uint64_t feature_level = settings_level;
+
+    Settings settings;
+    std::vector<std::string> changed = {}; ///< members
+    std::uint64_t patch = 0;               ///< a hash of the client's request
+    /// The request does not fit these settings. Only its repetition has an outcome other than InvalidCommand.
+    bool repeat_only = false;
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using S = SaveSettings;
+        constexpr record::Rules own{.read_only = true};
+        return list(field("settings", &S::settings, own), field("changed", &S::changed, own), &S::patch,
+                    field(&S::repeat_only, own), &S::terms);
+    }
+    bool operator==(const SaveSettings&) const = default;
+};
+
+/// Outcome: StaffChanged or Denied. `terms.author.at` is the time of the change.
+struct ChangeStaff {
+    static constexpr std::uint64_t feature_level = settings_level;
+
+    enum class Action : std::uint8_t {
+        invite,   ///< `name`, `role`, `code`; a known name gets this role, and keeps its tokens
+        sign_in,  ///< exchanges `code` for `token`
+        sign_out, ///< `token`
+        remove,   ///< `name`
+    };
+    friend constexpr auto levels_of(Action) { return std::array{10u, 10u, 10u, 10u}; }
+
+    Action action = Action::invite;
+    std::string name = {}, role = {};
+    std::string code = {}, token = {}; ///< hashes
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using C = ChangeStaff;
+        return list(&C::action, field("name", &C::name, Employee::name_rules),
+                    field("role", &C::role, {.level_of = record::level_in<staff_role::words>}),
+                    field("code", &C::code, StaffSecret::hash_rules),
+                    field("token", &C::token, StaffSecret::hash_rules), &C::terms);
+    }
+    bool operator==(const ChangeStaff&) const = default;
+};
+
 using CatalogCommand =
     std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory, RenumberChanges,
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
-                 ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime>;
+                 ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
+                 SaveSettings, ChangeStaff>;
 
 // ---- Commands of the order group ----
 

@@ -4,7 +4,7 @@
 /// The journal: one numbered entry for each decision of the catalog (docs/architecture/journal.md).
 
 #include <bookstore/base/error.hpp>
-#include <bookstore/shop/checkout.hpp>
+#include <bookstore/shop/settings.hpp>
 
 namespace bookstore::shop {
 
@@ -15,7 +15,8 @@ inline constexpr std::uint64_t journal_level = 6;
 inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
 
 /// What an entry changes, besides stocks. A sale is a plain purchase; an order is one that exists already.
-enum class Subject { stock, book, sale, reservation, order, payment };
+/// The settings include the staff.
+enum class Subject { stock, book, sale, reservation, order, payment, settings };
 
 struct EntryType : Word {
     Subject subject;
@@ -42,6 +43,11 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"payment.unmatched", 8}, Subject::payment},
     {{"payment.refunded", 8}, Subject::payment},
     {{"payment.settled", 8}, Subject::payment},
+    {{"settings.changed", 10}, Subject::settings},
+    {{"staff.invited", 10}, Subject::settings},
+    {{"staff.signed_in", 10}, Subject::settings},
+    {{"staff.signed_out", 10}, Subject::settings},
+    {{"staff.removed", 10}, Subject::settings},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -62,6 +68,11 @@ inline constexpr std::string_view refund_failed = word(words, "refund.failed");
 inline constexpr std::string_view payment_unmatched = word(words, "payment.unmatched");
 inline constexpr std::string_view payment_refunded = word(words, "payment.refunded");
 inline constexpr std::string_view payment_settled = word(words, "payment.settled");
+inline constexpr std::string_view settings_changed = word(words, "settings.changed");
+inline constexpr std::string_view staff_invited = word(words, "staff.invited");
+inline constexpr std::string_view staff_signed_in = word(words, "staff.signed_in");
+inline constexpr std::string_view staff_signed_out = word(words, "staff.signed_out");
+inline constexpr std::string_view staff_removed = word(words, "staff.removed");
 } // namespace entry_type
 
 struct StockDelta {
@@ -82,7 +93,7 @@ struct EntryDetails {
     std::vector<StockDelta> stock;     ///< each item once
     /// After the change; absent when only its stock changed. Has the description only if that is new.
     std::optional<Book> book;
-    std::vector<std::string> changed; ///< members of `book`
+    std::vector<std::string> changed; ///< members of `book` or `settings`
     std::optional<EntryNumber> kept;  ///< of shop.restored: the entry before it
     std::string key;                  ///< idempotency key
     std::uint64_t request = 0;        ///< hash of a change that has a key
@@ -101,6 +112,9 @@ struct EntryDetails {
     std::string refund_id;      ///< Refund::id, for order.refunded and refund.failed
     std::vector<Line> returned; ///< of order.returned
     std::string tracking, dispute;
+    // After the change. A shop.restored that follows a gap in the journal has these, too.
+    std::optional<Settings> settings;
+    std::optional<StaffEntry> staff;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -123,7 +137,9 @@ struct EntryDetails {
             field("refund_id", &E::refund_id, added),
             field("returned", &E::returned,
                   {.max = lines_rules.max, .since = checkout_level, .optional = true}),
-            field("tracking", &E::tracking, added), field("dispute", &E::dispute, added));
+            field("tracking", &E::tracking, added), field("dispute", &E::dispute, added),
+            field("settings", &E::settings, {.since = settings_level, .optional = true}),
+            field("staff", &E::staff, {.since = settings_level, .optional = true}));
     }
     bool operator==(const EntryDetails&) const = default;
 };

@@ -49,6 +49,8 @@ class Outbox;
 ///       see customers.hpp
 ///   outbox, stripe_account
 ///       see outbox.hpp
+///   settings(entry, value)
+///       one row: the latest settings in the journal, as JSON
 class OrderState final : public record::Machine {
 public:
     /// Indexes into tables().
@@ -69,6 +71,7 @@ public:
         customer_counters_table,
         outbox_table,
         stripe_account_table,
+        settings_table,
     };
 
     OrderState();
@@ -86,6 +89,7 @@ public:
     std::vector<OrderRange> recorded(OrderNumber first, std::size_t limit) const;
     Cursor cursor() const;
     ShopId shop_id() const;
+    const Settings* settings() const; ///< null until the first save; valid until the next command
     /// At most `limit` open orders: above `after` in rising order, or below it in falling order.
     std::vector<OrderNumber> open_orders(OrderNumber after, std::size_t limit, bool falling = false) const;
     bool is_open(OrderNumber number) const;

@@ -296,11 +296,33 @@ struct CustomerStored {
     bool operator==(const CustomerStored&) const = default;
 };
 
+struct SettingsSaved {
+    Settings settings;
+    static constexpr auto fields() { return list(&SettingsSaved::settings); }
+    bool operator==(const SettingsSaved&) const = default;
+};
+struct StaffChanged {
+    std::string name, role;
+    static constexpr auto fields() {
+        return list(field("name", &StaffChanged::name), field("role", &StaffChanged::role));
+    }
+    bool operator==(const StaffChanged&) const = default;
+};
+/// A refusal that follows from the settings or the staff. Nothing changed; the key can be used again.
+struct Denied {
+    enum class Reason : std::uint8_t { paused, unknown_employee, wrong_code, too_many_employees };
+    friend constexpr auto levels_of(Reason) { return std::array{10u, 10u, 10u, 10u}; }
+    Reason reason = Reason::paused;
+    static constexpr auto fields() { return list(&Denied::reason); }
+    bool operator==(const Denied&) const = default;
+    Refusal refusal() const;
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
-                 Refused, CustomerNeeded>;
+                 Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

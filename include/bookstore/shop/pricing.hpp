@@ -7,6 +7,9 @@
 
 namespace bookstore::shop {
 
+/// The feature level that both groups need for saved settings and staff.
+inline constexpr std::uint64_t settings_level = 10;
+
 struct TaxRate {
     static constexpr std::int64_t per_percent = 1'000;
 
@@ -21,14 +24,23 @@ struct TaxRate {
 
 /// The shop's settings for one kind of delivery to one country.
 struct Tariff {
-    std::int64_t shipping = 0;
+    static constexpr std::int64_t price_max = 1'000'000'000;
+
+    std::int64_t shipping = 0; ///< with the first copy
     /// The first one also applies to books without a class, or with one that is not listed. Empty: no tax.
     std::vector<TaxRate> rates = {};
+    std::int64_t per_further_copy = 0;
+    std::int64_t free_from = 0; ///< the price of the books; 0: never
     static constexpr auto fields() {
+        constexpr record::Rules added{.min = 0, .max = price_max, .since = settings_level};
         return list(field("shipping", &Tariff::shipping, amount_rules),
-                    field("rates", &Tariff::rates, {.max = 100}));
+                    field("rates", &Tariff::rates, {.max = 100}),
+                    field("per_further_copy", &Tariff::per_further_copy, added),
+                    field("free_from", &Tariff::free_from, added));
     }
     bool operator==(const Tariff&) const = default;
+
+    std::int64_t shipping_for(const std::vector<SoldLine>& lines) const;
 };
 
 /// The part of a total that has one rate.
@@ -42,6 +54,9 @@ struct TaxPart {
     }
     bool operator==(const TaxPart&) const = default;
 };
+
+/// 5'500 is "5.5".
+std::string percent_text(std::int64_t rate);
 
 struct Quote {
     std::vector<SoldLine> lines;

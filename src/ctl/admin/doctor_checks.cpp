@@ -213,6 +213,23 @@ void check_reloads_and_warnings(const Facts& facts, Check& check) {
                   });
 }
 
+/// The keys in the frontends' files that saved settings override.
+std::set<std::string> ignored_file_keys(const Facts& facts) {
+    std::set<std::string> keys;
+    for (const Process& frontend : facts.processes)
+        for (std::string& key :
+             roles::member_or_default<std::vector<std::string>>(frontend.status, "ignored_keys"))
+            keys.insert(std::move(key));
+    return keys;
+}
+
+void check_saved_settings(const Facts& facts, Check& check) {
+    for (const std::string& key : ignored_file_keys(facts))
+        check.summary +=
+            (check.summary.empty() ? "saved in the shop, so these keys of the file are ignored: " : ", ") +
+            key;
+}
+
 /// Differences that the command line or the environment causes are intended.
 void check_configuration(const Facts& facts, Check& check) {
     std::map<std::string, std::map<std::string, std::string>> values; // by key and process
@@ -232,6 +249,8 @@ void check_configuration(const Facts& facts, Check& check) {
                     {Severity::warning, place_of(process), key + " = " + value + " keeps new features off",
                      "if you will not undo the upgrade, remove this key and restart the process"});
         });
+    for (const std::string& key : ignored_file_keys(facts))
+        values.erase(key);
     std::map<std::string, std::string> differences;
     for (const auto& [key, by_process] : values) {
         const std::string usual = most_common(by_process);
@@ -251,7 +270,8 @@ void check_configuration(const Facts& facts, Check& check) {
             check.findings.push_back(
                 {Severity::warning, place_of(frontend),
                  "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
-                 "set payment and restart; checkout.sell-without-payment = yes gives copies away instead"});
+                 "choose a payment in the back office's settings; checkout.sell-without-payment = yes gives "
+                 "copies away instead"});
     check_reloads_and_warnings(facts, check);
     check.summary = "the same in all processes";
 }
@@ -632,6 +652,8 @@ std::vector<Check> examine(const Facts& facts) {
         run(facts, checks.emplace_back(Check{name, ""}));
         if (!any_answers) break;
     }
+    if (!ignored_file_keys(facts).empty())
+        check_saved_settings(facts, checks.emplace_back(Check{"settings", ""}));
     return checks;
 }
 

@@ -59,6 +59,8 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
     if (entry.book && std::erase(changed, "listed") > 0)
         parts.emplace_back(entry.book->listed ? "listed again" : "unlisted");
     if (!changed.empty()) parts.push_back("new " + boost::join(changed, " and "));
+    if (entry.staff && !entry.staff->name.empty())
+        parts.push_back(entry.staff->name + " (" + entry.staff->role + ")");
     add_checkout_parts(entry, decimals, parts);
     if (!entry.reason.empty()) parts.push_back("reason \"" + entry.reason + "\"");
     if (entry.kept) parts.push_back("continues after entry " + decimal(*entry.kept));

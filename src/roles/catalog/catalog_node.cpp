@@ -8,6 +8,7 @@
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
+#include <bookstore/protocol/settings.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/catalog/invalidation_barrier.hpp"
@@ -68,6 +69,7 @@ private:
     awaitable<base::result<LeaseAnswer>> grant_lease(LeaseRequest request, base::TimePoint);
     awaitable<base::result<UnconfirmedAnswer>> list_unconfirmed(UnconfirmedRequest request, base::TimePoint);
     awaitable<base::result<std::string>> preview_import(std::string command, base::TimePoint deadline);
+    awaitable<base::result<SavedSettings>> read_settings(ReadSettings wanted, base::TimePoint deadline);
 
     // HTTP.
     awaitable<http::Response> query(http::Request request);
@@ -107,6 +109,8 @@ void CatalogNode::start() {
     serve<LeaseRequest>(context_.transport, method::lease, std::bind_front(&CatalogNode::grant_lease, this));
     serve<UnconfirmedRequest>(context_.transport, method::unconfirmed,
                               std::bind_front(&CatalogNode::list_unconfirmed, this));
+    serve<ReadSettings>(context_.transport, method::read_settings,
+                        std::bind_front(&CatalogNode::read_settings, this));
     serve<FetchJournal>(context_.transport, method::fetch_journal,
                         std::bind_front(&catalog::JournalSource::answer, &journal_));
     context_.transport.on_call(method::preview_import, std::bind_front(&CatalogNode::preview_import, this));
@@ -180,6 +184,17 @@ awaitable<base::result<std::string>> CatalogNode::preview_import(std::string com
     const auto reached = co_await replica_.read_barrier(deadline);
     if (!reached) co_return reached.error();
     co_return shop::encode(state_.preview(*import));
+}
+
+/// Any member may answer, as for a book.
+awaitable<base::result<SavedSettings>> CatalogNode::read_settings(ReadSettings wanted,
+                                                                  base::TimePoint deadline) {
+    const auto reached = co_await replica_.wait_applied(wanted.minimum_version, deadline);
+    if (!reached || !state_.open() || state_.waits_for_order_number() || !replica_.status().contents_whole)
+        co_return Errc::not_ready;
+    SavedSettings saved{.staff = state_.staff()};
+    if (const shop::Settings* settings = state_.settings()) saved.settings = *settings;
+    co_return saved;
 }
 
 std::vector<http::Route> CatalogNode::routes() {

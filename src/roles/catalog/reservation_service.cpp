@@ -79,6 +79,9 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
                                                                         base::TimePoint deadline) {
     const auto reached = co_await confirm_leadership(deadline);
     if (!reached) co_return reached.error();
+    const shop::Settings* saved = replica_.state().settings();
+    if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
+        co_return shop::CatalogOutcome(shop::NotReady());
     co_return replica_.state().quote(wanted.lines, wanted.tariff);
 }
 
@@ -91,6 +94,7 @@ awaitable<base::result<std::string>> ReservationService::find_overdue(std::strin
 
 ReservationService::Due ReservationService::find_due() {
     const shop::CatalogState& state = replica_.state();
+    if (state.settings() != nullptr && state.settings()->has_checkout()) has_deadlines_ = true;
     const TrustedTime& time = *context_.time;
     const shop::NoteTime last = state.time_note() == shop::NoteTime{} ? unstored_note_ : state.time_note();
     Due due{{time.wall_now(), time.is_agreed(), last.pause_seconds}};

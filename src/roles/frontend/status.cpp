@@ -18,6 +18,7 @@
 
 #include "roles/frontend/books/leased_cache.hpp"
 #include "roles/frontend/event_feed.hpp"
+#include "roles/frontend/settings/settings_cache.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -261,7 +262,7 @@ bj::object cache_stats(const LeasedCache& cache, const FrontendMetrics& metrics)
 
 std::string status_page(const NodeContext& context, const cluster::HealthMonitor& monitor,
                         const LeasedCache& cache, const FrontendMetrics& metrics, const EventFeed& events,
-                        const Readiness& readiness) {
+                        const Readiness& readiness, const SettingsCache& settings) {
     bj::object page;
     page["frontend"] = bj::object{{"id", context.config.id},
                                   {"address", net::to_string(context.config.self())},
@@ -273,7 +274,11 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
     if (auto list = tie_breakers(*context.directory); !list.empty()) page["tie_breakers"] = std::move(list);
     if (const auto broken = context.config.unsafe.broken(); !broken.empty())
         page["unsafe"] = bj::array(broken.begin(), broken.end());
-    if (monitor.shop_is_closed()) page["closed"] = true;
+    if (settings.is_closed()) page["closed"] = true;
+    if (settings.last()->settings.is_saved()) {
+        const std::vector<std::string> ignored = overridden_keys(context.config);
+        page["ignored_keys"] = bj::array(ignored.begin(), ignored.end());
+    }
     page["lease"] = lease(context, cache, metrics);
     page["cache"] = cache_stats(cache, metrics);
     page["purchases"] = metrics.purchases();

@@ -16,6 +16,7 @@
 
 namespace bookstore::roles::frontend {
 
+class SettingsCache;
 class EventFeed;
 class LeasedCache;
 
@@ -50,7 +51,7 @@ private:
 /// GET /v1/status: the cluster as this frontend sees it.
 std::string status_page(const NodeContext& context, const cluster::HealthMonitor& monitor,
                         const LeasedCache& cache, const FrontendMetrics& metrics, const EventFeed& events,
-                        const Readiness& readiness);
+                        const Readiness& readiness, const SettingsCache& settings);
 
 /// GET /getcatalog, /getorder: the id of the next available replica; 503 when there is none.
 http::Response next_replica(cluster::HealthMonitor& monitor, cluster::Role role);

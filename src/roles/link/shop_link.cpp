@@ -18,6 +18,13 @@ struct EntryDeadline {
     }
 };
 
+struct EntrySettings {
+    std::optional<shop::Settings> settings;
+    static constexpr auto fields() {
+        return record::list(record::field("settings", &EntrySettings::settings));
+    }
+};
+
 } // namespace
 
 ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, Ask orders, Level level)
@@ -100,6 +107,28 @@ ShopLink::Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command,
         if (!outcome || !std::holds_alternative<shop::Outdated>(*outcome)) co_return outcome;
     }
     co_return base::Errc::not_ready;
+}
+
+ShopLink::Call<shop::Settings> ShopLink::settings_for(shop::OrderView order, shop::Settings current,
+                                                      base::TimePoint deadline) {
+    shop::Seller& seller = current;
+    if (order.settings.seller) seller = *order.settings.seller;
+    const shop::EntryNumber version = order.settings.version;
+    if (version == shop::EntryNumber{} || version == current.version) co_return current;
+    // If a gap in the journal has taken that entry, the next one restates the settings.
+    const ReadJournal wanted{shop::EntryNumber{number(version) - 1}, 1};
+    const auto found =
+        decode_answer<ReadJournalAnswer>(co_await ask_orders(method::read_journal, encode(wanted), deadline));
+    if (!found) co_return found.error();
+    if (found->entries.empty()) co_return current;
+    const auto entry = record::parse_json<EntrySettings>(found->entries.front().json, record::Source::own);
+    if (const auto then = entry.value.value_or(EntrySettings()).settings) {
+        seller = static_cast<const shop::Seller&>(*then);
+        const auto is_used = [&](const shop::Delivery& line) { return line.name == order.delivery; };
+        std::erase_if(current.deliveries, is_used);
+        std::ranges::copy_if(then->deliveries, std::back_inserter(current.deliveries), is_used);
+    }
+    co_return current;
 }
 
 ShopLink::Call<base::WallTime> ShopLink::expiry_of(shop::EntryNumber id, base::TimePoint deadline) {

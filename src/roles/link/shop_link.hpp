@@ -53,6 +53,10 @@ public:
     Call<shop::Reservation> change(shop::ChangeReservation command, base::TimePoint deadline);
 
     Call<ReadOrderAnswer> read(ReadOrder wanted, base::TimePoint deadline);
+    /// `current` with the seller of the time when the order was placed, and with its delivery of that time.
+    /// Bank details and all else stay current.
+    Call<shop::Settings> settings_for(shop::OrderView order, shop::Settings current,
+                                      base::TimePoint deadline);
     /// Reads the order into the command and proposes it. not_found: there is no such order.
     Call<shop::CatalogOutcome> change(shop::ChangeOrder command, base::TimePoint deadline);
 

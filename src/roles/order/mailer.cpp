@@ -10,6 +10,7 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/outside/notifications.hpp>
+#include <bookstore/protocol/settings.hpp>
 #include <bookstore/shop/outbox.hpp>
 
 #include "roles/order/journal_follower.hpp"
@@ -74,9 +75,12 @@ public:
     }
 
 private:
+    shop::Settings settings() const {
+        return settings_of(context_.node.config, context_.replica.state().settings());
+    }
+
     /// Without a recipient for an erased customer, a plain purchase, or an account that works again.
     ShopLink::Call<outside::Mail> write(UnsentMail mail, base::TimePoint deadline) {
-        const cluster::Config& config = context_.node.config;
         if (mail.entry == shop::EntryNumber{}) co_return write_about_account(mail);
         const base::Selection selection =
             shop::OrderState::select_entries(shop::EntryNumber{number(mail.entry) - 1}, 1);
@@ -94,6 +98,10 @@ private:
             if (!answer->order) co_return base::Errc::not_found;
             found = std::move(*answer);
         }
+        base::result<shop::Settings> used = settings();
+        if (found.order) used = co_await context_.link.settings_for(*found.order, *used, deadline);
+        if (!used) co_return used.error();
+        const cluster::Config config = with_settings(context_.node.config, *used);
         if (mail.is_for_staff())
             co_return outside::make_mail(config, entry, outside::letter_to_staff(config, entry, found.order),
                                          std::nullopt);
@@ -104,7 +112,7 @@ private:
     }
 
     outside::Mail write_about_account(const UnsentMail& mail) const {
-        const cluster::Config& config = context_.node.config;
+        const cluster::Config config = with_settings(context_.node.config, settings());
         const std::string refusal = context_.replica.state().outbox().stripe_refusal();
         if (refusal.empty()) return {};
         shop::Entry date;

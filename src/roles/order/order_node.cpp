@@ -169,8 +169,10 @@ std::vector<http::Route> OrderNode::routes() {
              std::vector<std::string> stuck;
              for (const auto& service : services_)
                  std::ranges::move(service->stuck(), std::back_inserter(stuck));
+             const shop::Settings* saved = state_.settings();
              return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck,
-                                       !state_.customers().empty());
+                                       !state_.customers().empty() ||
+                                           (saved != nullptr && !saved->deliveries.empty()));
          },
          access, true, true},
     };

@@ -8,6 +8,7 @@
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/settings.hpp>
 #include <bookstore/shop/outbox.hpp>
 
 #include "roles/order/journal_follower.hpp"
@@ -144,7 +145,7 @@ private:
 
     std::string account_refusal() const {
         const bool is_offered =
-            std::ranges::count(node_.config.checkout.payments, shop::payment_method::stripe) > 0;
+            settings_of(node_.config, replica_.state().settings()).offers(shop::payment_method::stripe);
         return is_offered && active() ? replica_.state().outbox().stripe_refusal() : "";
     }
 

@@ -4,6 +4,8 @@
 
 #include <boost/json/value.hpp>
 
+#include <boost/json/serialize.hpp>
+
 #include "sim/shop/checkout_clients.hpp"
 #include "sim/shop/payment_checker.hpp"
 
@@ -81,8 +83,10 @@ private:
 
     bool is_available() const { return is_for_sale() && shortages().empty(); }
 
-    std::int64_t total() const {
-        std::int64_t sum = shipping_for(sent_.body);
+    std::int64_t total() const { return total_with(ledger_.postage(entry_)); }
+
+    std::int64_t total_with(std::int64_t postage) const {
+        std::int64_t sum = shipping_for(sent_.body, postage);
         for (const shop::Line& line : lines_in(sent_.body))
             sum += line.quantity * book_number(line, "cost");
         return sum;
@@ -92,8 +96,13 @@ private:
         if (!is_for_sale()) return sent_.status == 404;
         if (sent_.status != 409) return false;
         if (!shortages().empty()) return member_is(sent_.answer, "short", shortages());
+        // A repeated refusal has the first prices of the books, and the postage of its own time.
+        const auto has_later_postage = [this](std::uint64_t saved) {
+            return saved > entry_ && member_is(sent_.answer, "total", total_with(ledger_.postage(saved)));
+        };
         return sent_.body.contains("expected_total") && sent_.body.at("expected_total") != total() &&
-               member_is(sent_.answer, "total", total());
+               (member_is(sent_.answer, "total", total()) ||
+                std::ranges::any_of(ledger_.settings | std::views::keys, has_later_postage));
     }
 
     // ---- Reservations and checkouts ----
@@ -257,6 +266,14 @@ std::vector<Claim> claims_of(const Ledger& ledger, const SimStripe& stripe, cons
                           },
                           [&sent] { return describe(sent); }});
     }
+    for (const OwnerAnswer& answer : seen.owner_answers)
+        claims.push_back(
+            {answer.call, answer.returned,
+             [&](const BookSet&, std::uint64_t entry) { return answer.fits(answer, ledger, entry); },
+             [&answer] {
+                 return answer.request + ", answered " + std::to_string(answer.status) + " " +
+                        json::serialize(answer.body);
+             }});
     return claims;
 }
 

@@ -108,8 +108,8 @@ std::vector<shop::Line> lines_in(const json::object& body) {
     return lines;
 }
 
-std::int64_t shipping_for(const json::object& body) {
-    return body.contains("delivery") && body.at("delivery") == "post" ? Payments::postage : 0;
+std::int64_t shipping_for(const json::object& body, std::int64_t postage) {
+    return body.contains("delivery") && body.at("delivery") == "post" ? postage : 0;
 }
 
 std::string describe(const Exchange& exchange) {

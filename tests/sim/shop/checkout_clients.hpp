@@ -66,7 +66,7 @@ private:
 /// The name and the e-mail address that are sent under the key of a checkout or a correction.
 boost::json::object customer_with(const std::string& key);
 std::vector<shop::Line> lines_in(const boost::json::object& body);
-std::int64_t shipping_for(const boost::json::object& body);
+std::int64_t shipping_for(const boost::json::object& body, std::int64_t postage);
 std::string describe(const Exchange& exchange);
 
 } // namespace bookstore::shopsim

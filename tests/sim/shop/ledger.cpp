@@ -7,6 +7,8 @@
 
 #include "sim/simulator.hpp"
 
+#include "sim/shop/scenario.hpp"
+
 namespace bookstore::shopsim {
 namespace {
 
@@ -65,6 +67,8 @@ std::map<shop::ItemId, std::int64_t> Ledger::Order::left(const OrderState& state
 Ledger::Ledger(const Entries& entries) {
     for (const Entry& entry : entries | std::views::values) {
         if (entry.type == entry_type::shop_restored) restored = number(entry.number);
+        if (entry.settings) save_settings(entry);
+        if (entry.staff) staff.push_back(&entry);
         if (entry.refund > 0 && entry.refund_id.empty())
             asked_refunds.insert(std::to_string(number(entry.number)));
         if (entry.type == entry_type::reservation_created)
@@ -78,6 +82,24 @@ Ledger::Ledger(const Entries& entries) {
         else if (!entry.payment_id.empty())
             change_stray(entry);
     }
+}
+
+void Ledger::save_settings(const Entry& entry) {
+    // Each request of an owner has one member.
+    if (entry.type == entry_type::settings_changed && !settings.empty())
+        require(record::differences(*settings.begin()->second, *entry.settings).size() == 1, entry,
+                "loses another change");
+    settings[number(entry.number)] = &*entry.settings;
+}
+
+std::uint64_t Ledger::settings_version(std::uint64_t entry) const {
+    const auto saved = settings.lower_bound(entry);
+    return saved == settings.end() ? 0 : number(saved->second->version);
+}
+
+std::int64_t Ledger::postage(std::uint64_t entry) const {
+    const auto saved = settings.lower_bound(entry);
+    return saved == settings.end() ? Payments::postage : saved->second->deliveries.at(1).price;
 }
 
 void Ledger::count(const Entry& entry, const Entry& made, std::int64_t Copies::* kind, int sign) {

@@ -81,6 +81,12 @@ struct Ledger {
         return hold < restored && (!holds.contains(hold) || holds.at(hold).is_open());
     }
 
+    // After `entry`.
+    std::uint64_t settings_version(std::uint64_t entry) const;
+    std::int64_t postage(std::uint64_t entry) const;
+
+    std::map<std::uint64_t, const shop::Settings*, std::greater<>> settings; ///< by entry
+    std::vector<const shop::Entry*> staff;
     std::map<std::uint64_t, Hold> holds; ///< by id
     std::map<std::uint64_t, Order> orders;
     std::map<std::string, Timeline<Stray>> strays; ///< by payment
@@ -93,6 +99,7 @@ struct Ledger {
 
 private:
     bool note_if_reserved_in_gap(const shop::Entry& entry);
+    void save_settings(const shop::Entry& entry);
     void reserve(const shop::Entry& entry);
     void change_hold(const shop::Entry& entry);
     void place(const shop::Entry& entry);

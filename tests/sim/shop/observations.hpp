@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -106,6 +107,20 @@ struct Exchange {
     boost::json::object answer = {};
 };
 
+struct Ledger;
+
+/// An answer about the settings or the staff.
+struct OwnerAnswer {
+    /// Whether the shop may give the answer after `entry`.
+    using Fits = std::function<bool(const OwnerAnswer&, const Ledger&, std::uint64_t entry)>;
+
+    std::string request;
+    verify::Instant call = 0, returned = 0;
+    int status = 0;
+    boost::json::object body = {};
+    Fits fits = {};
+};
+
 struct Observations {
     /// Purchases attempted with one idempotency key.
     struct Key {
@@ -156,6 +171,7 @@ struct Observations {
     // Shops with a checkout.
     bool has_checkout = false;
     std::vector<Exchange> exchanges;
+    std::vector<OwnerAnswer> owner_answers;
     std::set<std::uint64_t> payable; ///< checkouts whose payment page a customer has got
     bool short_keys = false;         ///< see Payments
     bool day_passed = false;         ///< see Payments

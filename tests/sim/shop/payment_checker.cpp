@@ -158,8 +158,11 @@ private:
         require(request.body.at("expected_total") == *entry.total, entry,
                 "has another total than the customer accepted");
         require(request.body.at("payment").as_string() == entry.checkout->method &&
-                    entry.checkout->shipping == shipping_for(request.body),
+                    entry.checkout->shipping ==
+                        shipping_for(request.body, ledger_.postage(number(entry.number))),
                 entry, "has other terms than its request");
+        require(number(entry.checkout->settings.version) == ledger_.settings_version(number(entry.number)),
+                entry, "is placed under outdated settings");
     }
 
     void check_session(const Entry& entry) const {
@@ -241,9 +244,13 @@ std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe&
     for (const Session& session : stripe.sessions())
         if (const Problem problem = session.paid ? compare_session(session, ledger, seen) : std::nullopt)
             return "the payment of " + session.id + ", checkout " + session.checkout + ", " + *problem;
-    // Only a wrong clock sets a later deadline.
+    // Only a wrong clock sets a later deadline, or saved settings, which count in days.
     const base::WallTime horizon = shop::later_by(now, 30);
-    const auto is_due = [&](const Entry& made) { return !seen.clocks_jump || *made.expires_at < horizon; };
+    const auto is_due = [&](const Entry& made) {
+        const bool has_days = made.type == shop::entry_type::order_placed &&
+                              made.checkout->settings.version != shop::EntryNumber{};
+        return !(seen.clocks_jump || has_days) || *made.expires_at < horizon;
+    };
     for (const auto& [id, hold] : ledger.holds)
         if (hold.is_open() && is_due(*hold.made) && !may_end_in_gap(id, ledger, seen))
             return "reservation " + to_string(id) + " is still open";

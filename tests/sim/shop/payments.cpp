@@ -36,6 +36,11 @@ void Simulation::start_checkout_clients() {
             return is_staff ? client.run_staff(clients_stopped_) : client.run_customer(clients_stopped_);
         });
     }
+    for (unsigned owners = one_in(2) ? 2 : 0; owners > 0; --owners) { // the other shops keep their files
+        Owner& owner = *owners_.emplace_back(
+            std::make_unique<Owner>(*client_context_, clients_.size() + count + owners));
+        spawn_client([this, &owner] { return owner.run(clients_stopped_); });
+    }
     later(options_.fault_time * static_cast<int>(random_.below(300)) / 100, [this] { pass_a_day(); });
 }
 

@@ -14,6 +14,7 @@
 #include "sim/shop/checker.hpp"
 #include "sim/shop/checkout_clients.hpp"
 #include "sim/shop/host.hpp"
+#include "sim/shop/owner.hpp"
 #include "sim/shop/scenario.hpp"
 
 namespace bookstore::shopsim {
@@ -209,6 +210,7 @@ private:
     std::unique_ptr<ClientContext> client_context_;
     std::vector<std::unique_ptr<Client>> clients_;
     std::vector<std::unique_ptr<CheckoutClient>> checkout_clients_; ///< the first two are of the staff
+    std::vector<std::unique_ptr<Owner>> owners_;
     std::uint64_t events_ = 0;
 };
 

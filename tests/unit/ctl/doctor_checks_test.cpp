@@ -334,10 +334,11 @@ TEST_CASE("metrics are read with escapes and all kinds of numbers", "[ctl][docto
 TEST_CASE("a frontend that is closed for lack of a payment is named", "[ctl][doctor]") {
     Facts facts = shop();
     facts.processes[4].status = boost::json::parse(R"({"closed":true})");
-    CHECK(findings(facts) ==
-          Texts{"warning configuration: frontend-0 (shop-1:13): is closed to customers: the shop has had a "
-                "checkout, but checkout.payment is not set -> set payment and restart; "
-                "checkout.sell-without-payment = yes gives copies away instead"});
+    CHECK(
+        findings(facts) ==
+        Texts{"warning configuration: frontend-0 (shop-1:13): is closed to customers: the shop has had a "
+              "checkout, but checkout.payment is not set -> choose a payment in the back office's settings; "
+              "checkout.sell-without-payment = yes gives copies away instead"});
 }
 
 } // namespace

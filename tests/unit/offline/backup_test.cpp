@@ -103,6 +103,9 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
         catalog.apply(shop::StartJournal{});
         catalog.apply(shop::Sell{"kept", {{item, 2}}, base::WallTime{7}});
         pay_and_dispute(catalog, orders);
+        shop::SaveSettings save;
+        save.settings.name = "Saved";
+        catalog.apply(save);
         follow(catalog, orders);
         orders.apply(shop::AdvanceFollower{"mail", orders.cursor().number});
         orders.apply(shop::NoteStripeAccount{"refused", base::WallTime{9'000'000}}); // and a mail about it
@@ -124,7 +127,7 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
         CHECK(query(folder.path() / "order/order",
                     ("SELECT count(*) > 0 FROM " + std::string(table.name)).c_str()) == "1\n");
     restore_backup(folder.path() / "backup", folder.path() / "catalog", {"catalog", 0, 1});
-    CHECK(query(folder.path() / "catalog/catalog", "SELECT count(*) FROM waiting_entries") == "6\n");
+    CHECK(query(folder.path() / "catalog/catalog", "SELECT count(*) FROM waiting_entries") == "7\n");
 }
 
 } // namespace

@@ -34,6 +34,8 @@ bool LeasedCache::granted(const LeaseAnswer& answer, base::TimePoint asked_at, b
     std::uint64_t fence = answer.fence;
     if (announced_term_ >= answer.term) fence = std::max(fence, announced_index_);
     cache_.reset(fence);
+    settings_ticket_ = {settings_ticket_.registration + 1, fence};
+    settings_outdated_();
     return true;
 }
 
@@ -49,6 +51,10 @@ base::result<InvalidationAnswer> LeasedCache::invalidate(const Invalidation& mes
     if (message.term == announced_term_) announced_index_ = std::max(announced_index_, message.index);
     for (const Tag& tag : message.tags)
         cache_.invalidate(tag, message.index);
+    if (std::ranges::count(message.tags, settings_tag()) > 0 && message.index > settings_ticket_.fence) {
+        settings_ticket_.fence = message.index;
+        settings_outdated_();
+    }
     return InvalidationAnswer{session_.session};
 }
 

@@ -2,6 +2,7 @@
 /// \file
 /// A frontend's cache under a lease of the catalog's leader, and the renewal of that lease.
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <string>
@@ -70,6 +71,11 @@ public:
     /// the answer's tags is above its version.
     bool fill(std::string_view key, const Cache::Ticket& ticket, CachedResponse answer, base::TimePoint now);
 
+    /// For a read of the settings that starts now. Changes to books do not raise its fence.
+    const Cache::Ticket& settings_ticket() const { return settings_ticket_; }
+    /// `notify` is called after each change of that ticket.
+    void on_settings_outdated(std::function<void()> notify) { settings_outdated_ = std::move(notify); }
+
     const CacheStats& stats() const { return cache_.stats(); }
 
 private:
@@ -77,6 +83,8 @@ private:
     base::Duration lease_max_;
     Cache cache_;
     cluster::ClientLease lease_;
+    Cache::Ticket settings_ticket_;
+    std::function<void()> settings_outdated_ = [] {};
     /// The newest invalidation that was acknowledged.
     std::uint64_t announced_term_ = 0, announced_index_ = 0;
 };
@@ -98,6 +106,7 @@ public:
     /// lease.
     boost::asio::awaitable<bool> wait_until_live(base::TimePoint deadline);
     bool live() const { return cache_.live(scheduler_.now()); }
+    bool running() const { return running_; }
 
 private:
     void request_lease();

@@ -16,7 +16,6 @@
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "roles/frontend/orders/checkout_json.hpp"
-#include "roles/frontend/settings/tariff.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -44,13 +43,32 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
     return shown;
 }
 
-awaitable<http::Response> answer_quote(const RouteContext& context, http::Request request) {
+using PricingHandler = awaitable<http::Response> (*)(const RouteContext&, const shop::Settings&,
+                                                     const http::Request&);
+
+/// The catalog refuses prices that come from other settings than its own. So a request that a save overtakes
+/// is handled again.
+awaitable<http::Response> under_current_settings(const RouteContext& context, PricingHandler handler,
+                                                 http::Request request) {
+    auto view = co_await context.settings.read(request.deadline);
+    if (!view) co_return http::problem_from(view.error());
+    for (;;) {
+        const SettingsCache::View used = *view;
+        http::Response response = co_await handler(context, used->settings, request);
+        if (response.status != 503) co_return response;
+        view = co_await context.settings.read(request.deadline);
+        if (!view || (*view)->settings.version == used->settings.version) co_return response;
+    }
+}
+
+awaitable<http::Response> quote_under(const RouteContext& context, const shop::Settings& settings,
+                                      const http::Request& request) {
     auto body = record::parse_json<json::NewQuote>(request.body);
     if (!body.value) co_return http::problem(400, body.problem);
-    const auto tariff = tariff_for(context.link.context().config.checkout, body.value->delivery,
+    const auto tariff = tariff_for(settings, body.value->delivery,
                                    boost::to_upper_copy(body.value->country, std::locale::classic()));
     if (!tariff.value) co_return http::problem(400, tariff.problem);
-    const QuoteRequest wanted{body.value->lines, *tariff.value};
+    const QuoteRequest wanted{body.value->lines, *tariff.value, settings.version};
     const auto bytes = co_await context.link.ask_catalog(method::quote, encode(wanted), request.deadline);
     if (!bytes) co_return http::problem_from(bytes.error());
     const auto outcome = shop::decode_catalog_outcome(*bytes);
@@ -58,6 +76,10 @@ awaitable<http::Response> answer_quote(const RouteContext& context, http::Reques
     const auto* quoted = std::get_if<shop::Quoted>(&*outcome);
     co_return quoted != nullptr ? http::json_response(record::to_json(quoted->quote))
                                 : change_response(*outcome, 0);
+}
+
+awaitable<http::Response> answer_quote(const RouteContext& context, http::Request request) {
+    return under_current_settings(context, &quote_under, std::move(request));
 }
 
 // ---- A new checkout ----
@@ -70,9 +92,8 @@ std::uint32_t client_number(const cluster::Config& config, const http::Request& 
 }
 
 /// The command, without its key and its customer.
-record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, json::NewCheckout wanted,
-                                               std::uint32_t client) {
-    const cluster::CheckoutSettings& settings = config.checkout;
+record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, const shop::Settings& settings,
+                                               json::NewCheckout wanted, std::uint32_t client) {
     if (wanted.payment.empty() && settings.payments.size() == 1) wanted.payment = settings.payments.front();
     if (std::ranges::count(settings.payments, wanted.payment) == 0)
         return {std::nullopt, "payment must be one of " + boost::join(settings.payments, ", ")};
@@ -84,8 +105,12 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, js
     if (!tariff.value) return {std::nullopt, tariff.problem};
 
     const bool later = wanted.payment == shop::payment_method::later;
-    shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency, settings.url};
-    checkout.seconds = (later ? settings.unpaid_time : settings.hold) / base::seconds(1);
+    shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency,
+                               config.checkout.url};
+    const base::Duration unpaid_time =
+        settings.is_saved() ? std::chrono::days(settings.unpaid_days) : config.checkout.unpaid_time;
+    checkout.seconds = (later ? unpaid_time : config.checkout.hold) / base::seconds(1);
+    checkout.settings.version = settings.version;
     if (client != 0)
         checkout.quota = later ? shop::Quota{client, settings.unpaid_per_client_max, settings.unpaid_max}
                                : shop::Quota{client, settings.open_per_client_max, settings.open_max};
@@ -127,7 +152,7 @@ awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reser
     }
     if (!outcome) co_return change_failure(outcome.error(), true);
     const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
-    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff.shipping);
+    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff);
 
     base::result<shop::Reservation> checkout = reserved->reservation;
     if (checkout->is_open() && checkout->session.empty())
@@ -149,13 +174,35 @@ awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reser
         .with("Location", "/v1/checkouts/" + std::to_string(number(checkout->id)));
 }
 
-awaitable<http::Response> create_checkout(const RouteContext& context, http::Request request) {
+http::Response no_checkout() {
+    return http::problem(404, "This shop has no checkout: its settings have no payments, or its "
+                              "configuration no [checkout] payment.");
+}
+
+/// The command that repeats the checkout with `key`, which earlier settings may have allowed. not_found: the
+/// key is new.
+ShopLink::Call<shop::Reserve> repeated_checkout(ShopLink& link, json::NewCheckout wanted, std::string key,
+                                                base::TimePoint deadline) {
+    const FindReservations by_key{{}, std::move(key)};
+    const auto found = co_await link.find(by_key, deadline);
+    if (!found) co_return found.error();
+    const auto made = found->empty() ? std::nullopt : found->front().checkout;
+    if (!made || (!wanted.payment.empty() && wanted.payment != made->method)) co_return base::Errc::not_found;
+    shop::Reserve command{"", std::move(wanted.lines)};
+    command.expected_total = wanted.expected_total;
+    // It names no version of the settings, so it cannot make a new checkout.
+    command.checkout =
+        shop::NewCheckout{.method = made->method,
+                          .delivery = wanted.delivery.empty() ? made->delivery : wanted.delivery,
+                          .seconds = 1};
+    co_return command;
+}
+
+awaitable<http::Response> checkout_under(const RouteContext& context, const shop::Settings& settings,
+                                         const http::Request& request) {
     const NodeContext& node = context.link.context();
-    const cluster::CheckoutSettings& settings = node.config.checkout;
-    if (!settings.enabled())
-        co_return http::problem(404,
-                                "This shop has no checkout: its configuration has no [checkout] payment.");
-    const std::string key(request.header("Idempotency-Key").value_or(node.random.uuid()));
+    if (!settings.has_checkout() && !settings.is_saved()) co_return no_checkout();
+    const std::string key(request.header("Idempotency-Key").value_or(""));
     if (!shop::is_idempotency_key(key) || shop::unquoted_key(key).size() < checkout_key_bytes_min)
         co_return http::problem(
             400,
@@ -165,24 +212,42 @@ awaitable<http::Response> create_checkout(const RouteContext& context, http::Req
     const auto body = record::parse_json<json::NewCheckout>(request.body);
     if (!body.value) co_return http::problem(400, body.problem);
     const bool trusted = !node.config.credentials.administrators.empty() && is_staff(node.config, request);
-    auto command =
-        checkout_command(node.config, *body.value, trusted ? 0 : client_number(node.config, request));
-    if (!command.value) co_return http::problem(400, command.problem);
+    auto command = checkout_command(node.config, settings, *body.value,
+                                    trusted ? 0 : client_number(node.config, request));
+    std::optional<http::Response> refusal;
+    if (!command.value)
+        refusal = settings.has_checkout() ? http::problem(400, command.problem) : no_checkout();
     const auto add = [](std::int64_t sum, const shop::Line& line) { return sum + line.quantity; };
     const std::int64_t copies =
         std::accumulate(body.value->lines.begin(), body.value->lines.end(), std::int64_t{0}, add);
-    if (!trusted && settings.copies_max > 0 && copies > settings.copies_max)
-        co_return http::problem(
+    if (!refusal && !trusted && settings.copies_max > 0 && copies > settings.copies_max)
+        refusal = http::problem(
             429, "One checkout can have at most " + std::to_string(settings.copies_max) + " copies.",
             "too-many");
+    base::result<shop::Reserve> reserve = base::Errc::not_found;
+    if (command.value && !refusal) reserve = std::move(*command.value);
+    if (refusal && settings.is_saved())
+        reserve = co_await repeated_checkout(context.link, *body.value, key, request.deadline);
+    if (!reserve)
+        co_return refusal&& reserve.error() == base::Errc::not_found ? *refusal
+                                                                     : http::problem_from(reserve.error());
 
-    command.value->key = key;
-    command.value->author.at = node.scheduler.wall_now();
+    if (auto& terms = reserve->checkout;
+        terms && !settings.is_saved() && context.selector.has_level(shop::settings_level))
+        terms->settings.seller = static_cast<const shop::Seller&>(settings);
+    reserve->key = key;
+    reserve->author.at = node.scheduler.wall_now();
     shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)), body.value->customer,
-                                 command.value->author.at, trusted ? 0 : settings.mails_per_address_max};
+                                 reserve->author.at, trusted ? 0 : settings.mails_per_address_max};
     auto response =
-        co_await make_checkout(context, std::move(*command.value), std::move(customer), request.deadline);
+        co_await make_checkout(context, std::move(*reserve), std::move(customer), request.deadline);
     co_return std::move(response).with("Idempotency-Key", key);
+}
+
+awaitable<http::Response> create_checkout(const RouteContext& context, http::Request request) {
+    if (!request.header("Idempotency-Key"))
+        request.headers.emplace_back("Idempotency-Key", context.link.context().random.uuid());
+    return under_current_settings(context, &checkout_under, std::move(request));
 }
 
 // ---- An existing checkout ----

@@ -5,6 +5,7 @@
 
 #include "roles/frontend/orders/cashier.hpp"
 #include "roles/frontend/replica_selector.hpp"
+#include "roles/frontend/settings/settings_cache.hpp"
 
 namespace bookstore::roles::frontend {
 
@@ -13,6 +14,7 @@ struct RouteContext {
     ShopLink& link;
     payments::Cashier& cashier;
     ReplicaSelector& selector;
+    SettingsCache& settings;
 
     /// Completes with false when the shop does not reach shop::checkout_level soon.
     boost::asio::awaitable<bool> has_level(base::TimePoint deadline) const {
@@ -31,6 +33,8 @@ std::vector<http::Route> order_change_routes(const RouteContext& context);
 std::vector<http::Route> order_list_routes(const RouteContext& context);
 /// PATCH and DELETE /v1/orders/{number}/customer.
 std::vector<http::Route> customer_routes(const RouteContext& context);
+/// /v1/shop and /v1/settings.
+std::vector<http::Route> settings_routes(const RouteContext& context);
 
 using CheckoutHandler = boost::asio::awaitable<http::Response> (*)(const RouteContext&, http::Request);
 /// A route that answers 503 below shop::checkout_level, and 415 to a body that is not JSON.
@@ -47,10 +51,10 @@ bool may_read(const cluster::Config& config, const http::Request& request, std::
 shop::Author author_of(const NodeContext& context, const http::Request& request);
 
 http::Response no_content();
-/// The answer to a customer who wants copies while HealthMonitor::shop_is_closed().
-http::Response shop_closed();
+/// The answer to a customer who wants copies while SettingsCache::refuses_purchases().
+http::Response shop_closed(const SettingsCache& settings, bool has_credential);
 /// The answer to any outcome of shop::Reserve but Reserved.
-http::Response reservation_refusal(const shop::CatalogOutcome& outcome, std::int64_t shipping);
+http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff = {});
 /// The order that `found` has, with its entity tag.
 http::Response shown_order(ReadOrderAnswer found, int status = 200);
 

@@ -138,7 +138,7 @@ awaitable<void> send_report(RouteContext context, std::shared_ptr<PendingReport>
 
 void start_report(const RouteContext& context, const http::Request& request, http::Responder responder) {
     const NodeContext& node = context.link.context();
-    auto parsed = parse_report(request, node.config.time_zone);
+    auto parsed = parse_report(request, context.settings.last()->settings.time_zone);
     if (auto* refusal = std::get_if<http::Response>(&parsed))
         return std::move(responder).send(std::move(*refusal));
     const auto pending = std::make_shared<PendingReport>(
@@ -153,16 +153,26 @@ void start_report(const RouteContext& context, const http::Request& request, htt
     net::spawn(node.executor, "sales report", task);
 }
 
+/// The days of a report depend on the time zone in the settings.
+awaitable<void> start_report_later(RouteContext context, http::Request request, http::Responder responder) {
+    co_await context.settings.read_or_last();
+    start_report(context, request, std::move(responder));
+}
+
 } // namespace
 
 std::vector<http::Route> order_list_routes(const RouteContext& context) {
     const auto report = [context](http::Request& request, http::Responder responder) {
-        start_report(context, request, std::move(responder));
+        if (context.settings.current()) return start_report(context, request, std::move(responder));
+        const auto task = [context, request, to = std::make_shared<http::Responder>(std::move(responder))] {
+            return start_report_later(context, request, std::move(*to));
+        };
+        net::spawn(context.link.context().executor, "sales report", task);
     };
     return {checkout_route(context, http::Verb::get,
                            "/v1/orders?status&payment&email&flagged&sort&after&limit", &answer_order_list),
             checkout_route(context, http::Verb::get, "/v1/overdue", &answer_overdue),
-            {http::Verb::get, "/v1/reports/sales?from&to&by&format", report, http::Access::administrator}};
+            {http::Verb::get, "/v1/reports/sales?from&to&by&format", report, http::Access::owner}};
 }
 
 } // namespace bookstore::roles::frontend

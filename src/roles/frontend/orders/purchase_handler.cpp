@@ -27,6 +27,7 @@ public:
           handler_(handler),
           to_response_(to_response),
           timed_(wants_timing(request)),
+          has_credential_(http::bearer(request.headers).has_value()),
           admitted_(is_staff(handler.context_.config, request)),
           began_(handler.context_.scheduler.now()),
           deadline_(request.deadline),
@@ -35,7 +36,13 @@ public:
           responder_(std::move(responder)) {}
 
     void start() {
-        if (is_closed()) return refuse(shop_closed());
+        if (admitted_ || !handler_.settings_.delays_purchases()) return admit();
+        const auto waiting = [self = shared_from_this()] { return wait_for_settings(self); };
+        net::spawn(handler_.context_.executor, "purchase", waiting);
+    }
+
+    void admit() {
+        if (is_closed()) return refuse_as_closed();
         if (has_feature_level()) return dispatch(attempts_.try_next(handler_.batcher_.open_batch()));
         const auto waiting = [self = shared_from_this()] { return wait_for_feature_level(self); };
         net::spawn(handler_.context_.executor, "purchase", waiting);
@@ -57,15 +64,22 @@ public:
     }
 
 private:
-    bool is_closed() const { return !admitted_ && handler_.selector_.shop_is_closed(); }
+    bool is_closed() const { return !admitted_ && handler_.settings_.refuses_purchases(); }
     bool has_feature_level() const {
         return !purchase.expected_total || handler_.selector_.has_level(shop::SellAtTotal::feature_level);
+    }
+    static awaitable<void> wait_for_settings(std::shared_ptr<PurchaseAttempt> self) {
+        const auto current = co_await self->handler_.settings_.read(self->deadline_);
+        if (current)
+            self->admit();
+        else
+            self->complete(current.error());
     }
     static awaitable<void> wait_for_feature_level(std::shared_ptr<PurchaseAttempt> self) {
         const std::function<bool()> has_level = [&self] { return self->has_feature_level(); };
         const bool reached = co_await self->handler_.selector_.wait_for_level(has_level, self->deadline_);
         if (reached)
-            self->start();
+            self->admit();
         else
             self->refuse_for_feature_level();
     }
@@ -77,6 +91,7 @@ private:
         refuse(
             selector.level_refusal(shop::SellAtTotal::feature_level).with("Idempotency-Key", purchase.key));
     }
+    void refuse_as_closed() { refuse(shop_closed(handler_.settings_, has_credential_)); }
     void refuse(http::Response response) {
         --handler_.in_flight_;
         std::move(responder_).send(std::move(response));
@@ -99,7 +114,7 @@ private:
         self->complete(answer_repeated(self->purchase, first, found));
     }
     void send(const ReplicaAttempts::Attempt& attempt) {
-        if (is_closed()) return refuse(shop_closed()); // a new frontend knows only now that a replica is up
+        if (is_closed()) return refuse_as_closed(); // a new frontend knows only now that a replica is up
         admitted_ = true;
         attempt_ = attempt;
         handler_.batcher_.send(attempt.replica, shared_from_this(), attempt.deadline);
@@ -115,8 +130,8 @@ private:
 
     PurchaseHandler& handler_;
     const ToResponse to_response_;
-    const bool timed_; ///< the client asks for the time of each tier
-    bool admitted_;    ///< it is from the staff, or was sent already and may have bought
+    const bool timed_, has_credential_; ///< the client asks for the time of each tier
+    bool admitted_;                     ///< it is from the staff, or was sent already and may have bought
     const base::TimePoint began_, deadline_;
     ReplicaAttempts attempts_;
     ReplicaAttempts::Attempt attempt_;
@@ -124,8 +139,13 @@ private:
 };
 
 PurchaseHandler::PurchaseHandler(const NodeContext& context, ReplicaSelector& selector,
-                                 FrontendMetrics& metrics, EventFeed& events)
-    : context_(context), selector_(selector), metrics_(metrics), events_(events), batcher_(context) {}
+                                 SettingsCache& settings, FrontendMetrics& metrics, EventFeed& events)
+    : context_(context),
+      selector_(selector),
+      settings_(settings),
+      metrics_(metrics),
+      events_(events),
+      batcher_(context) {}
 
 void PurchaseHandler::buy(const http::Request& request, http::Responder responder) {
     start(&buy_response, parse_buy(request, context_.random), request, std::move(responder));

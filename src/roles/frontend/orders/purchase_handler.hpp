@@ -14,6 +14,7 @@
 
 #include "roles/frontend/orders/purchase_batcher.hpp"
 #include "roles/frontend/replica_selector.hpp"
+#include "roles/frontend/settings/settings_cache.hpp"
 #include "roles/frontend/status.hpp"
 
 namespace bookstore::roles::frontend {
@@ -24,8 +25,8 @@ public:
     /// A purchase takes a few kilobytes; one more is refused as overloaded.
     static constexpr std::size_t in_flight_max = 1'024;
 
-    PurchaseHandler(const NodeContext& context, ReplicaSelector& selector, FrontendMetrics& metrics,
-                    EventFeed& events);
+    PurchaseHandler(const NodeContext& context, ReplicaSelector& selector, SettingsCache& settings,
+                    FrontendMetrics& metrics, EventFeed& events);
 
     void buy(const http::Request& request, http::Responder responder); ///< GET, POST /buy?item=N
     /// POST /v1/orders. `reserved` answers a body with the member "reservation".
@@ -48,6 +49,7 @@ private:
 
     NodeContext context_;
     ReplicaSelector& selector_;
+    SettingsCache& settings_;
     FrontendMetrics& metrics_;
     EventFeed& events_;
     cluster::RetryBudget budget_ = request_budget();

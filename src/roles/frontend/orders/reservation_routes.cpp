@@ -26,12 +26,19 @@ awaitable<http::Response> guard_checkout_route(const RouteContext& context, Chec
 }
 
 /// The heartbeat that gave guard_checkout_route() the order group's level has also told of any checkout.
-bool is_closed_to(const RouteContext& context, const http::Request& request) {
-    return context.selector.shop_is_closed() && !is_staff(context.link.context().config, request);
+awaitable<std::optional<http::Response>> refuse_stranger(const RouteContext& context,
+                                                         const http::Request& request) {
+    if (is_staff(context.link.context().config, request)) co_return std::nullopt;
+    const auto current = co_await context.settings.read(request.deadline);
+    if (context.settings.refuses_purchases())
+        co_return shop_closed(context.settings, http::bearer(request.headers).has_value());
+    if (!current) co_return http::problem_from(current.error());
+    co_return std::nullopt;
 }
 
 awaitable<http::Response> create_reservation(const RouteContext& context, http::Request request) {
-    if (is_closed_to(context, request)) co_return shop_closed();
+    auto closed = co_await refuse_stranger(context, request);
+    if (closed) co_return std::move(*closed);
     const NodeContext& node = context.link.context();
     const auto terms = parse_change_terms(request, {});
     if (const auto* refusal = std::get_if<http::Response>(&terms)) co_return *refusal;
@@ -45,7 +52,7 @@ awaitable<http::Response> create_reservation(const RouteContext& context, http::
     const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
     if (!outcome) co_return change_failure(outcome.error(), true).with("Idempotency-Key", key);
     const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
-    if (reserved == nullptr) co_return reservation_refusal(*outcome, 0);
+    if (reserved == nullptr) co_return reservation_refusal(*outcome);
     const shop::Reservation& made = reserved->reservation;
     co_return http::json_response(
         record::to_json(json::ShownReservation{made.key, made.lines, made.total, made.expires_at}), 201)
@@ -57,7 +64,8 @@ awaitable<http::Response> create_reservation(const RouteContext& context, http::
 awaitable<std::variant<shop::Reservation, http::Response>>
 change_reservation(const RouteContext& context, const http::Request& request, json::ReservedOrder named,
                    shop::ChangeReservation::Action action) {
-    if (is_closed_to(context, request)) co_return shop_closed();
+    auto closed = co_await refuse_stranger(context, request);
+    if (closed) co_return std::move(*closed);
     const FindReservations wanted{{}, named.reservation};
     const auto found = co_await context.link.find(wanted, request.deadline);
     if (!found) co_return http::problem_from(found.error());
@@ -69,7 +77,7 @@ change_reservation(const RouteContext& context, const http::Request& request, js
     if (reservation.checkout)
         co_return http::problem(409, "This key is that of a checkout; use /v1/checkouts.", "checkout-state");
     if (named.expected_total && named.expected_total != reservation.total)
-        co_return reservation_refusal(shop::TotalChanged{reservation.lines}, 0);
+        co_return reservation_refusal(shop::TotalChanged{reservation.lines});
     if (!reservation.is_open()) co_return reservation;
     auto command =
         shop::ChangeReservation::of(action, reservation, author_of(context.link.context(), request));
@@ -138,7 +146,7 @@ http::Route reserved_order_route(const RouteContext& context) {
 /// there is always an admin-secret-file.
 bool is_staff(const cluster::Config& config, const http::Request& request) {
     return (!request.is_public || config.public_office) &&
-           http::administrator(config.credentials, request.headers).has_value();
+           http::administrator(config.credentials, request).has_value();
 }
 
 bool may_read(const cluster::Config& config, const http::Request& request, std::string_view key) {
@@ -151,7 +159,7 @@ shop::Author author_of(const NodeContext& context, const http::Request& request)
     shop::Author author{"", context.scheduler.wall_now()};
     const http::Credentials& credentials = context.config.credentials;
     if (!credentials.administrators.empty() && is_staff(context.config, request))
-        author.name = http::administrator(credentials, request.headers).value_or("");
+        author.name = http::administrator(credentials, request).value_or("");
     return author;
 }
 
@@ -159,14 +167,16 @@ http::Response no_content() {
     return {204, "", {}, ""};
 }
 
-http::Response shop_closed() {
+http::Response shop_closed(const SettingsCache& settings, bool has_credential) {
+    if (!settings.is_closed()) return has_credential ? http::credential_wrong() : http::credential_missing();
     return http::problem(403, "The shop takes no orders at the moment, except from its staff.");
 }
 
-http::Response reservation_refusal(const shop::CatalogOutcome& outcome, std::int64_t shipping) {
+http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff) {
     const auto* changed = std::get_if<shop::TotalChanged>(&outcome);
     if (changed == nullptr) return change_response(outcome, 0);
-    const std::string total = std::to_string(shop::total_of(changed->lines) + shipping);
+    const std::string total =
+        std::to_string(shop::total_of(changed->lines) + tariff.shipping_for(changed->lines));
     return http::problem(
         409,
         "The total is " + total +

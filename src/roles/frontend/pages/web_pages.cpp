@@ -25,17 +25,49 @@ namespace {
 
 using PageValues = std::vector<std::pair<std::string, std::string>>;
 
-PageValues page_values(const cluster::Config& config, bool closed = false) {
-    const char* without_payment = closed ? "closed" : "false";
+PageValues page_values(const cluster::Config& config, const SettingsCache& cache) {
+    const shop::Settings& settings = cache.last()->settings;
+    const char* without_payment = cache.is_closed() ? "closed" : "false";
     const auto retention = std::chrono::duration_cast<std::chrono::hours>(config.sale_retention);
-    return {{"name", config.shop_name},
+    return {{"name", config.name_prefix + settings.name},
             {"currency", config.currency},
             {"decimals", std::to_string(base::decimals_of(config.currency))},
-            {"locale", config.locale},
+            {"locale", settings.locale},
             {"retention-hours", std::to_string(retention.count())},
-            {"checkout", config.checkout.enabled() ? "true" : without_payment},
+            {"checkout", settings.has_checkout() ? "true" : without_payment},
             {"upload-bytes", std::to_string(config.upload_bytes_max)}};
 }
+
+/// A page that is filled in again when the settings have changed.
+class FilledPage {
+public:
+    FilledPage(const cluster::Config& config, SettingsCache& settings, std::string_view file)
+        : config_(config),
+          settings_(settings),
+          html_(http::content_of(web_files, file)),
+          values_(page_values(config, settings)),
+          page_(html_, values_, config.cover_origins) {}
+
+    http::Response respond_now(const http::Request& request) {
+        if (PageValues values = page_values(config_, settings_); values != values_) {
+            values_ = std::move(values);
+            page_ = http::HtmlPage(html_, values_, config_.cover_origins);
+        }
+        return page_.respond(request);
+    }
+
+    boost::asio::awaitable<http::Response> respond(http::Request request) {
+        co_await settings_.read_or_last();
+        co_return respond_now(request);
+    }
+
+private:
+    const cluster::Config& config_;
+    SettingsCache& settings_;
+    std::string html_;
+    PageValues values_;
+    http::HtmlPage page_;
+};
 
 /// The beginning of the description in one line; without a description, the title and the authors.
 std::string preview_text(const shop::Book& book) {
@@ -53,34 +85,35 @@ std::string preview_text(const shop::Book& book) {
 /// The web shop. A link to a book gets a head for search engines and previews, which run no scripts.
 class ShopPage {
 public:
-    ShopPage(const NodeContext& context, ReadHandler& reads)
+    ShopPage(const NodeContext& context, ReadHandler& reads, SettingsCache& settings)
         : context_(context),
           reads_(reads),
+          settings_(settings),
           html_(http::content_of(web_files, "shop.html")),
-          plain_(html_, page_values(context.config), context.config.cover_origins),
-          closed_(html_, page_values(context.config, true), context.config.cover_origins) {}
+          plain_(context.config, settings, "shop.html") {}
 
-    boost::asio::awaitable<http::Response> respond(http::Request request, bool closed) const {
-        const http::HtmlPage& plain = closed ? closed_ : plain_;
+    boost::asio::awaitable<http::Response> respond(http::Request request) {
+        const base::TimePoint began = context_.scheduler.now();
+        co_await settings_.read_or_last();
         const auto item = json::parse_positive(request.parameter("book").value_or(""));
-        if (!item) co_return plain.respond(request);
+        if (!item) co_return plain_.respond_now(request);
         // The cache remembers an answer under the target of its request, so this must be the book's own.
         http::Request read;
         read.captures = {std::to_string(*item)};
         read.target = read.path = "/v1/books/" + read.captures.front();
-        read.deadline = std::min(request.deadline, context_.scheduler.now() + book_time);
+        read.deadline = std::min(request.deadline, began + book_time);
         ReadRequest query = parse_book(read);
         const http::Response found = co_await reads_.answer(std::move(query), std::move(read));
-        if (found.status != 200) co_return plain.respond(request);
+        if (found.status != 200) co_return plain_.respond_now(request);
         const auto book = record::parse_json<shop::Book>(found.body, record::Source::own).value;
-        co_return book && book->listed ? page_of(*book, closed).respond(request) : plain.respond(request);
+        co_return book && book->listed ? page_of(*book).respond(request) : plain_.respond_now(request);
     }
 
 private:
     /// After this time the page is sent without the book.
     static constexpr base::Duration book_time = base::seconds(1);
 
-    http::HtmlPage page_of(const shop::Book& book, bool closed) const {
+    http::HtmlPage page_of(const shop::Book& book) const {
         std::string head = R"(<title>{{title}} – {{name}}</title>
 <meta name="description" content="{{preview}}">
 <meta property="og:type" content="book">
@@ -93,7 +126,7 @@ private:
         };
         if (std::ranges::any_of(origins, has_cover))
             head += "\n<meta property=\"og:image\" content=\"{{cover}}\">";
-        PageValues values = page_values(context_.config, closed);
+        PageValues values = page_values(context_.config, settings_);
         values.insert(values.end(),
                       {{"title", book.title}, {"preview", preview_text(book)}, {"cover", book.cover}});
         return {boost::replace_first_copy(html_, "<title>{{name}}</title>", head), values, origins};
@@ -101,30 +134,26 @@ private:
 
     NodeContext context_;
     ReadHandler& reads_;
+    SettingsCache& settings_;
     std::string html_;
-    http::HtmlPage plain_, closed_;
+    FilledPage plain_;
 };
 
 } // namespace
 
-std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads,
-                                    const cluster::HealthMonitor& monitor) {
+std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads, SettingsCache& settings) {
     using http::Access;
     const cluster::Config& config = context.config;
-    const auto page = [&](std::string_view file) {
-        const http::HtmlPage html(http::content_of(web_files, file), page_values(config),
-                                  config.cover_origins);
-        return [html](const http::Request& request) { return html.respond(request); };
-    };
-    const auto shop = std::make_shared<const ShopPage>(context, reads);
+    const auto shop = std::make_shared<ShopPage>(context, reads, settings);
+    const auto office = std::make_shared<FilledPage>(config, settings, "office.html");
+    const auto console = std::make_shared<FilledPage>(config, settings, "console.html");
     return {
-        {http::Verb::get, "/",
-         [shop, &monitor](http::Request request) {
-             return shop->respond(std::move(request), monitor.shop_is_closed());
-         }},
-        {http::Verb::get, "/office", page("office.html"),
+        {http::Verb::get, "/", [shop](http::Request request) { return shop->respond(std::move(request)); }},
+        {http::Verb::get, "/office",
+         [office](http::Request request) { return office->respond(std::move(request)); },
          config.public_office ? Access::open : Access::internal},
-        {http::Verb::get, "/ui", page("console.html"), Access::internal},
+        {http::Verb::get, "/ui",
+         [console](const http::Request& request) { return console->respond_now(request); }, Access::internal},
         {http::Verb::get, "/web/{file}",
          [](const http::Request& request) { return http::static_file_response(web_files, request); }},
     };

@@ -8,11 +8,11 @@
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/books/read_handler.hpp"
+#include "roles/frontend/settings/settings_cache.hpp"
 
 namespace bookstore::roles::frontend {
 
 /// The references outlive the routes. `reads` supplies the book for the head of /?book=N.
-std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads,
-                                    const cluster::HealthMonitor& monitor);
+std::vector<http::Route> web_routes(const NodeContext& context, ReadHandler& reads, SettingsCache& settings);
 
 } // namespace bookstore::roles::frontend

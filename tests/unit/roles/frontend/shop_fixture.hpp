@@ -16,6 +16,7 @@
 #include <bookstore/net/promise.hpp>
 #include <bookstore/protocol/cache.hpp>
 #include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/settings.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "support/cached_response.hpp"
@@ -119,6 +120,9 @@ struct Shop {
                     .ready = true, .version = 7, .digest = 0xabc, .group_feature_level = shop::feature_level};
         transport.answerers[method::lease] = [this](const Call& call) { return lease(call); };
         transport.answerers[method::query] = [this](const Call& call) { return query(call); };
+        transport.answerers[method::read_settings] = [](const Call&) {
+            return std::optional<base::result<std::string>>(encode(SavedSettings()));
+        };
         const auto probe = [this](net::Endpoint to, base::TimePoint) { return heartbeat(to); };
         node = make_frontend_node(
             NodeContext{config, scheduler.executor(), scheduler, random, metrics, transport}, probe);

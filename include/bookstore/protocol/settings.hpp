@@ -1,0 +1,68 @@
+#pragma once
+
+/// \file
+/// The settings between processes, and their relation to the configuration file.
+
+#include <bookstore/cluster/config.hpp>
+#include <bookstore/protocol/protocol.hpp>
+
+namespace bookstore::roles {
+
+namespace method {
+// frontend → any catalog member: ReadSettings → SavedSettings. Release 0.1.0 lacks it, and answers
+// protocol_error.
+inline constexpr rpc::Method read_settings{0x1010};
+} // namespace method
+
+struct ReadSettings {
+    std::uint64_t minimum_version = 0; ///< of the catalog
+    static constexpr auto fields() { return list(&ReadSettings::minimum_version); }
+};
+struct SavedSettings {
+    std::optional<shop::Settings> settings = {};
+    shop::Staff staff = {};
+    static constexpr auto fields() { return list(&SavedSettings::settings, &SavedSettings::staff); }
+};
+
+/// The services that a frontend's file names.
+struct ConfiguredServices {
+    bool mail = false, stripe = false;
+    static constexpr auto fields() {
+        return list(field("mail", &ConfiguredServices::mail), field("stripe", &ConfiguredServices::stripe));
+    }
+};
+
+/// GET /v1/settings.
+struct ShownSettings : shop::Settings {
+    ConfiguredServices services;
+    static constexpr auto fields() {
+        return Settings::fields() + list(field("services", &ShownSettings::services, {.read_only = true}));
+    }
+};
+
+/// POST /v1/settings/test-mail.
+struct TestMail {
+    std::string to;
+    static constexpr auto fields() {
+        return list(field("to", &TestMail::to, {.max = 254, .optional = true}));
+    }
+};
+
+/// The result of a test mail, or of a check of the Stripe key.
+struct ServiceCheck {
+    bool ok = false;
+    std::string code, detail;
+    static constexpr auto fields() {
+        return list(field("ok", &ServiceCheck::ok), field("code", &ServiceCheck::code),
+                    field("detail", &ServiceCheck::detail));
+    }
+};
+
+/// The settings in force: `saved`, or while that is null, those of the file.
+shop::Settings settings_of(const cluster::Config& config, const shop::Settings* saved = nullptr);
+/// `config` with the name, the language and the texts of `settings`, for letters.
+cluster::Config with_settings(cluster::Config config, const shop::Settings& settings);
+/// The keys that the file sets and saved settings override, such as "checkout.delivery".
+std::vector<std::string> overridden_keys(const cluster::Config& config);
+
+} // namespace bookstore::roles

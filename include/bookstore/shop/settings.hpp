@@ -1,0 +1,180 @@
+#pragma once
+
+/// \file
+/// The settings and the staff that the owner keeps in the back office (docs/architecture/settings.md).
+
+#include <bookstore/record/json.hpp>
+#include <bookstore/shop/checkout.hpp>
+
+namespace bookstore::shop {
+
+/// Codes of ISO 3166, "EU" and "*". Among lines with one name, a code wins over "EU", and "EU" over "*".
+using Countries = std::vector<std::string>;
+inline constexpr record::Rules countries_rules{.max = 300};
+
+/// A name may have several lines, for different countries.
+struct Delivery {
+    std::string name;
+    std::int64_t price = 0;
+    Countries countries = {}; ///< empty: it needs no address
+    std::string label = {};   ///< for customers
+    std::int64_t per_further_copy = 0;
+    std::int64_t free_from = 0;    ///< the price of the books; 0: never
+    std::string days = {};         ///< "2–4"
+    std::string tracking_url = {}; ///< has "{tracking}"
+    static constexpr auto fields() {
+        using D = Delivery;
+        constexpr record::Rules amount{.min = 0, .max = Tariff::price_max, .optional = true};
+        return list(field("name", &D::name, {.min = 1, .max = 50}),
+                    field("price", &D::price, {.min = 0, .max = Tariff::price_max}),
+                    field("countries", &D::countries, countries_rules),
+                    field("label", &D::label, {.max = 100, .optional = true}),
+                    field("per_further_copy", &D::per_further_copy, amount),
+                    field("free_from", &D::free_from, amount),
+                    field("days", &D::days, {.max = 50, .optional = true}),
+                    field("tracking_url", &D::tracking_url, {.max = 500, .optional = true}));
+    }
+    bool operator==(const Delivery&) const = default;
+};
+
+struct Tax {
+    std::string tax_class;
+    std::string rate;         ///< in percent: "7", "5.5"
+    Countries countries = {}; ///< empty: for all others, and without an address
+    static constexpr auto fields() {
+        return list(field("class", &Tax::tax_class, {.min = 1, .max = 50}),
+                    field("rate", &Tax::rate, {.min = 1, .max = 20}),
+                    field("countries", &Tax::countries, countries_rules));
+    }
+    bool operator==(const Tax&) const = default;
+};
+
+struct Settings : Seller {
+    static constexpr std::size_t json_bytes_max = 48u << 10;
+
+    EntryNumber version{}; ///< of the entry that saved them; 0: they come from the configuration file
+    std::string locale = "en-US", time_zone = "UTC";
+    std::vector<std::string> bank_details = {}, pickup = {}; ///< lines
+    std::string terms_url = {}, privacy_url = {};
+    std::vector<std::string> payments = {}; ///< empty: the shop has no checkout
+    bool paused = false;
+    std::string notice = {};
+    std::vector<Delivery> deliveries = {};
+    std::vector<Tax> taxes = {};         ///< the first class is the default
+    std::string invoices = "on-request"; ///< or "always"
+    std::int64_t unpaid_days = 14;
+    // Limits for strangers; 0: none.
+    std::int64_t copies_max = 100; ///< in one checkout
+    std::int64_t open_per_client_max = 20, open_max = 10'000;
+    std::int64_t unpaid_per_client_max = 20, unpaid_max = 1'000;
+    std::int64_t mails_per_address_max = 20; ///< checkouts with one e-mail address in a day
+
+    static constexpr auto fields() {
+        using S = Settings;
+        constexpr record::Rules limit{.min = 0, .max = 1'000'000};
+        return list(field("version", &S::version, {.read_only = true})) + Seller::fields() +
+               list(field("locale", &S::locale, {.min = 1, .max = 35}),
+                    field("time_zone", &S::time_zone, {.min = 1, .max = 100}),
+                    field("bank_details", &S::bank_details, text_lines),
+                    field("pickup", &S::pickup, text_lines), field("terms_url", &S::terms_url, text),
+                    field("privacy_url", &S::privacy_url, text), field("payments", &S::payments, {.max = 10}),
+                    field("paused", &S::paused), field("notice", &S::notice, {.max = 1'000, .lines = true}),
+                    field("deliveries", &S::deliveries, {.max = 100}),
+                    field("taxes", &S::taxes, {.max = 100}), field("invoices", &S::invoices, {.max = 20}),
+                    field("unpaid_days", &S::unpaid_days, {.min = 1, .max = 365}),
+                    field("copies_max", &S::copies_max, limit),
+                    field("open_per_client_max", &S::open_per_client_max, limit),
+                    field("open_max", &S::open_max, limit),
+                    field("unpaid_per_client_max", &S::unpaid_per_client_max, limit),
+                    field("unpaid_max", &S::unpaid_max, limit),
+                    field("mails_per_address_max", &S::mails_per_address_max, limit));
+    }
+    bool operator==(const Settings&) const = default;
+
+    bool is_saved() const { return version != EntryNumber{}; }
+    bool has_checkout() const { return !payments.empty(); }
+    bool offers(std::string_view payment) const { return std::ranges::count(payments, payment) > 0; }
+    /// The line of the delivery that serves `country`, or null. Pickups ignore the country.
+    const Delivery* find_delivery(std::string_view delivery, std::string_view country) const;
+};
+
+/// `country`: capital letters, or empty. It counts only for a delivery that has countries. Without a
+/// `delivery` there is no shipping.
+record::Parsed<Tariff> tariff_for(const Settings& settings, const std::string& delivery, std::string country);
+/// The deliveries with the codes that each line serves in place of "EU" and "*".
+std::vector<Delivery> expanded_deliveries(const Settings& settings);
+
+struct FieldError {
+    std::string path;   ///< "deliveries.0.price"; empty: the whole body
+    std::string code;   ///< for pages, which have a sentence for each
+    std::string detail; ///< in English
+    std::optional<std::int64_t> min = {}, max = {};
+    std::string value = {}; ///< the country or the word that is at fault
+    static constexpr auto fields() {
+        using E = FieldError;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("field", &E::path), field("code", &E::code), field("detail", &E::detail),
+                    field("min", &E::min, optional), field("max", &E::max, optional),
+                    field("value", &E::value, optional));
+    }
+};
+
+/// Applies a JSON merge patch, and returns at most one error for each field. With errors, `settings` are not
+/// to be used. Asks the system for countries and time zones, so state machines must not call it.
+std::vector<FieldError> patch_settings(Settings& settings, std::string_view patch, bool has_stripe);
+
+// ---- Staff ----
+
+namespace staff_role {
+inline constexpr std::array words{Word("staff", 10), Word("owner", 10)};
+inline constexpr std::string_view staff = word(words, "staff");
+inline constexpr std::string_view owner = word(words, "owner");
+} // namespace staff_role
+
+/// The hash of a code or a token, as text.
+struct StaffSecret {
+    static constexpr record::Rules hash_rules{.max = 64};
+
+    std::string hash;
+    base::WallTime at{}; ///< of the invitation or the sign-in
+    static constexpr auto fields() {
+        return list(field("hash", &StaffSecret::hash, hash_rules), field("at", &StaffSecret::at));
+    }
+    bool operator==(const StaffSecret&) const = default;
+};
+
+struct Employee {
+    static constexpr std::size_t count_max = 50;
+    static constexpr std::size_t codes_max = 5, tokens_max = 10; ///< a further one replaces the oldest
+    static constexpr std::int64_t code_seconds = 86'400;
+    static constexpr record::Rules name_rules{.max = 64};
+
+    std::string name, role;
+    std::vector<StaffSecret> codes = {}, tokens = {}; ///< the oldest first; codes may have expired
+    static constexpr auto fields() {
+        constexpr record::Rules hidden{.optional = true, .hidden = true};
+        return list(field("name", &Employee::name, name_rules), field("role", &Employee::role),
+                    field("codes", &Employee::codes, hidden), field("tokens", &Employee::tokens, hidden));
+    }
+    bool operator==(const Employee&) const = default;
+};
+
+using Staff = std::vector<Employee>; ///< by name
+
+/// These return null when nobody has the hash, or the code has expired.
+const Employee* find_by_token(const Staff& staff, std::string_view hash);
+const Employee* find_by_code(const Staff& staff, std::string_view hash, base::WallTime now);
+
+/// The details of an entry about an employee.
+struct StaffEntry {
+    std::string name, role;
+    Staff all = {}; ///< afterwards
+    static constexpr auto fields() {
+        return list(field("name", &StaffEntry::name, {.optional = true}),
+                    field("role", &StaffEntry::role, {.optional = true}),
+                    field("all", &StaffEntry::all, {.optional = true, .hidden = true}));
+    }
+    bool operator==(const StaffEntry&) const = default;
+};
+
+} // namespace bookstore::shop

@@ -1,0 +1,106 @@
+#include "roles/frontend/settings/settings_cache.hpp"
+
+#include <bookstore/base/mutant.hpp>
+#include <bookstore/net/loop.hpp>
+
+namespace bookstore::roles::frontend {
+
+SettingsCache::SettingsCache(const NodeContext& context, cluster::LeaderClient& catalog, LeasedCache& cache,
+                             LeaseRenewer& lease, const cluster::HealthMonitor& monitor)
+    : context_(context),
+      catalog_(catalog),
+      cache_(cache),
+      lease_(lease),
+      monitor_(monitor),
+      view_(std::make_shared<const ShopView>(ShopView{settings_of(context.config)})) {
+    cache_.on_settings_outdated([this] { start_fetch(); });
+}
+
+bool SettingsCache::covers(const Cache::Ticket& needed) const {
+    return ticket_.registration > needed.registration ||
+           (ticket_.registration == needed.registration && ticket_.fence >= needed.fence);
+}
+
+bool SettingsCache::is_current() const {
+    return (lease_.live() || MUTANT("settings-without-lease")) && covers(cache_.settings_ticket());
+}
+
+boost::asio::awaitable<base::result<SettingsCache::View>> SettingsCache::read(base::TimePoint deadline) {
+    if (is_current()) co_return view_;
+    base::Scheduler& clock = context_.scheduler;
+    std::optional<Cache::Ticket> needed; // later changes do not prolong the wait
+    while (clock.now() < deadline) {
+        if (!lease_.live()) {
+            if (!lease_.running()) break;
+            co_await lease_.wait_until_live(deadline);
+            continue;
+        }
+        if (!needed) needed = cache_.settings_ticket();
+        if (covers(*needed)) co_return view_;
+        net::Promise<bool> fetched;
+        waiters_.push_back(fetched);
+        const auto timer = clock.at(deadline, [fetched] { fetched.set(false); });
+        start_fetch();
+        co_await std::move(fetched).wait();
+    }
+    co_return base::Errc::not_ready;
+}
+
+boost::asio::awaitable<SettingsCache::View> SettingsCache::read_or_last() {
+    constexpr base::Duration patience = base::milliseconds(500);
+    static_cast<void>(co_await read(context_.scheduler.now() + patience));
+    co_return view_;
+}
+
+void SettingsCache::start_fetch() {
+    if (!std::exchange(fetching_, true))
+        net::spawn(context_.executor, "settings", [this] { return fetch(); });
+}
+
+boost::asio::awaitable<void> SettingsCache::fetch() {
+    constexpr base::Duration pause = base::milliseconds(20);
+    base::Scheduler& clock = context_.scheduler;
+    do {
+        const Cache::Ticket ticket = cache_.settings_ticket();
+        const ReadSettings wanted{ticket.fence};
+        const auto bytes =
+            co_await catalog_.call(method::read_settings, encode(wanted),
+                                   clock.now() + context_.config.timings.lease, cluster::Repeat::always);
+        if (auto saved = decode_answer<SavedSettings>(bytes)) {
+            view_ = std::make_shared<const ShopView>(
+                ShopView{saved->settings.value_or(settings_of(context_.config)), std::move(saved->staff)});
+            ticket_ = ticket;
+        } else if (!bytes && bytes.error() == base::Errc::protocol_error && !may_have_saved()) {
+            ticket_ = ticket; // a member of an earlier release holds the feature level down
+        } else {
+            co_await net::sleep_until(clock, clock.now() + pause);
+        }
+        for (const auto& waiter : std::exchange(waiters_, {}))
+            waiter.set(true);
+    } while (!waiters_.empty() || (lease_.live() && !is_current()));
+    fetching_ = false;
+}
+
+bool SettingsCache::may_have_saved() const {
+    const auto has_level = [](const cluster::ReplicaView& replica) {
+        return replica.role == cluster::Role::catalog &&
+               replica.last.group_feature_level >= shop::settings_level;
+    };
+    return view_->settings.is_saved() || !view_->staff.empty() ||
+           std::ranges::any_of(monitor_.views(), has_level);
+}
+
+bool SettingsCache::refuses_purchases() const {
+    const shop::Settings& settings = view_->settings;
+    const cluster::CheckoutSettings& file = context_.config.checkout;
+    const bool is_prepared =
+        settings.is_saved() && !settings.deliveries.empty() && !file.sell_without_payment;
+    return settings.has_checkout() || settings.paused || file.enabled() || is_prepared ||
+           monitor_.shop_is_closed();
+}
+
+bool SettingsCache::delays_purchases() const {
+    return lease_.live() ? !covers(cache_.settings_ticket()) : context_.config.checkout.sell_without_payment;
+}
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,259 @@
+// The shop as customers see it, its settings, and the checks of mail and Stripe.
+
+#include <boost/algorithm/string/predicate.hpp>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/base/money.hpp>
+#include <bookstore/http/problem.hpp>
+#include <bookstore/outside/notifications.hpp>
+#include <bookstore/outside/stripe_client.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/record/json_reader.hpp>
+
+#include "roles/frontend/orders/checkout_routes.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+using boost::asio::awaitable;
+
+bool has_stripe_test_key(const cluster::Config& config) {
+    return config.stripe.secret_key.find("_test_") == 2;
+}
+
+ConfiguredServices configured_services(const cluster::Config& config) {
+    return {!config.mail.server.empty(), !config.stripe.secret_key.empty() && !config.checkout.url.empty()};
+}
+
+json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed) {
+    json::Shop shown{.name = config.name_prefix + settings.name,
+                     .currency = config.currency,
+                     .decimals = base::decimals_of(config.currency),
+                     .locale = settings.locale,
+                     .cover_origins = config.cover_origins,
+                     .time_zone = settings.time_zone == "UTC" ? "" : settings.time_zone,
+                     .email = settings.email,
+                     .phone = settings.phone,
+                     .notice = settings.notice,
+                     .paused = settings.paused};
+    if (!settings.has_checkout() && !closed) return shown; // the orders of a closed shop need these, too
+    shown.checkout = json::CheckoutChoices{.payments = settings.payments,
+                                           .deliveries = shop::expanded_deliveries(settings),
+                                           .copies_max = settings.copies_max,
+                                           .test_mode = has_stripe_test_key(config),
+                                           .seller = settings.seller,
+                                           .bank_details = settings.bank_details,
+                                           .pickup = settings.pickup,
+                                           .tax_number = settings.tax_number,
+                                           .terms_url = settings.terms_url,
+                                           .privacy_url = settings.privacy_url,
+                                           .url = config.checkout.url};
+    return shown;
+}
+
+/// The last answer to GET /v1/shop: expanding the countries takes too long for each request.
+struct ShopDescription {
+    SettingsCache::View view;
+    bool closed = false;
+    std::string json;
+};
+
+/// Without a lease, only a file that has no prices is shown.
+awaitable<http::Response> answer_shop(const RouteContext& context, ShopDescription& last,
+                                      base::TimePoint deadline) {
+    SettingsCache::View view = co_await context.settings.read_or_last();
+    if (view->settings.is_saved() || !view->settings.deliveries.empty()) {
+        const auto current = co_await context.settings.read(deadline);
+        if (!current) co_return http::problem_from(current.error());
+        view = *current;
+    }
+    const bool closed = context.settings.is_closed();
+    if (view != last.view || closed != last.closed)
+        last = {view, closed,
+                record::to_json(describe_shop(context.link.context().config, view->settings, closed))};
+    co_return http::json_response(last.json);
+}
+
+// ---- Settings ----
+
+http::Response settings_response(const RouteContext& context, const shop::Settings& settings) {
+    return http::json_response(
+               record::to_json(ShownSettings{settings, configured_services(context.link.context().config)}))
+        .with("ETag", entity_tag(number(settings.version)));
+}
+
+http::Response settings_mismatch() {
+    return http::problem(412,
+                         "The settings have a version that If-Match or If-None-Match rules out; nothing was "
+                         "changed. Read them again.",
+                         "version-mismatch");
+}
+
+awaitable<http::Response> show_settings(const RouteContext& context, http::Request request) {
+    const auto view = co_await context.settings.read(request.deadline);
+    if (!view) co_return http::problem_from(view.error());
+    if (fails_if_match(request, entity_tag(number((*view)->settings.version)))) co_return settings_mismatch();
+    co_return settings_response(context, (*view)->settings);
+}
+
+/// Fills the command with the patched settings, or returns the refusal.
+std::optional<http::Response> patch_into(shop::SaveSettings& command, const shop::Settings& before,
+                                         const http::Request& request, bool has_stripe) {
+    const std::string tag = entity_tag(number(before.version));
+    if (fails_if_match(request, tag) || http::is_not_modified(request, tag)) return settings_mismatch();
+    shop::Settings patched = before;
+    const auto errors = shop::patch_settings(patched, request.body, has_stripe);
+    if (!errors.empty())
+        return http::problem(400, errors.front().detail + "; nothing was changed.", "invalid-settings",
+                             R"("errors":)" + record::to_json(errors));
+    command.changed = record::differences(before, patched);
+    command.settings = std::move(patched);
+    return std::nullopt;
+}
+
+/// The catalog saves only on top of the version that was patched. If another save came between, the patch is
+/// applied to that one.
+awaitable<http::Response> save_settings(const RouteContext& context, http::Request request) {
+    const NodeContext& node = context.link.context();
+    if (!boost::istarts_with(request.header("Content-Type").value_or(""), "application/merge-patch+json"))
+        if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
+    const auto terms = parse_change_terms(request, {});
+    if (const auto* refusal = std::get_if<http::Response>(&terms)) co_return *refusal;
+    const std::function<bool()> has_level = [&context] {
+        return context.selector.has_level(shop::settings_level);
+    };
+    const bool reached = co_await context.selector.wait_for_level(has_level, request.deadline);
+    if (!reached) co_return context.selector.level_refusal(shop::settings_level);
+
+    const std::string& given_key = std::get<shop::ChangeTerms>(terms).key;
+    shop::SaveSettings command;
+    command.patch = base::hash64(request.body);
+    command.terms.key = given_key.empty() ? node.random.uuid() : given_key;
+    command.terms.author = author_of(node, request);
+    command.terms.at = command.terms.author.at;
+    for (;;) {
+        const auto view = co_await context.settings.read(request.deadline);
+        if (!view) co_return http::problem_from(view.error());
+        auto refusal =
+            patch_into(command, (*view)->settings, request, configured_services(node.config).stripe);
+        if (refusal && given_key.empty()) co_return std::move(*refusal);
+        command.repeat_only = refusal.has_value();
+        shop::CatalogCommand proposed = command;
+        const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
+        if (!outcome && refusal && outcome.error() == base::Errc::invalid_argument)
+            co_return std::move(*refusal);
+        if (!outcome)
+            co_return change_failure(outcome.error(), true).with("Idempotency-Key", command.terms.key);
+        if (const auto* saved = std::get_if<shop::SettingsSaved>(&*outcome))
+            co_return settings_response(context, saved->settings);
+        if (!std::holds_alternative<shop::Outdated>(*outcome)) co_return change_response(*outcome, 0);
+    }
+}
+
+// ---- Checks ----
+
+http::Response check_response(bool ok, std::string code, std::string detail) {
+    std::ranges::replace_if(detail, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+    return http::json_response(record::to_json(ServiceCheck{ok, std::move(code), std::move(detail)}));
+}
+
+outside::Mail test_mail(const NodeContext& node, const shop::Settings& settings,
+                        const shop::Customer& recipient) {
+    shop::Entry date;
+    date.at = node.scheduler.wall_now();
+    const outside::Letter letter{"Test: " + settings.name, settings.name + "\n" + node.config.mail.from +
+                                                               " → " + recipient.email + " ✓\n"};
+    return outside::make_mail(with_settings(node.config, settings), date, letter, recipient);
+}
+
+awaitable<http::Response> send_test_mail(const RouteContext& context, http::Request request) {
+    const NodeContext& node = context.link.context();
+    const auto body = record::parse_json<TestMail>(request.body.empty() ? "{}" : request.body);
+    if (!body.value) co_return http::problem(400, body.problem);
+    shop::Customer recipient;
+    recipient.email = body.value->to;
+    if (!recipient.email.empty() && recipient.problem())
+        co_return http::problem(400, "to must be one address such as name@example.org");
+    if (node.outside == nullptr || !configured_services(node.config).mail)
+        co_return check_response(false, "not-configured",
+                                 "The shop has no mail server. Name one with bookstorectl setup.");
+    const SettingsCache::View view = co_await context.settings.read_or_last();
+    if (recipient.email.empty()) recipient.email = view->settings.email;
+    if (recipient.email.empty()) recipient.email = node.config.mail.staff;
+    if (recipient.email.empty())
+        co_return check_response(false, "no-recipient",
+                                 "Name a recipient, or save the shop's e-mail address.");
+    outside::Mail mail = test_mail(node, view->settings, recipient);
+    const outside::Reply reply =
+        co_await node.outside->send(node.config.mail, std::move(mail), request.deadline);
+    if (outside::result_of_mail(reply) == outside::MailResult::sent)
+        co_return check_response(true, "sent",
+                                 "The mail server has taken a mail to " + recipient.email + ".");
+    co_return check_response(false, reply.status == 0 ? "unreachable" : "refused",
+                             outside::describe_mail_failure(reply));
+}
+
+/// Reads the three lists that the shop needs; a restricted key may lack the right to one.
+awaitable<http::Response> check_stripe_key(const RouteContext& context, http::Request request) {
+    namespace api = outside::stripe;
+    const NodeContext& node = context.link.context();
+    const auto body = record::parse_json<shop::Done>(request.body.empty() ? "{}" : request.body);
+    if (!body.value) co_return http::problem(400, "The body must be empty, or {}.");
+    if (node.outside == nullptr || !configured_services(node.config).stripe)
+        co_return check_response(
+            false, "not-configured",
+            "The shop has no Stripe key, or no address. Name them with bookstorectl setup.");
+    api::Client client(*node.outside, node.scheduler, node.config.stripe, {});
+    const api::Filter nothing{.since = node.scheduler.wall_now()};
+    const std::array<std::string_view, 3> paths{api::Session::path, api::Refund::path, api::Dispute::path};
+    for (const std::string_view path : paths) {
+        api::Request call = api::list(path, nothing);
+        const auto answer = co_await client.send(std::move(call), request.deadline);
+        if (answer) continue;
+        const bool refused =
+            answer.error() == base::Errc::unreachable || answer.error() == base::Errc::invalid_argument;
+        co_return check_response(false, refused ? "refused" : "unreachable", client.problem());
+    }
+    if (has_stripe_test_key(node.config))
+        co_return check_response(true, "test",
+                                 "Stripe accepts the key. It is a test key: payments move no money.");
+    co_return check_response(true, "live", "Stripe accepts the key.");
+}
+
+/// Other servers may take longer than a request usually has.
+http::Route service_check_route(const RouteContext& context, std::string pattern, CheckoutHandler check) {
+    const http::Handler run = [&context, check](http::Request request) {
+        return check(context, std::move(request));
+    };
+    const auto parked = [&context, run](http::Request& request, http::Responder responder) {
+        constexpr base::Duration check_time = base::seconds(20);
+        if (auto refusal = refuse_unless_json(request.header("Content-Type"));
+            refusal && !request.body.empty())
+            return std::move(responder).send(std::move(*refusal));
+        const base::TimePoint deadline = context.link.context().scheduler.now() + check_time;
+        if (responder.park(deadline + base::seconds(1), [] {})) request.deadline = deadline;
+        run(request, std::move(responder));
+    };
+    return {http::Verb::post, std::move(pattern), parked, http::Access::owner};
+}
+
+} // namespace
+
+std::vector<http::Route> settings_routes(const RouteContext& context) {
+    using http::Access, http::Request, http::Verb;
+    return {
+        {Verb::get, "/v1/shop",
+         [&context, last = std::make_shared<ShopDescription>()](const Request& r) {
+             return answer_shop(context, *last, r.deadline);
+         }},
+        {Verb::get, "/v1/settings", [&context](Request r) { return show_settings(context, std::move(r)); },
+         Access::administrator},
+        {Verb::patch, "/v1/settings", [&context](Request r) { return save_settings(context, std::move(r)); },
+         Access::owner},
+        service_check_route(context, "/v1/settings/test-mail", &send_test_mail),
+        service_check_route(context, "/v1/settings/stripe-check", &check_stripe_key),
+    };
+}
+
+} // namespace bookstore::roles::frontend

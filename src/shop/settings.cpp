@@ -1,0 +1,355 @@
+// Prices and rates by country, and the validation of settings.
+
+#include <bookstore/shop/settings.hpp>
+
+#include <set>
+
+#include <boost/algorithm/string/join.hpp>
+#include <unicode/uloc.h>
+
+#include <bookstore/base/money.hpp>
+#include <bookstore/base/time_zone.hpp>
+#include <bookstore/record/json_reader.hpp>
+#include <bookstore/shop/customer.hpp>
+
+namespace bookstore::shop {
+namespace {
+
+// ---- Countries ----
+
+constexpr auto eu_members = std::to_array<std::string_view>(
+    {"AT", "BE", "BG", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GR", "HR", "HU",
+     "IE", "IT", "LT", "LU", "LV", "MT", "NL", "PL", "PT", "RO", "SE", "SI", "SK"});
+
+const std::set<std::string, std::less<>>& all_countries() {
+    static const auto all = [] {
+        std::set<std::string, std::less<>> codes{
+            "XK"}; // Kosovo: carriers use it, and ISO has not assigned it
+        for (const char* const* code = uloc_getISOCountries(); *code != nullptr; ++code)
+            codes.emplace(*code);
+        return codes;
+    }();
+    return all;
+}
+
+bool is_country_group(std::string_view word) {
+    return word == "EU" || word == "*";
+}
+
+/// Of the lines with this name, the one that names `country` most closely. Null: none covers it.
+template <typename Line>
+const Line* line_for_country(const std::vector<Line>& lines, std::string Line::* member,
+                             std::string_view name, std::string_view country) {
+    const auto with = [&](std::string_view word) -> const Line* {
+        for (const Line& line : lines)
+            if (line.*member == name &&
+                (word.empty() ? line.countries.empty() : std::ranges::count(line.countries, word) > 0))
+                return &line;
+        return nullptr;
+    };
+    if (!all_countries().contains(country)) return with("");
+    const Line* found = with(country);
+    if (found == nullptr && std::ranges::binary_search(eu_members, country)) found = with("EU");
+    if (found == nullptr) found = with("*");
+    return found == nullptr ? with("") : found;
+}
+
+std::optional<std::int64_t> parse_tax_rate(std::string_view percent) {
+    const auto rate = base::parse_amount(percent, 3);
+    return rate && *rate >= 0 && *rate <= 100 * TaxRate::per_percent ? rate : std::nullopt;
+}
+
+std::vector<TaxRate> rates_in_country(const std::vector<Tax>& taxes, std::string_view country) {
+    std::vector<TaxRate> rates;
+    for (const Tax& tax : taxes) {
+        if (std::ranges::count(rates, tax.tax_class, &TaxRate::tax_class) > 0) continue;
+        const Tax* line = line_for_country(taxes, &Tax::tax_class, tax.tax_class, country);
+        rates.push_back({tax.tax_class, line == nullptr ? 0 : parse_tax_rate(line->rate).value_or(0)});
+    }
+    return rates;
+}
+
+// ---- Validation ----
+
+bool is_web_link(std::string_view text) {
+    if (!text.starts_with("https://") && !text.starts_with("http://")) return false;
+    const std::string_view rest = text.substr(text.find('/') + 2);
+    const std::string_view host = rest.substr(0, rest.find_first_of("/?#"));
+    return !host.empty() && host.find_first_of("@{") == std::string_view::npos &&
+           rest.find_first_of(" \"<>\\") == std::string_view::npos;
+}
+
+bool is_language_tag(const std::string& text) {
+    std::array<char, ULOC_FULLNAME_CAPACITY> locale{};
+    std::int32_t parsed = 0;
+    UErrorCode status = U_ZERO_ERROR;
+    uloc_forLanguageTag(text.c_str(), locale.data(), ULOC_FULLNAME_CAPACITY, &parsed, &status);
+    const std::size_t language_bytes = std::min(text.find('-'), text.size());
+    return U_SUCCESS(status) && std::cmp_equal(parsed, text.size()) && language_bytes >= 2 &&
+           language_bytes <= 3;
+}
+
+/// Unlike record::JsonReader, it goes on after an error, and knows the path of each.
+class SettingsForm {
+public:
+    std::vector<FieldError> errors;
+
+    void fail(FieldError error) {
+        constexpr std::size_t errors_max = 100;
+        if (errors.size() == errors_max || std::ranges::count(errors, error.path, &FieldError::path) > 0)
+            return;
+        error.detail = (error.path.empty() ? "the settings" : error.path) + " " + error.detail;
+        errors.push_back(std::move(error));
+    }
+
+    template <typename T>
+    void read(const boost::json::value& json, T& into, const std::string& path, const record::Rules& rules) {
+        if constexpr (record::Record<T>) {
+            if (!json.is_object()) return fail({path, "type", "must be an object"});
+            read_members(json.get_object(), into, path.empty() ? path : path + ".");
+        } else if constexpr (record::is_list<T>) {
+            if (!json.is_array()) return fail({path, "type", "must be an array"});
+            if (std::cmp_greater(json.get_array().size(), rules.max))
+                return fail({path,
+                             "too-many",
+                             "may have at most " + std::to_string(rules.max) + " elements",
+                             {},
+                             rules.max});
+            into = T(json.get_array().size());
+            for (std::size_t i = 0; i < into.size(); ++i)
+                read(json.get_array()[i], into[i],
+                     record::Record<typename T::value_type> ? path + "." + std::to_string(i) : path,
+                     Seller::text);
+        } else {
+            record::JsonReader reader(record::Source::request);
+            reader.read(json, into);
+            const std::string kind = std::is_same_v<T, bool> ? "true or false"
+                                     : record::Number<T>     ? "an integer"
+                                                             : "a string";
+            if (reader.problem()) return fail({path, "type", "must be " + kind});
+            check_value(into, path, rules);
+        }
+    }
+
+    /// Only changed texts are checked, so that nothing that the file allows stops the first save.
+    void check_texts(const Settings& now, const Settings& before) {
+        const auto is_new = [&](std::string Settings::* text) {
+            return !(now.*text).empty() && now.*text != before.*text;
+        };
+        Customer mailbox;
+        mailbox.email = now.email;
+        if (is_new(&Settings::email) && mailbox.problem())
+            fail({"email", "email", "must be one address such as shop@example.org"});
+        if (is_new(&Settings::locale) && !is_language_tag(now.locale))
+            fail({"locale", "locale", "must be a language tag such as en-GB or de-DE"});
+        if (is_new(&Settings::time_zone) && now.time_zone != "UTC" &&
+            (now.time_zone.find('/') == std::string::npos || !base::is_time_zone(now.time_zone)))
+            fail({"time_zone", "time-zone", "must be UTC or a name such as Europe/Berlin"});
+        if (is_new(&Settings::terms_url)) check_link("terms_url", now.terms_url);
+        if (is_new(&Settings::privacy_url)) check_link("privacy_url", now.privacy_url);
+        if (now.invoices != "on-request" && now.invoices != "always")
+            fail({"invoices", "choice", "must be on-request or always", {}, {}, now.invoices});
+    }
+
+    void check_payments(const Settings& settings, bool allows_stripe) {
+        for (const std::string& payment : settings.payments) {
+            if (payment != payment_method::later && payment != payment_method::stripe)
+                fail({"payments", "choice", "may have only later and stripe", {}, {}, payment});
+            if (std::ranges::count(settings.payments, payment) > 1)
+                fail({"payments", "duplicate", "has " + payment + " twice", {}, {}, payment});
+        }
+        if (settings.offers(payment_method::stripe) && !allows_stripe)
+            fail({"payments", "no-stripe",
+                  "can have stripe only when the configuration has [stripe] and [checkout] url; "
+                  "run bookstorectl setup"});
+        if (settings.has_checkout() && settings.deliveries.empty())
+            fail({"deliveries", "no-delivery", "must not be empty while the shop has payments"});
+    }
+
+    void check_deliveries(std::vector<Delivery>& deliveries) {
+        SeenCountries seen;
+        for (std::size_t i = 0; i < deliveries.size(); ++i) {
+            Delivery& line = deliveries[i];
+            const std::string path = "deliveries." + std::to_string(i) + ".";
+            check_countries(path, "name", line.name, line.countries, seen);
+            if (std::ranges::find(deliveries, line.name, &Delivery::name)->countries.empty() !=
+                line.countries.empty())
+                fail({path + "countries", "mixed-countries",
+                      "must be given in all lines with this name, or in none"});
+            if (line.tracking_url.empty()) continue;
+            check_link(path + "tracking_url", line.tracking_url);
+            if (line.tracking_url.find("{tracking}") == std::string::npos)
+                fail({path + "tracking_url", "tracking-url", "must have {tracking} in place of the number"});
+        }
+    }
+
+    void check_taxes(std::vector<Tax>& taxes) {
+        SeenCountries seen;
+        for (std::size_t i = 0; i < taxes.size(); ++i) {
+            const std::string path = "taxes." + std::to_string(i) + ".";
+            check_countries(path, "class", taxes[i].tax_class, taxes[i].countries, seen);
+            if (const auto rate = parse_tax_rate(taxes[i].rate))
+                taxes[i].rate = percent_text(*rate);
+            else
+                fail({path + "rate", "rate",
+                      "must be from 0 to 100 with at most 3 decimals, such as 7 or 5.5"});
+        }
+    }
+
+    /// A forgotten country would be sold to without tax.
+    void check_rates_cover_deliveries(const Settings& settings) {
+        std::set<std::string> served, classes;
+        for (const Delivery& line : expanded_deliveries(settings)) {
+            served.insert(line.countries.begin(), line.countries.end());
+            if (line.countries.empty()) served.emplace();
+        }
+        for (const Tax& tax : settings.taxes) {
+            if (!classes.insert(tax.tax_class).second) continue;
+            for (const std::string& country : served)
+                if (line_for_country(settings.taxes, &Tax::tax_class, tax.tax_class, country) == nullptr)
+                    return fail({"taxes",
+                                 "no-rate",
+                                 "has no rate of " + tax.tax_class + " for " +
+                                     (country.empty() ? "collections" : country) +
+                                     "; add a line without countries",
+                                 {},
+                                 {},
+                                 country});
+        }
+    }
+
+private:
+    using SeenCountries = std::set<std::pair<std::string, std::string>>; ///< with the name of their line
+
+    template <typename R>
+    void read_members(const boost::json::object& object, R& into, const std::string& prefix) {
+        constexpr bool is_patch = std::is_same_v<R, Settings>;
+        std::set<std::string_view> known;
+        if (is_patch) known.insert("services"); // answers have it, and may be sent back
+        record::for_each_field<R>([&]<typename F>(F) {
+            known.insert(F::name);
+            if constexpr (!F::rules.read_only) {
+                const std::string path = prefix + std::string(F::name);
+                const auto* member = object.if_contains(F::name);
+                if (member != nullptr && !member->is_null())
+                    return this->read(*member, F::of(into), path, F::rules);
+                if (is_patch && member == nullptr) return;
+                F::of(into) = R().*F::member;
+                if (is_patch ? record::check(F::of(into), path, F::rules).has_value()
+                             : !F::rules.optional && !record::is_list<typename F::Type>)
+                    this->fail({path, "required", "is missing"});
+            }
+        });
+        for (const auto& member : object)
+            if (!known.contains(member.key()))
+                fail({prefix + std::string(member.key()), "unknown", "is not a setting"});
+    }
+
+    void check_value(std::int64_t number, const std::string& path, const record::Rules& rules) {
+        if (number < rules.min || number > rules.max)
+            fail({path, "range",
+                  "must be from " + std::to_string(rules.min) + " to " + std::to_string(rules.max), rules.min,
+                  rules.max});
+    }
+
+    void check_value(const std::string& text, const std::string& path, const record::Rules& rules) {
+        if (text.empty() && rules.min > 0) fail({path, "required", "must not be blank"});
+        if (std::cmp_greater(text.size(), rules.max))
+            fail({path,
+                  "too-long",
+                  "must not be longer than " + std::to_string(rules.max) + " bytes",
+                  {},
+                  rules.max});
+        if (record::problem_with_text(path, text, rules))
+            fail({path, "characters", "must not contain control characters"});
+    }
+
+    void check_link(const std::string& path, const std::string& text) {
+        if (!is_web_link(text))
+            fail({path, "url", "must be an address that begins with https:// or http://"});
+    }
+
+    /// Also makes the codes capital letters.
+    void check_countries(const std::string& prefix, const std::string& name_field, const std::string& name,
+                         Countries& countries, SeenCountries& seen) {
+        const std::string path = prefix + "countries";
+        if (countries.empty() && !seen.emplace(name, "").second)
+            fail({prefix + name_field, "duplicate", "is in an earlier line already", {}, {}, name});
+        for (std::string& code : countries) {
+            for (char& c : code)
+                if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+            if (!is_country_group(code) && !all_countries().contains(code))
+                fail({path,
+                      "country",
+                      "has " + code + "; allowed are EU, * and codes such as DE or GB",
+                      {},
+                      {},
+                      code});
+            if (!seen.emplace(name, code).second)
+                fail({path, "duplicate", "has " + code + " a second time", {}, {}, code});
+        }
+    }
+};
+
+} // namespace
+
+const Delivery* Settings::find_delivery(std::string_view delivery, std::string_view country) const {
+    return line_for_country(deliveries, &Delivery::name, delivery, country);
+}
+
+record::Parsed<Tariff> tariff_for(const Settings& settings, const std::string& delivery,
+                                  std::string country) {
+    if (delivery.empty()) return {Tariff{0, rates_in_country(settings.taxes, country)}, {}};
+    if (const Delivery* line = settings.find_delivery(delivery, country)) {
+        if (line->countries.empty()) country.clear();
+        return {Tariff{line->price, rates_in_country(settings.taxes, country), line->per_further_copy,
+                       line->free_from},
+                {}};
+    }
+    std::set<std::string> names, countries;
+    for (const Delivery& line : settings.deliveries) {
+        names.insert(line.name);
+        if (line.name == delivery) countries.insert(line.countries.begin(), line.countries.end());
+    }
+    if (countries.empty())
+        return {std::nullopt, names.empty() ? "this shop has no deliveries"
+                                            : "delivery must be one of " + boost::join(names, ", ")};
+    return {std::nullopt,
+            "the delivery " + delivery + " needs an address " +
+                (countries.contains("*") ? "with a country of ISO 3166"
+                                         : "in one of these countries: " + boost::join(countries, ", "))};
+}
+
+std::vector<Delivery> expanded_deliveries(const Settings& settings) {
+    std::vector<Delivery> expanded;
+    for (const Delivery& line : settings.deliveries) {
+        Delivery shown = line;
+        if (std::erase_if(shown.countries, is_country_group) > 0)
+            for (const std::string& code : all_countries())
+                if (settings.find_delivery(line.name, code) == &line &&
+                    std::ranges::count(line.countries, code) == 0)
+                    shown.countries.push_back(code);
+        // Other lines may have taken all its countries.
+        if (shown.countries.empty() == line.countries.empty()) expanded.push_back(std::move(shown));
+    }
+    return expanded;
+}
+
+std::vector<FieldError> patch_settings(Settings& settings, std::string_view patch, bool has_stripe) {
+    const Settings before = settings;
+    SettingsForm form;
+    record::JsonReader parser(record::Source::request);
+    parser.parse(patch, [&](const boost::json::value& json) { form.read(json, settings, "", {}); });
+    if (parser.problem()) form.fail({"", "type", "must be JSON"});
+    form.check_texts(settings, before);
+    form.check_payments(settings, has_stripe || before.offers(payment_method::stripe));
+    form.check_deliveries(settings.deliveries);
+    form.check_taxes(settings.taxes);
+    if (record::to_json(settings).size() > Settings::json_bytes_max)
+        form.fail(
+            {"", "too-large", "must not exceed " + std::to_string(Settings::json_bytes_max) + " bytes"});
+    if (form.errors.empty()) form.check_rates_cover_deliveries(settings);
+    return std::move(form.errors);
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,174 @@
+// The decisions about settings and staff, and the changes that their entries make.
+
+#include "shop/catalog.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+/// Keeps the newest confirmed version and all later ones: a recovery may take waiting entries back.
+template <typename T>
+void put_version(record::Table<Versioned<T>>& table, const Versioned<T>& row, EntryNumber confirmed) {
+    table.put(row);
+    while (std::ranges::distance(table.rows_before(EntryNumber{number(confirmed) + 1}) |
+                                 std::views::take(2)) == 2)
+        table.erase(table.front().entry);
+}
+
+void add_staff_secret(std::vector<StaffSecret>& secrets, StaffSecret added, std::size_t count_max) {
+    std::erase_if(secrets, [&](const StaffSecret& secret) { return secret.hash == added.hash; });
+    if (secrets.size() >= count_max) secrets.erase(secrets.begin());
+    secrets.push_back(std::move(added));
+}
+
+bool has_its_arguments(const ChangeStaff& command) {
+    using enum ChangeStaff::Action;
+    if (command.action != invite) return command.action != sign_in || !command.token.empty();
+    return !command.name.empty() && !command.code.empty() &&
+           std::ranges::count(staff_role::words, command.role, &Word::text) > 0;
+}
+
+/// The employee whom the command concerns, or the end. Adds one who is invited for the first time.
+Staff::iterator employee_for(Staff& staff, const ChangeStaff& command, base::WallTime now) {
+    using enum ChangeStaff::Action;
+    if (command.action == sign_in || command.action == sign_out) {
+        const Employee* found = command.action == sign_in ? find_by_code(staff, command.code, now)
+                                                          : find_by_token(staff, command.token);
+        return found == nullptr ? staff.end() : staff.begin() + (found - staff.data());
+    }
+    const auto place = std::ranges::lower_bound(staff, command.name, {}, &Employee::name);
+    if (place != staff.end() && place->name == command.name) return place;
+    if (command.action != invite || staff.size() >= Employee::count_max) return staff.end();
+    return staff.insert(place, {command.name, command.role});
+}
+
+} // namespace
+
+const Employee* find_by_token(const Staff& staff, std::string_view hash) {
+    for (const Employee& employee : staff)
+        if (std::ranges::count(employee.tokens, hash, &StaffSecret::hash) > 0) return &employee;
+    return nullptr;
+}
+
+const Employee* find_by_code(const Staff& staff, std::string_view hash, base::WallTime now) {
+    for (const Employee& employee : staff)
+        for (const StaffSecret& code : employee.codes)
+            if (code.hash == hash && now < later_by(code.at, Employee::code_seconds)) return &employee;
+    return nullptr;
+}
+
+CatalogOutcome change(Catalog& catalog, const SaveSettings& command, Entry entry) {
+    if (!catalog.shop.journal) return NotReady{};
+    if (command.repeat_only || record::check(command)) return InvalidCommand{};
+    if (command.settings.version != catalog.settings_version() && !MUTANT("overwrites-settings"))
+        return Outdated{};
+    if (const Settings* saved = catalog.settings(); saved != nullptr && *saved == command.settings)
+        return SettingsSaved{*saved};
+    entry.type = entry_type::settings_changed;
+    entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
+    entry.changed = command.changed;
+    entry.settings.emplace(command.settings).version = entry.number;
+    publish(catalog, entry);
+    return outcome_of_settings(entry);
+}
+
+CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry) {
+    using Action = ChangeStaff::Action;
+    if (!catalog.shop.journal) return NotReady{};
+    if (record::check(command) || !has_its_arguments(command)) return InvalidCommand{};
+    Staff staff = catalog.staff();
+    const auto employee = employee_for(staff, command, entry.at);
+    if (employee == staff.end()) {
+        if (command.action == Action::invite) return Denied{Denied::Reason::too_many_employees};
+        return Denied{command.action == Action::sign_in ? Denied::Reason::wrong_code
+                                                        : Denied::Reason::unknown_employee};
+    }
+    StaffEntry details{employee->name, employee->role};
+    switch (command.action) {
+    case Action::invite:
+        entry.type = entry_type::staff_invited;
+        details.role = employee->role = command.role;
+        add_staff_secret(employee->codes, {command.code, entry.at}, Employee::codes_max);
+        break;
+    case Action::sign_in:
+        entry.type = entry_type::staff_signed_in;
+        entry.by = employee->name;
+        std::erase_if(employee->codes, [&](const StaffSecret& code) { return code.hash == command.code; });
+        add_staff_secret(employee->tokens, {command.token, entry.at}, Employee::tokens_max);
+        break;
+    case Action::sign_out:
+        entry.type = entry_type::staff_signed_out;
+        std::erase_if(employee->tokens,
+                      [&](const StaffSecret& token) { return token.hash == command.token; });
+        break;
+    case Action::remove:
+        entry.type = entry_type::staff_removed;
+        staff.erase(employee);
+        break;
+    }
+    details.all = std::move(staff);
+    entry.staff = std::move(details);
+    entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
+    publish(catalog, entry);
+    return outcome_of_settings(entry);
+}
+
+CatalogOutcome outcome_of_settings(const Entry& entry) {
+    if (entry.settings) return SettingsSaved{*entry.settings};
+    if (entry.staff) return StaffChanged{entry.staff->name, entry.staff->role};
+    return Done{};
+}
+
+void enact_settings(Catalog& catalog, const Entry& entry) {
+    if (entry.settings)
+        put_version(catalog.settings_versions, {entry.number, *entry.settings}, catalog.shop.confirmed);
+    if (entry.staff)
+        put_version(catalog.staff_versions, {entry.number, entry.staff->all}, catalog.shop.confirmed);
+}
+
+void undo_settings(Catalog& catalog, const Entry& entry) {
+    if (catalog.settings_versions.find(entry.number) != nullptr)
+        catalog.settings_versions.erase(entry.number);
+    if (catalog.staff_versions.find(entry.number) != nullptr) catalog.staff_versions.erase(entry.number);
+}
+
+void restate_settings(const Catalog& catalog, Entry& entry) {
+    if (const Settings* saved = catalog.settings()) entry.settings = *saved;
+    if (!catalog.staff_versions.empty()) entry.staff = StaffEntry{"", "", catalog.staff()};
+}
+
+std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout) {
+    if (checkout.settings.version != catalog.settings_version() && !MUTANT("trusts-frontend-tariff"))
+        return NotReady{};
+    const Settings* saved = catalog.settings();
+    if (saved != nullptr && saved->paused && checkout.quota.client != 0)
+        return Denied{Denied::Reason::paused};
+    return std::nullopt;
+}
+
+std::int64_t shipping_of(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff) {
+    if (tariff.per_further_copy == 0 && tariff.free_from == 0) return tariff.shipping;
+    std::vector<SoldLine> priced;
+    for (const Line& line : lines)
+        if (const StoredBook* book = catalog.inventory.find(line.item))
+            priced.push_back({line.item, "", line.quantity, book->cost});
+    return tariff.shipping_for(priced);
+}
+
+Refusal Denied::refusal() const {
+    switch (reason) {
+    case Reason::paused:
+        break;
+    case Reason::unknown_employee:
+        return {404, "unknown-staff", "The staff has no such member."};
+    case Reason::wrong_code:
+        return {403, "wrong-code",
+                "This link is wrong, used or older than a day. Ask the owner for a new one."};
+    case Reason::too_many_employees:
+        return {409, "too-many-staff",
+                "The staff has " + std::to_string(Employee::count_max) +
+                    " members, which is the limit. Remove one first."};
+    }
+    return {409, "shop-paused", "The shop takes no orders at the moment; nothing was ordered."};
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,30 @@
+#pragma once
+
+/// \file
+/// Owners who change the settings and the staff. Each answer must fit the journal at a time between the
+/// request and the answer.
+
+#include "sim/shop/client.hpp"
+
+namespace bookstore::shopsim {
+
+class Owner : private Caller {
+public:
+    Owner(ClientContext& context, std::uint64_t number) : Caller(context, number) {}
+
+    boost::asio::awaitable<void> run(const bool& stopped);
+
+private:
+    boost::asio::awaitable<void> save_settings();
+    boost::asio::awaitable<void> read_postage(HostId frontend);
+    /// Invites somebody, who signs in, and then signs out or is removed.
+    boost::asio::awaitable<void> employ();
+    boost::asio::awaitable<void> list_staff(HostId frontend, std::string name);
+    boost::asio::awaitable<void> try_token(HostId frontend, std::string name, std::string token);
+
+    /// Repeats a change at any frontend, or reads once at `frontend`. The status is 0 without an outcome.
+    boost::asio::awaitable<OwnerAnswer> send(http::Request sent, std::optional<HostId> frontend = {});
+    void claim(OwnerAnswer answer, OwnerAnswer::Fits fits);
+};
+
+} // namespace bookstore::shopsim

@@ -1,0 +1,78 @@
+#include "unit/shop/checkout_fixture.hpp"
+
+namespace bookstore::shop::settings_rules_test {
+
+using test::CheckoutShop, test::noon;
+using Action = ChangeStaff::Action;
+
+SaveSettings renaming(const CheckoutShop& shop, const std::string& name) {
+    SaveSettings command{shop.state.settings() == nullptr ? Settings() : *shop.state.settings()};
+    command.settings.name = command.terms.key = name;
+    return command;
+}
+
+CatalogOutcome act(CheckoutShop& shop, Action action, const std::string& name, const std::string& secret = "",
+                   std::int64_t seconds = 0) {
+    return shop.state.apply(ChangeStaff{action,
+                                        name,
+                                        "staff",
+                                        "code-hash" + secret,
+                                        "token-hash" + secret,
+                                        {.author = {"alice", later_by(noon, seconds)}}});
+}
+
+TEST_CASE("a takeover brings settings and removals, and undoes what was not committed", "[shop][settings]") {
+    const bool was_committed = GENERATE(true, false);
+    CheckoutShop ahead, recovered;
+    for (CheckoutShop* shop : {&ahead, &recovered}) {
+        shop->state.apply(renaming(*shop, "common"));
+        act(*shop, Action::invite, "packer");
+        act(*shop, Action::sign_in, "");
+        shop->entries();
+        shop->state.apply(ConfirmJournal{shop->read});
+    }
+    const Cursor common = ahead.read;
+    const auto known = std::ssize(ahead.journal);
+    CheckoutShop& changed = was_committed ? ahead : recovered;
+    const SaveSettings second = renaming(changed, "second");
+    const CatalogOutcome saved = changed.state.apply(second);
+    changed.state.apply(renaming(changed, "third"));
+    act(changed, Action::remove, "packer");
+    ahead.state.apply(Update{ItemId{1}, 1, {}});
+    ahead.copies();
+    CHECK(record::to_json(ahead.entries()).find("-hash") == std::string::npos);
+
+    recovered.state.apply(RenumberChanges{0, 1'000});
+    recovered.state.apply(TakeOver{common, {ahead.journal.begin() + known, ahead.journal.end()}});
+    recovered.state.apply(ResumeJournal{ahead.read, {}, EntryNumber{1'000}, OrderNumber{100}, noon});
+    CHECK(recovered.state.settings()->name == (was_committed ? "third" : "common"));
+    CHECK(recovered.state.staff() == ahead.state.staff());
+    CHECK((recovered.state.apply(second) == saved) == was_committed);
+}
+
+TEST_CASE("the catalog refuses a checkout that was priced under other settings", "[shop][settings]") {
+    CheckoutShop shop;
+    shop.state.apply(renaming(shop, "saved"));
+    CHECK(shop.state.apply(CheckoutShop::checkout("k", "later")) == CatalogOutcome(NotReady{}));
+}
+
+TEST_CASE("the staff has limits for people, links, devices and time", "[shop][settings]") {
+    CheckoutShop shop;
+    const CatalogOutcome wrong = Denied{Denied::Reason::wrong_code}, done = StaffChanged{"0", "staff"};
+    for (std::size_t i = 0; i <= Employee::tokens_max; ++i) {
+        act(shop, Action::invite, "0", std::to_string(i));
+        CHECK(act(shop, Action::sign_in, "", std::to_string(i), Employee::code_seconds) == wrong);
+        CHECK(act(shop, Action::sign_in, "", std::to_string(i), Employee::code_seconds - 1) == done);
+        CHECK(act(shop, Action::sign_in, "", std::to_string(i)) == wrong);
+    }
+    CHECK(shop.state.staff().front().tokens.front().hash == "token-hash1");
+    for (std::size_t i = 0; i <= Employee::codes_max; ++i)
+        act(shop, Action::invite, "0", std::to_string(i));
+    CHECK(shop.state.staff().front().codes.front().hash == "code-hash1");
+    for (std::size_t i = 1; i < Employee::count_max; ++i)
+        act(shop, Action::invite, std::to_string(i));
+    CHECK(act(shop, Action::invite, "another") == CatalogOutcome(Denied{Denied::Reason::too_many_employees}));
+    CHECK(act(shop, Action::invite, "0") == done);
+}
+
+} // namespace bookstore::shop::settings_rules_test
