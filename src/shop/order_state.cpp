@@ -315,7 +315,7 @@ struct OrderState::Impl {
     record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
     Customers customers{tables};
     Outbox outbox{tables};
-    record::Table<Versioned<Settings>> settings{tables, {settings_table, "settings", settings_level}};
+    record::Table<Versioned<Settings>> settings{tables, {settings_table, "latest_settings", settings_level}};
     std::vector<StoredEntry> followed; ///< the present page; entries are large, so its memory is used again
 };
 

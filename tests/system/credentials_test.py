@@ -107,6 +107,7 @@ ACCESS = {
 QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes': 'offset=0', '/v1/reports/sales': 'from=2026-01-01&to=2026-01-01',
            **dict.fromkeys(('/lookup', '/buy', '/query', '/update', '/invalidate'), 'item=1')}
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
+          'POST /v1/checkouts': {**LINES, 'customer': {'name': 'A', 'email': 'a@books.example'}},
           'PATCH /v1/settings': {'notice': 'A'}, 'POST /v1/staff': {'name': 'a'}, 'POST /v1/sign-ins': {'code': 'a'},
           'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
           'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',

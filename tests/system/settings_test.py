@@ -20,6 +20,10 @@ class SettingsTest(unittest.TestCase):
         self.assertLess(answer.status, 300, answer.text)
         return answer.json() if answer.body else None
 
+    def save(self, *arguments: str, status: int = 0) -> str:
+        return ctl(self.shop, f'--admin-secret-file={self.shop.admin_secret_file}', 'settings', *arguments,
+                   status=status)
+
     def employ(self, name: str) -> dict[str, str]:
         code = self.ask('POST', '/v1/staff', {'name': name, 'role': 'staff'})['link'].rsplit('/', 1)[1]
         return {'Authorization': 'Bearer ' + self.ask('POST', '/v1/sign-ins', {'code': code})['token']}
@@ -37,12 +41,12 @@ class SettingsTest(unittest.TestCase):
 
     def test_settings_and_staff_outlast_every_kind_of_restore(self) -> None:
         shop = self.shop
-        ctl(shop, 'settings', 'deliveries.post.price=4.90')
+        self.save('deliveries.post.price=4.90')
         former = self.employ('former')
         ctl(shop, 'backup', shop.folder / 'early.shop')
         with Follower(shop) as follower:
             follower.wait_for('up to date')
-            ctl(shop, 'settings', 'deliveries.post.price=5.90')
+            self.save('deliveries.post.price=5.90')
             self.ask('DELETE', '/v1/staff/former')
             present = self.employ('present')
             self.check(590, present, former)
@@ -64,16 +68,16 @@ class SettingsTest(unittest.TestCase):
     def test_the_command_changes_settings_and_doctor_names_the_ignored_keys(self) -> None:
         shop = self.shop
         self.assertNotIn('are ignored', ctl(shop, 'doctor', status=None))
-        shown = ctl(shop, 'settings', 'name=1984', 'paused=yes', 'seller=A, B', 'seller=Bonn', 'copies-max=5',
-                    'deliveries.post.countries=EU,ch', 'deliveries.post.free_from=30')
+        shown = self.save('name=1984', 'paused=yes', 'seller=A, B', 'seller=Bonn', 'copies-max=5',
+                          'deliveries.post.countries=EU,ch', 'deliveries.post.free_from=30')
         saved = self.ask('GET', '/v1/settings')
         delivery = {'name': 'post', 'price': 390, 'countries': ['EU', 'CH'], 'free_from': 3000}
         self.assertEqual(['1984', True, ['A, B', 'Bonn'], 5, [delivery]],
                          [saved[key] for key in ('name', 'paused', 'seller', 'copies_max', 'deliveries')])
-        ctl(shop, 'settings', *shown.splitlines())
+        self.save(*shown.splitlines())
         for wrong in ('name', 'colour=red', 'paused=maybe', 'deliveries.van.price=1', 'deliveries.post.price=x'):
-            ctl(shop, 'settings', wrong, status=2)
-        self.assertIn('email must be', ctl(shop, 'settings', 'email=shop', status=1))
+            self.save(wrong, status=2)
+        self.assertIn('email must be', self.save('email=shop', status=1))
         self.assertEqual(saved, self.ask('GET', '/v1/settings'))
         self.assertIn('are ignored: checkout.delivery, checkout.payment', ctl(shop, 'doctor', status=None))
 
