@@ -55,7 +55,7 @@ class GuideTest(unittest.TestCase):
     def follow(self, heading, *typed):
         """Runs the commands of a section in a terminal. The owner types `typed` into the last one."""
         *first, last = commands_by_heading()[heading].splitlines()
-        follow_block(1, '\n'.join(first if typed else [*first, last]))
+        follow_block(1, 'exec <<<y\n' + '\n'.join(first if typed else [*first, last]))
         keyboard = shlex.quote('\n'.join(typed))
         return on(1, f'script -qec {shlex.quote(last)} /dev/null <<<{keyboard}') if typed else ''
 
@@ -88,7 +88,7 @@ class OpenAShop(GuideTest):
     def cut_off_a_host_during_changes(self) -> None:
         install, rename, *_ = blocks_of('From one host to three')
         for host in (2, 3):
-            follow_block(host, install)
+            follow_block(host, f'{install.strip()} <<<y')
         follow_block(1, rename)
         run_all(printed_by('bookstorectl host add shop-2 shop-3'))
         wait_until(guide.is_whole, 'three hosts')

@@ -77,7 +77,7 @@ class Setup(unittest.TestCase):
 class Staff(unittest.TestCase):
     def test_secrets_are_shown_nowhere_and_wrong_codes_are_limited(self) -> None:
         public = f'127.0.0.1:{free_ports(1)[0]}'
-        settings = f'[frontend]\npublic = {public}\npublic-office = yes\n'
+        settings = f'[frontend]\npublic = {public}\npublic-office = yes\nclient-header = X-Forwarded-For\n'
         shop = self.enterContext(Shop(1, 1, 1, credentials=True, settings=settings, arguments=['--log-level=debug']))
         shop.start()
         access = f'--config={shop.config}', f'--admin-secret-file={shop.admin_secret_file}'
