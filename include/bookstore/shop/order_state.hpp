@@ -49,7 +49,7 @@ class Outbox;
 ///       see customers.hpp
 ///   outbox, stripe_account
 ///       see outbox.hpp
-///   settings(entry, value)
+///   latest_settings(entry, value)
 ///       one row: the latest settings in the journal, as JSON
 class OrderState final : public record::Machine {
 public:
