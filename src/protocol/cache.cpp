@@ -351,6 +351,7 @@ struct AffectedTags::Visitor {
     }
 
     void operator()(const std::same_as<shop::ImportBooks> auto& /*import*/) const { affect_all(); }
+    void operator()(const std::same_as<shop::UndoImport> auto& /*undo*/) const { affect_all(); }
 
     void operator()(const std::same_as<shop::StockChange> auto& change) const {
         if (change.isbn.empty()) return (*this)(change.item);

@@ -1,15 +1,13 @@
-// The effects of the commands that add, correct and import books, and that change their stock.
+// The effects of the commands that add and correct books, and that change their stock.
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
-#include "shop/catalog.hpp"
+#include "shop/book_edits.hpp"
 
 namespace bookstore::shop {
-namespace {
 
-/// The refusal, unless `book` has its ISBN and variant already or may take them.
 std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book) {
     if (book.isbn.empty()) return std::nullopt;
     if (const StoredBook* holder = catalog.inventory.find(book.isbn, book.variant))
@@ -19,28 +17,6 @@ std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book)
     return others.size() < variants_max ? std::nullopt : std::optional(IsbnTaken{others.front()->id, true});
 }
 
-/// A book with some members replaced.
-struct Edited {
-    Book book;                        ///< has the description only if that is new
-    std::vector<std::string> changed; ///< the members that differ
-};
-
-template <typename Values>
-Edited edited(const StoredBook& stored, const record::Patch<Values>& patch) {
-    const Book before = stored.book();
-    Edited edit{before, {}};
-    patch.apply_to(edit.book);
-    edit.book.id = stored.id;
-    std::string description = std::exchange(edit.book.description, {});
-    edit.changed = record::differences(before, edit.book);
-    if (patch.has("description") && description_hash(description) != stored.description_hash) {
-        edit.book.description = std::move(description);
-        edit.changed.emplace_back("description");
-    }
-    return edit;
-}
-
-/// `moves`: the entry gets a delta, which may be 0.
 void publish_edit(Catalog& catalog, const StoredBook& stored, Edited edit, bool moves, Entry entry) {
     entry.type = entry_type::stock_changed;
     if (moves) entry.stock = {{stored.id, edit.book.stock - stored.stock}};
@@ -59,6 +35,8 @@ void publish_addition(Catalog& catalog, Book book, Entry entry) {
     entry.book = std::move(book);
     publish(catalog, entry);
 }
+
+namespace {
 
 /// `valid`: the amounts of `patch` are within their limits, so that their sum cannot overflow.
 CatalogOutcome edit_book(Catalog& catalog, ItemId item, const record::Patch<BookEdit>& patch, bool valid,
@@ -90,97 +68,6 @@ std::variant<const StoredBook*, CatalogOutcome> book_of(const Catalog& catalog, 
         change.variant.empty() ? catalog.inventory.with_isbn(change.isbn) : Inventory::Books();
     if (variants.size() == 1) return variants.front();
     return UnknownIsbn{change.isbn, !variants.empty()};
-}
-
-// ---- Imports ----
-
-using ImportRow = record::Patch<ImportedBook>;
-
-/// The books that a row may mean: none if it is new, several if it is ambiguous.
-Inventory::Books recognise(const Inventory& inventory, const Book& row) {
-    if (const StoredBook* book = inventory.find(row.id)) return {book};
-    if (!row.isbn.empty()) {
-        if (const StoredBook* book = inventory.find(row.isbn, row.variant)) return {book};
-        if (row.title.empty() && row.variant.empty()) return inventory.with_isbn(row.isbn); // a price list
-    }
-    if (row.id != ItemId{} || row.title.empty()) return {};
-    // Two different ISBNs are two editions.
-    auto books = inventory.with_name(row, false);
-    if (books.empty() && row.isbn.empty()) books = inventory.with_name(row, true);
-    if (!books.empty()) return books;
-    // The file or the shop may not know the authors.
-    books = inventory.with_title(row.title);
-    if (books.size() > 1 && (!row.authors.empty() || !row.isbn.empty())) return {};
-    std::erase_if(books, [&](const StoredBook* stored) {
-        const Book book = stored->book();
-        return book.variant != row.variant || (!book.isbn.empty() && !row.isbn.empty()) ||
-               (!book.authors.empty() && !row.authors.empty());
-    });
-    return books;
-}
-
-/// The decision about one row.
-struct RowDecision {
-    ImportResult result;
-    Edited edit = {}; ///< of a book that is added or updated
-};
-
-RowDecision refuse_row(std::string problem, ItemId item = {}) {
-    return {{std::string(import_result::refused), item, {}, std::move(problem)}};
-}
-
-/// `book` is `row` with the defaults.
-RowDecision decide_new(const Catalog& catalog, const ImportBooks& import, const ImportRow& row, Book book) {
-    for (const char* needed : {"title", "topic", "cost"})
-        if (!row.has(needed) && !import.defaults.has(needed))
-            return refuse_row("the shop does not have this book, and a new one needs a " +
-                              std::string(needed == std::string_view("cost") ? "price" : needed));
-    if (book.id == ItemId{} && catalog.inventory.find(row.values.new_id) == nullptr)
-        book.id = row.values.new_id;
-    if (book.id == ItemId{}) book.id = catalog.inventory.next_free().value_or(ItemId{});
-    if (book.id == ItemId{}) return refuse_row("there is no id above the highest one; give the book an id");
-    if (auto problem = record::check(book)) return refuse_row(std::move(*problem));
-    if (const auto taken = isbn_conflict(catalog, book)) return refuse_row(taken->refusal().detail);
-    return {{std::string(import_result::added), book.id}, {std::move(book), {}}};
-}
-
-RowDecision decide_known(const Catalog& catalog, const ImportBooks& import, ImportRow row,
-                         const StoredBook& book) {
-    if (!import.update_stock) std::erase(row.members, "stock");
-    Edited edit = edited(book, row);
-    const auto differs = [&](std::string_view name) { return std::ranges::count(edit.changed, name) > 0; };
-    // An id from another system must not turn a book into another one.
-    const bool both_have_isbns = book.isbn != 0 && !row.values.isbn.empty();
-    const bool same_title = row.has("title") && !differs("title");
-    const bool other_book =
-        both_have_isbns ? differs("isbn") && !same_title : differs("title") && !import.update;
-    if (row.values.id == book.id && other_book)
-        return refuse_row("the shop has another book with the id " + std::to_string(number(book.id)),
-                          book.id);
-    ImportResult result{std::string(edit.changed.empty() ? import_result::same : import_result::differs),
-                        book.id, edit.changed};
-    if (!import.update) {
-        std::erase_if(row.members, [](const std::string& name) { return name != "stock"; });
-        edit = edited(book, row);
-    }
-    if (edit.changed.empty()) return {std::move(result)};
-    if (auto problem = record::check(edit.book)) return refuse_row(std::move(*problem), book.id);
-    if (const auto taken = isbn_conflict(catalog, edit.book))
-        return refuse_row(taken->refusal().detail, book.id);
-    return {{std::string(import_result::updated), book.id, edit.changed}, std::move(edit)};
-}
-
-RowDecision decide_row(const Catalog& catalog, const ImportBooks& import, const ImportRow& row) {
-    // Defaults help to recognise a book, so that a repetition finds what the first import has added.
-    Book book;
-    import.defaults.apply_to(book);
-    row.apply_to(book);
-    book.id = row.values.id;
-    const auto books = recognise(catalog.inventory, book);
-    if (books.empty()) return decide_new(catalog, import, row, std::move(book));
-    if (books.size() == 1) return decide_known(catalog, import, row, *books.front());
-    return refuse_row("this may be item " + std::to_string(number(books[0]->id)) + " or item " +
-                      std::to_string(number(books[1]->id)) + "; give its id, or its ISBN and variant");
 }
 
 } // namespace
@@ -241,37 +128,6 @@ CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry)
     entry.of_several = true;
     publish(catalog, entry);
     return outcome_of(catalog, entry);
-}
-
-CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) {
-    if (record::check(import)) return InvalidCommand{};
-    // A catalog that takes these entries over does not know the key, and recognises the books instead.
-    entry.key.clear();
-    entry.request = 0;
-    Imported imported;
-    for (const ImportRow& row : import.books) {
-        auto [result, edit] = decide_row(catalog, import, row);
-        if (result.result == import_result::added) {
-            publish_addition(catalog, std::move(edit.book), entry);
-        } else if (result.result == import_result::updated) {
-            const StoredBook& book = *catalog.inventory.find(result.item);
-            const bool moves = edit.book.stock != book.stock;
-            publish_edit(catalog, book, std::move(edit), moves, entry);
-        }
-        imported.results.push_back(std::move(result));
-    }
-    return imported;
-}
-
-CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
-    if (!catalog.is_open() || catalog.may_be_outdated()) return NotReady{};
-    if (record::check(import)) return InvalidCommand{};
-    Imported imported;
-    for (const ImportRow& row : import.books) {
-        ImportResult& result = imported.results.emplace_back(decide_row(catalog, import, row).result);
-        if (result.result == import_result::added) result.item = {};
-    }
-    return imported;
 }
 
 CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry) {

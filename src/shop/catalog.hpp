@@ -27,6 +27,15 @@ struct FormerBook {
     }
 };
 
+/// A book that is unlisted because its import was undone. A later import treats it as new.
+struct WithdrawnBook {
+    ItemId id{};
+    EntryNumber import{};
+    static constexpr auto fields() {
+        return list(field("id", &WithdrawnBook::id), field("import", &WithdrawnBook::import));
+    }
+};
+
 struct Catalog {
     explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
 
@@ -48,6 +57,9 @@ struct Catalog {
     Journal journal{tables, shop};
     record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
     Holdings holdings{tables, shop};
+    record::Table<ImportRecord> imports{tables, {imports_table, "imports", imports_level}};
+    record::Table<WithdrawnBook> withdrawn_books{tables,
+                                                 {withdrawn_books_table, "withdrawn_books", imports_level}};
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
@@ -63,6 +75,12 @@ std::uint64_t request_hash(const Command& command) {
     record::flatten<ChangeTerms>(command, values);
     constexpr bool has_kind = !std::is_same_v<Command, Update> && !std::is_same_v<Command, AddBook>;
     return base::row_hash(has_kind ? boost::mp11::mp_find<CatalogCommand, Command>::value : 0, values);
+}
+
+/// The feature level may rise between a request and its repetition.
+inline std::uint64_t request_hash(ImportBooks import) {
+    import.planned = false;
+    return request_hash<ImportBooks>(import);
 }
 
 // ---- catalog_rules.cpp ----
@@ -98,11 +116,18 @@ CatalogOutcome change(Catalog& catalog, const Update& update, Entry entry);
 CatalogOutcome change(Catalog& catalog, const EditBook& edit, Entry entry);
 CatalogOutcome change(Catalog& catalog, const AddBook& add, Entry entry);
 CatalogOutcome change(Catalog& catalog, const ChangeStock& command, Entry entry);
+/// The outcome of the change that has just published `entry`.
+CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry);
+
+// ---- import_rules.cpp, import_undo.cpp ----
+
 CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry);
 /// See CatalogState::preview.
 CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import);
-/// The outcome of the change that has just published `entry`.
-CatalogOutcome outcome_of(const Catalog& catalog, const Entry& entry);
+CatalogOutcome change(Catalog& catalog, const UndoImport& undo, const Entry& entry);
+/// Changes the tables about imports. An entry of an import has its number.
+void enact_import(Catalog& catalog, const Entry& entry);
+void take_back_import(Catalog& catalog, const Entry& entry);
 
 // ---- journal_rules.cpp ----
 

@@ -83,6 +83,11 @@ CatalogOutcome CatalogState::preview(const ImportBooks& import) const {
     return shop::preview(*impl_, import);
 }
 
+std::vector<ImportRecord> CatalogState::imports() const {
+    auto rows = impl_->imports.rows() | std::views::reverse;
+    return {rows.begin(), rows.end()};
+}
+
 std::vector<const StoredBook*> CatalogState::unlisted(ItemId after, std::size_t limit) const {
     return impl_->inventory.unlisted(after, limit);
 }

@@ -14,7 +14,6 @@ namespace {
 
 constexpr int variant_bits = 20; ///< the 13 digits of an ISBN take the other 44
 constexpr int authors_bits = 24; ///< the hash of a title takes the other 40
-constexpr std::size_t namesakes_max = 8;
 
 std::string authors_and_variant(const Book& book) {
     std::string text = book.variant;

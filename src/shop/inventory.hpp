@@ -44,6 +44,7 @@ struct EarlyGrowingMap : std::unordered_map<Types...> {
 class Inventory {
 public:
     using Books = std::vector<const StoredBook*>;
+    static constexpr std::size_t namesakes_max = 8; ///< of with_title() and with_name()
 
     /// `observer` may be null.
     Inventory(record::Tables& tables, ShopRow& shop, InventoryObserver* observer);

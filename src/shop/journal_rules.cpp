@@ -42,11 +42,13 @@ void enact(Catalog& catalog, Entry& entry) {
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
     if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, entry.key);
+    if (entry.book || entry.import) enact_import(catalog, entry);
 }
 
 /// Takes back an entry that was never committed. A change to a book stays, but for its copies and its key,
 /// and enters the journal when the book is opened again.
 void undo(Catalog& catalog, const Entry& entry) {
+    take_back_import(catalog, entry);
     if (is_held(entry.subject())) {
         undo_holdings(catalog, entry);
     } else {
@@ -167,7 +169,7 @@ void publish(Catalog& catalog, Entry& entry, bool reserves) {
         for (const ItemId item : items)
             if (const StoredBook* book = catalog.inventory.find(item)) open_book(catalog, *book, entry.at);
     }
-    if (reserves || is_held(entry.subject())) { // rows refer to the entry
+    if (reserves || entry.import || is_held(entry.subject())) { // rows refer to the entry
         entry.number = EntryNumber{number(catalog.journal.head().number) + 1};
         if (reserves) entry.reservation = entry.number;
     }

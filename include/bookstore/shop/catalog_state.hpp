@@ -46,6 +46,8 @@ enum CatalogTable : std::uint8_t {
     reservations_table,
     held_orders_table,
     stray_payments_table,
+    imports_table,
+    withdrawn_books_table,
 };
 
 struct Catalog;
@@ -99,6 +101,10 @@ struct Catalog;
 ///       open orders, and those with a recent change; `state` is JSON
 ///   stray_payments(id, at, payment_id, amount, currency, status, reason, refund, entry)
 ///       payments without an order: the unmatched ones, and the last 1,000 others
+///   imports(id, at, by, added, updated, reverted, kept, last, pending, undone)
+///       the last 1,000 imports
+///   withdrawn_books(id, import)
+///       books that are unlisted because their import was undone
 ///   waiting_entries(number, hash, entry)
 ///       entries that the order group perhaps does not have yet, encoded
 ///   confirmed_entries(last, page)
@@ -133,8 +139,9 @@ public:
     static base::Selection select_description(const StoredBook& book);
     std::uint64_t last_change() const;    ///< last change number used
     std::int64_t sold(ItemId item) const; ///< copies sold ever; 0 for an unknown item
-    /// The outcome of `import` if each book were its only one.
+    /// The outcome that `import` would have, without new ids.
     CatalogOutcome preview(const ImportBooks& import) const;
+    std::vector<ImportRecord> imports() const; ///< the newest first
 
     /// At most `limit` listed books with ids above `after`, by id; of all topics or of one.
     std::vector<const StoredBook*> page(std::optional<std::string_view> topic, ItemId after,

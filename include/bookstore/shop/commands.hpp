@@ -181,8 +181,19 @@ struct ImportedBook : Book {
     bool operator==(const ImportedBook&) const = default;
 };
 
-/// Adds the books that the shop does not have, one after the other. A book is recognised by its id, else by
-/// ISBN and variant, else by title, authors and variant. A repetition therefore adds nothing.
+/// Says which book a row means.
+struct ChosenMatch {
+    std::uint64_t row = 0; ///< an index of ImportBooks::books
+    ItemId item{};         ///< 0: a new one, unless a book has the row's id or identity_of()
+    static constexpr auto fields() {
+        return list(field("row", &ChosenMatch::row, {.min = 0}),
+                    field("item", &ChosenMatch::item, {.min = 1, .optional = true}));
+    }
+    bool operator==(const ChosenMatch&) const = default;
+};
+
+/// Adds the books that the shop does not have, so a repetition adds nothing. docs/import.md tells how a book
+/// is recognised.
 struct ImportBooks {
     static constexpr std::uint64_t feature_level = details_level;
     static constexpr std::int64_t books_max = 500;
@@ -193,14 +204,57 @@ struct ImportBooks {
     bool update = false;               ///< known books take the given members, except `stock`
     bool update_stock = false;         ///< known books take the given `stock`
     ChangeTerms terms = {};
+    bool planned = false; ///< the rules of imports_level apply; frontends set it from that level on
+    EntryNumber import{}; ///< the batch continues this import
+    bool counted = false; ///< `stock` includes the copies in reservations and open orders
+    std::vector<ChosenMatch> matches = {};
     static constexpr auto fields() {
         using I = ImportBooks;
-        constexpr record::Rules optional{.optional = true};
-        return list(field("books", &I::books, {.min = 1, .max = books_max}),
-                    field("defaults", &I::defaults, optional), field("update", &I::update, optional),
-                    field("update_stock", &I::update_stock, optional), &I::terms);
+        constexpr record::Rules optional{.optional = true},
+            added{.min = 0, .since = imports_level, .optional = true};
+        return list(
+            field("books", &I::books, {.min = 1, .max = books_max}),
+            field("defaults", &I::defaults, optional), field("update", &I::update, optional),
+            field("update_stock", &I::update_stock, optional), &I::terms, field(&I::planned, added),
+            field("import", &I::import, added), field("counted", &I::counted, added),
+            field("matches", &I::matches, {.max = books_max, .since = imports_level, .optional = true}));
     }
     bool operator==(const ImportBooks&) const = default;
+    record::Problem problem() const;
+};
+
+/// One entry of an import.
+struct ImportedChange {
+    EntryNumber entry{};
+    StockDelta stock;
+    ImportMark mark;
+    record::Patch<Book> imported = {}; ///< the changed members of a known book
+    static constexpr auto fields() {
+        using C = ImportedChange;
+        return list(&C::entry, &C::stock, &C::mark, &C::imported);
+    }
+    bool operator==(const ImportedChange&) const = default;
+
+    /// Nothing unless `import` has made the entry.
+    static std::optional<ImportedChange> of(const Entry& entry, EntryNumber import);
+    /// `text` is that of ImportMark::description_version. Without this call, the imported description stays.
+    void restore_description(std::string text);
+};
+
+/// Undoes the entries of an import that are above `after`. Changes nothing unless `pending` is the import's,
+/// so it needs no key.
+struct UndoImport {
+    static constexpr std::uint64_t feature_level = imports_level;
+    static constexpr std::int64_t changes_max = 500;
+
+    EntryNumber import{}, pending{}, after{};
+    std::vector<ImportedChange> changes = {}; ///< the newest first
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using U = UndoImport;
+        return list(&U::import, &U::pending, &U::after, field(&U::changes, {.max = changes_max}), &U::terms);
+    }
+    bool operator==(const UndoImport&) const = default;
 };
 
 /// The order group has recorded the orders with these numbers.
@@ -358,7 +412,8 @@ using CatalogCommand =
     std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory, RenumberChanges,
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
-                 ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime>;
+                 ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
+                 UndoImport>;
 
 // ---- Commands of the order group ----
 

@@ -5,6 +5,7 @@
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/shop/checkout.hpp>
+#include <bookstore/shop/imports.hpp>
 
 namespace bookstore::shop {
 
@@ -101,6 +102,7 @@ struct EntryDetails {
     std::string refund_id;      ///< Refund::id, for order.refunded and refund.failed
     std::vector<Line> returned; ///< of order.returned
     std::string tracking, dispute;
+    std::optional<ImportMark> import;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -123,7 +125,8 @@ struct EntryDetails {
             field("refund_id", &E::refund_id, added),
             field("returned", &E::returned,
                   {.max = lines_rules.max, .since = checkout_level, .optional = true}),
-            field("tracking", &E::tracking, added), field("dispute", &E::dispute, added));
+            field("tracking", &E::tracking, added), field("dispute", &E::dispute, added),
+            field("import", &E::import, {.since = imports_level, .optional = true}));
     }
     bool operator==(const EntryDetails&) const = default;
 };

@@ -213,24 +213,55 @@ inline constexpr std::string_view updated = "updated";
 inline constexpr std::string_view refused = "refused";
 } // namespace import_result
 
+/// What a person should see before a row is imported.
+namespace surprise {
+inline constexpr std::string_view other_title = "other_title"; ///< under the same id
+inline constexpr std::string_view price_zero = "price_zero";
+inline constexpr std::string_view price_jump = "price_jump";       ///< it halves or doubles
+inline constexpr std::string_view other_variant = "other_variant"; ///< a new book has a known ISBN
+inline constexpr std::string_view held_copies = "held_copies";     ///< the stock may disregard open orders
+} // namespace surprise
+
 struct ImportResult {
     std::string result;                    ///< an import_result
     ItemId item{};                         ///< 0 in a preview of a new book, and in most refusals
     std::vector<std::string> changed = {}; ///< differs, updated: the members
     std::string problem = {};              ///< refused: the reason
+    std::string reason = {};               ///< refused: the same as a word for programs
+    std::vector<ItemId> candidates = {};   ///< of the reason "ambiguous"
+    std::vector<std::string> surprises = {};
+    record::Patch<Book> former = {};        ///< updated with surprises: title and cost
+    std::optional<std::int64_t> stock = {}; ///< updated: the new stock, if that is not the row's
     static constexpr auto fields() {
         using R = ImportResult;
-        constexpr record::Rules optional{.optional = true};
+        constexpr record::Rules optional{.optional = true}, added{.since = imports_level, .optional = true};
         return list(field("result", &R::result), field("item", &R::item, optional),
-                    field("changed", &R::changed, optional), field("problem", &R::problem, optional));
+                    field("changed", &R::changed, optional), field("problem", &R::problem, optional),
+                    field("reason", &R::reason, added), field("candidates", &R::candidates, added),
+                    field("surprises", &R::surprises, added), field("former", &R::former, added),
+                    field("stock", &R::stock, added));
     }
     bool operator==(const ImportResult&) const = default;
 };
 /// One result for each book of ImportBooks, in their order.
 struct Imported {
     std::vector<ImportResult> results;
-    static constexpr auto fields() { return list(field("results", &Imported::results)); }
+    bool planned = false; ///< ImportBooks::planned
+    EntryNumber import{}; ///< 0: nothing was changed so far
+    static constexpr auto fields() {
+        constexpr record::Rules added{.since = imports_level, .optional = true};
+        return list(field("results", &Imported::results), field("planned", &Imported::planned, added),
+                    field("import", &Imported::import, added));
+    }
     bool operator==(const Imported&) const = default;
+};
+struct UnknownImport {
+    static constexpr auto fields() { return list(); }
+    bool operator==(const UnknownImport&) const = default;
+    Refusal refusal() const {
+        return {404, "unknown-import",
+                "None of the last " + std::to_string(ImportRecord::count_max) + " imports has this id."};
+    }
 };
 
 struct Quoted {
@@ -300,7 +331,7 @@ using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
-                 Refused, CustomerNeeded>;
+                 Refused, CustomerNeeded, ImportRecord, UnknownImport>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

@@ -10,6 +10,7 @@
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/roles/group/node.hpp>
 
+#include "roles/catalog/import_service.hpp"
 #include "roles/catalog/invalidation_barrier.hpp"
 #include "roles/catalog/journal_source.hpp"
 #include "roles/catalog/maintenance.hpp"
@@ -67,7 +68,6 @@ private:
     awaitable<base::result<shop::ShopId>> offer_shop_id(shop::ShopId offered, base::TimePoint deadline);
     awaitable<base::result<LeaseAnswer>> grant_lease(LeaseRequest request, base::TimePoint);
     awaitable<base::result<UnconfirmedAnswer>> list_unconfirmed(UnconfirmedRequest request, base::TimePoint);
-    awaitable<base::result<std::string>> preview_import(std::string command, base::TimePoint deadline);
 
     // HTTP.
     awaitable<http::Response> query(http::Request request);
@@ -109,7 +109,7 @@ void CatalogNode::start() {
                               std::bind_front(&CatalogNode::list_unconfirmed, this));
     serve<FetchJournal>(context_.transport, method::fetch_journal,
                         std::bind_front(&catalog::JournalSource::answer, &journal_));
-    context_.transport.on_call(method::preview_import, std::bind_front(&CatalogNode::preview_import, this));
+    catalog::serve_imports(context_.transport, replica_);
     if (serving_)
         serve<Query>(context_.transport, method::query,
                      std::bind_front(&catalog::QueryService::answer, &serving_->queries));
@@ -169,17 +169,6 @@ awaitable<base::result<UnconfirmedAnswer>> CatalogNode::list_unconfirmed(Unconfi
         answer.sales.push_back(std::move(sale));
     }
     co_return answer;
-}
-
-awaitable<base::result<std::string>> CatalogNode::preview_import(std::string command,
-                                                                 base::TimePoint deadline) {
-    if (!replica_.leading()) co_return Errc::not_leader;
-    const auto decoded = shop::decode_catalog_command(command);
-    const auto* import = decoded ? std::get_if<shop::ImportBooks>(&*decoded) : nullptr;
-    if (import == nullptr) co_return Errc::invalid_argument;
-    const auto reached = co_await replica_.read_barrier(deadline);
-    if (!reached) co_return reached.error();
-    co_return shop::encode(state_.preview(*import));
 }
 
 std::vector<http::Route> CatalogNode::routes() {

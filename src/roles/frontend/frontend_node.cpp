@@ -13,6 +13,7 @@
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/books/book_files.hpp"
+#include "roles/frontend/books/import_routes.hpp"
 #include "roles/frontend/books/leased_cache.hpp"
 #include "roles/frontend/books/read_handler.hpp"
 #include "roles/frontend/event_feed.hpp"
@@ -169,6 +170,7 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/openapi.json",
          [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
     };
+    std::ranges::move(frontend::import_routes(changes_), std::back_inserter(routes));
     for (const auto more :
          {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
           &frontend::order_list_routes, &frontend::customer_routes})

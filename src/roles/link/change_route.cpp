@@ -104,7 +104,12 @@ boost::asio::awaitable<http::Response> propose_change(ChangeContext context, htt
     }
     if (auto refusal = set_terms(context, request, *command.value)) co_return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(*command.value);
-    const auto repeat = terms.key.empty() ? cluster::Repeat::if_refused : cluster::Repeat::always;
+    if (auto* import = std::get_if<shop::ImportBooks>(&*command.value))
+        import->planned = context.link.feature_level() >= shop::imports_level;
+    // A repeated step changes nothing, and a repeated request makes the next one.
+    const bool undoes = std::holds_alternative<shop::UndoImport>(*command.value);
+    if (undoes) terms.key.clear();
+    const auto repeat = terms.key.empty() && !undoes ? cluster::Repeat::if_refused : cluster::Repeat::always;
     for (bool first = true;; first = false) {
         std::string bytes = shop::encode(*command.value);
         if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);

@@ -1,0 +1,39 @@
+#pragma once
+
+/// \file
+/// What a frontend asks the catalog's leader to list imports and to undo one. Needs shop::imports_level.
+
+#include <bookstore/protocol/protocol.hpp>
+
+namespace bookstore::roles {
+
+namespace method {
+// FindImports → FoundImports
+inline constexpr rpc::Method find_imports{0x1030};
+// FindDescriptions → FoundDescriptions
+inline constexpr rpc::Method find_descriptions{0x1031};
+} // namespace method
+
+struct FindImports {
+    shop::EntryNumber id{}; ///< 0: all
+    static constexpr auto fields() { return list(&FindImports::id); }
+};
+
+struct FoundImports {
+    std::vector<shop::ImportRecord> imports; ///< the newest first
+    static constexpr auto fields() { return list(field("imports", &FoundImports::imports)); }
+};
+
+struct FindDescriptions {
+    static constexpr std::int64_t count_max = 25; ///< they fit into a command, beside a page of the journal
+
+    std::vector<std::int64_t> versions; ///< see shop::ImportMark
+    static constexpr auto fields() { return list(field(&FindDescriptions::versions, {.max = count_max})); }
+};
+
+struct FoundDescriptions {
+    std::vector<std::string> texts; ///< one for each version; empty: a recovery has lost it
+    static constexpr auto fields() { return list(&FoundDescriptions::texts); }
+};
+
+} // namespace bookstore::roles

@@ -1,0 +1,66 @@
+#include "roles/catalog/import_service.hpp"
+
+#include <algorithm>
+#include <functional>
+
+#include <bookstore/protocol/import_protocol.hpp>
+
+namespace bookstore::roles::catalog {
+namespace {
+
+using base::Errc;
+using boost::asio::awaitable;
+
+awaitable<base::result<std::string>> preview_batch(CatalogReplica& replica, std::string command,
+                                                   base::TimePoint deadline) {
+    if (!replica.leading()) co_return Errc::not_leader;
+    const auto decoded = shop::decode_catalog_command(command);
+    const auto* import = decoded ? std::get_if<shop::ImportBooks>(&*decoded) : nullptr;
+    if (import == nullptr) co_return Errc::invalid_argument;
+    const auto reached = co_await replica.read_barrier(deadline);
+    if (!reached) co_return reached.error();
+    co_return shop::encode(replica.state().preview(*import));
+}
+
+awaitable<base::result<FoundImports>> find_imports(CatalogReplica& replica, FindImports wanted,
+                                                   base::TimePoint deadline) {
+    if (!replica.leading()) co_return Errc::not_leader;
+    const auto reached = co_await replica.read_barrier(deadline);
+    if (!reached) co_return reached.error();
+    if (replica.state().may_be_outdated()) co_return Errc::not_ready;
+    FoundImports found{replica.state().imports()};
+    if (wanted.id != shop::EntryNumber{})
+        std::erase_if(found.imports, [&](const shop::ImportRecord& one) { return one.id != wanted.id; });
+    co_return found;
+}
+
+awaitable<base::result<FoundDescriptions>> find_descriptions(CatalogReplica& replica, FindDescriptions wanted,
+                                                             base::TimePoint deadline) {
+    if (!replica.leading()) co_return Errc::not_leader;
+    if (wanted.versions.empty()) co_return Errc::invalid_argument;
+    const auto reached = co_await replica.read_barrier(deadline);
+    if (!reached) co_return reached.error();
+    base::Selection selection{
+        .table = shop::descriptions_table, .limit = wanted.versions.size(), .keys = wanted.versions};
+    std::ranges::sort(selection.keys);
+    const auto rows = co_await read_archive(replica, replica.state(), std::move(selection), deadline);
+    if (!rows) co_return rows.error();
+    FoundDescriptions found;
+    for (const std::int64_t version : wanted.versions) {
+        std::string& text = found.texts.emplace_back();
+        for (const base::Row& row : *rows)
+            if (std::get<std::int64_t>(row.front()) == version) text = std::get<std::string>(row.back());
+    }
+    co_return found;
+}
+
+} // namespace
+
+void serve_imports(rpc::Transport& transport, CatalogReplica& replica) {
+    transport.on_call(method::preview_import, std::bind_front(&preview_batch, std::ref(replica)));
+    serve<FindImports>(transport, method::find_imports, std::bind_front(&find_imports, std::ref(replica)));
+    serve<FindDescriptions>(transport, method::find_descriptions,
+                            std::bind_front(&find_descriptions, std::ref(replica)));
+}
+
+} // namespace bookstore::roles::catalog

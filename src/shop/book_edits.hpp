@@ -1,0 +1,42 @@
+#pragma once
+
+/// \file
+/// Shared by the rules that correct books, import them, and undo imports.
+
+#include <utility>
+
+#include "shop/catalog.hpp"
+
+namespace bookstore::shop {
+
+/// The refusal, unless `book` has its ISBN and variant already or may take them.
+std::optional<IsbnTaken> isbn_conflict(const Catalog& catalog, const Book& book);
+
+/// A book with some members replaced.
+struct Edited {
+    Book book;                        ///< has the description only if that is new
+    std::vector<std::string> changed; ///< the members that differ
+
+    bool changes(std::string_view member) const { return std::ranges::count(changed, member) > 0; }
+};
+
+template <typename Values>
+Edited edited(const StoredBook& stored, const record::Patch<Values>& patch) {
+    const Book before = stored.book();
+    Edited edit{before, {}};
+    patch.apply_to(edit.book);
+    edit.book.id = stored.id;
+    std::string description = std::exchange(edit.book.description, {});
+    edit.changed = record::differences(before, edit.book);
+    if (patch.has("description") && description_hash(description) != stored.description_hash) {
+        edit.book.description = std::move(description);
+        edit.changed.emplace_back("description");
+    }
+    return edit;
+}
+
+/// `moves`: the entry gets a delta, which may be 0.
+void publish_edit(Catalog& catalog, const StoredBook& stored, Edited edit, bool moves, Entry entry);
+void publish_addition(Catalog& catalog, Book book, Entry entry);
+
+} // namespace bookstore::shop

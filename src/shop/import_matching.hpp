@@ -1,0 +1,30 @@
+#pragma once
+
+/// \file
+/// Finds the book that a row of a file means. docs/import.md has the rules.
+
+#include "shop/catalog.hpp"
+
+namespace bookstore::shop {
+
+struct RowMatch {
+    Inventory::Books books = {}; ///< none: a new book; several: any of them
+    bool doubtful = false;       ///< the row may also be a new book
+    bool repeated = false;       ///< another row means the same book
+};
+
+/// The row with the defaults. They help to recognise a book, so that a repetition finds what was added.
+Book with_defaults(const ImportBooks& import, const record::Patch<ImportedBook>& row);
+
+/// One match for each row. A book goes to the row that names it most exactly, and among equals to the first.
+std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import);
+
+/// The rule below imports_level, for old logs and during an upgrade.
+RowMatch match_below_imports_level(const Inventory& inventory, const Book& row);
+
+/// Whether a price halves or doubles, at least.
+constexpr bool price_jumps(std::int64_t from, std::int64_t to) {
+    return from > 0 && (to >= 2 * from || 2 * to <= from);
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,126 @@
+// Keeps the table of imports in step with the journal, and undoes an import from its last entry backwards.
+
+#include <algorithm>
+
+#include "shop/book_edits.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+EntryNumber entry_before(EntryNumber entry) {
+    return EntryNumber{number(entry) - 1};
+}
+
+void set_pending(ImportRecord& import, EntryNumber pending) {
+    import.pending = pending;
+    import.undone = pending < import.id;
+}
+
+/// The former values of those members that still have the imported ones.
+record::Patch<Book> members_to_revert(const Catalog& catalog, const StoredBook& book,
+                                      const ImportedChange& made) {
+    if (made.mark.added) {
+        record::Patch<Book> unlisting{{}, {"listed"}};
+        unlisting.values.listed = false;
+        return unlisting;
+    }
+    record::Patch<Book> patch = made.mark.former;
+    for (const std::string& corrected : edited(book, made.imported).changed)
+        std::erase(patch.members, corrected);
+    if (isbn_conflict(catalog, edited(book, patch).book))
+        std::erase_if(patch.members,
+                      [](const std::string& name) { return name == "isbn" || name == "variant"; });
+    return patch;
+}
+
+/// Returns whether a member could not return to its former value.
+bool revert_change(Catalog& catalog, const ImportedChange& made, Entry entry) {
+    const StoredBook* book = catalog.inventory.find(made.stock.item);
+    if (book == nullptr) return false; // lost in a recovery
+    record::Patch<Book> patch = members_to_revert(catalog, *book, made);
+    const bool keeps = !made.mark.added && patch.members.size() < made.imported.members.size();
+    patch.members.emplace_back("stock");
+    const std::int64_t delta = std::clamp(made.stock.delta, -amount_max, amount_max);
+    patch.values.stock = std::clamp<std::int64_t>(book->stock - delta, 0, amount_max);
+    Edited edit = edited(*book, patch);
+    if (record::check(edit.book)) return true;
+    if (edit.changed.empty()) return keeps;
+    entry.import = ImportMark{
+        .id = made.mark.id, .added = made.mark.added && edit.changes("listed"), .undoes = made.entry};
+    const bool moves = edit.changes("stock");
+    publish_edit(catalog, *book, std::move(edit), moves, std::move(entry));
+    return keeps;
+}
+
+} // namespace
+
+std::optional<ImportedChange> ImportedChange::of(const Entry& entry, EntryNumber import) {
+    const std::vector<ItemId> items = entry.items();
+    if (!entry.import || entry.import->id != import || entry.import->undoes != EntryNumber{} || items.empty())
+        return std::nullopt;
+    ImportedChange made{
+        entry.number, {items.front(), entry.stock.empty() ? 0 : entry.stock.front().delta}, *entry.import};
+    if (entry.book && !made.mark.added) made.imported = {*entry.book, entry.changed};
+    if (made.imported.has("description") && made.mark.description_version == 0) made.restore_description("");
+    return made;
+}
+
+void ImportedChange::restore_description(std::string text) {
+    mark.former.values.description = std::move(text);
+    mark.former.members.emplace_back("description");
+}
+
+void enact_import(Catalog& catalog, const Entry& entry) {
+    if (entry.book && entry.book->listed && catalog.withdrawn_books.find(entry.book->id) != nullptr)
+        catalog.withdrawn_books.erase(entry.book->id);
+    if (!entry.import) return;
+    const ImportMark& mark = *entry.import;
+    const bool undoes = mark.undoes != EntryNumber{};
+    if (undoes && mark.added && entry.book) catalog.withdrawn_books.put({entry.book->id, mark.id});
+    if (catalog.imports.find(mark.id) == nullptr) {
+        if (undoes) return;
+        if (catalog.imports.size() == ImportRecord::count_max)
+            catalog.imports.erase(catalog.imports.front().id);
+        catalog.imports.put({mark.id, entry.at, entry.by});
+    }
+    catalog.imports.change(mark.id, [&](ImportRecord& import) {
+        ++(undoes ? import.reverted : mark.added ? import.added : import.updated);
+        if (!undoes) import.last = entry.number;
+        set_pending(import, undoes ? entry_before(mark.undoes) : entry.number);
+    });
+}
+
+void take_back_import(Catalog& catalog, const Entry& entry) {
+    if (!entry.import || catalog.imports.find(entry.import->id) == nullptr) return;
+    const ImportMark& mark = *entry.import;
+    const bool undoes = mark.undoes != EntryNumber{};
+    const ImportRecord& left = catalog.imports.change(mark.id, [&](ImportRecord& import) {
+        --(undoes ? import.reverted : mark.added ? import.added : import.updated);
+        if (!undoes) import.last = entry_before(entry.number);
+        set_pending(import, undoes ? mark.undoes : import.last);
+    });
+    if (left.added + left.updated == 0) catalog.imports.erase(mark.id);
+}
+
+CatalogOutcome change(Catalog& catalog, const UndoImport& undo, const Entry& entry) {
+    const ImportRecord* import = catalog.imports.find(undo.import);
+    if (import == nullptr) return UnknownImport{};
+    // A repeated or overtaken step changes nothing.
+    if (import->undone || import->pending != undo.pending) return *import;
+    if (undo.after >= undo.pending) return InvalidCommand{};
+    EntryNumber highest = undo.pending;
+    for (const ImportedChange& made : undo.changes) {
+        if (made.mark.id != undo.import || made.entry > highest || made.entry <= undo.after)
+            return InvalidCommand{};
+        highest = entry_before(made.entry);
+    }
+    std::int64_t kept = 0;
+    for (const ImportedChange& made : undo.changes)
+        kept += revert_change(catalog, made, entry) ? 1 : 0;
+    return catalog.imports.change(undo.import, [&](ImportRecord& row) {
+        row.kept += kept;
+        set_pending(row, undo.after);
+    });
+}
+
+} // namespace bookstore::shop
