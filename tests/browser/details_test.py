@@ -40,6 +40,9 @@ class Details(unittest.TestCase):
         browser.find('.book', 'Jane Austen')
         browser.click('.book-link')
         self.assertEqual('<i>A</i>\nB', browser.find('.description').text)
+        browser.open('/?q=austen+zeppelin')
+        browser.find('h1', 'Books for “austen”')
+        browser.find('.corrected', 'No book has all the words of “austen zeppelin”')
 
     def test_sorting_and_in_stock_only(self):
         browser = self.browser

@@ -365,7 +365,7 @@ class BackOffice(unittest.TestCase):
     def test_a_file_that_lacks_something(self):
         office = self.office
         self.upload('alpha,beta\n1,2\n')
-        self.assertIn('no column is named title; it names', office.find('[role=alert]').text)
+        self.assertIn('A column is missing', office.find('[role=alert]').text)
         self.assertNotIn('--', office.find('main').text)
         office.click('button', 'Choose another file')
 
@@ -382,8 +382,52 @@ class BackOffice(unittest.TestCase):
     def test_ids_of_another_system_rename_no_book_by_default(self):
         self.upload('id,title,topic,price\n1,Pepper,Sea,13.00\n')
         self.office.find('[role=alert]', 'Some book numbers have another title')
-        self.office.find('.difference.kept', 'Salt → Pepper')
         self.office.find('.confirm', 'There is nothing to save.')
+        self.office.find('.rows.open .option', 'Salt')
+        self.office.click('.rows.open .option', 'A new book')
+        self.office.click('button', 'Use these answers')
+        self.office.find('.rows.added tr', 'Pepper')
+
+    def test_the_staff_says_which_of_two_books_is_meant(self):
+        office, used = self.office, self.add('Fog', variant='used')
+        signed = self.add('Fog', variant='signed', isbn=used['isbn'])
+        self.upload(f'isbn,title,topic,price\n{used["isbn"]},Fog,Sea,11\n')
+        office.click('.rows.open .option', 'signed')
+        office.click('button', 'Use these answers')
+        office.click('.confirm button', 'Save 1 book')
+        office.find('.notice', 'Changed books: 1.')
+        self.assertEqual([900, 1100], [self.now(book)['cost'] for book in (used, signed)])
+
+    def test_a_column_is_corrected_a_copy_sold_and_the_import_undone(self):
+        office, known, new = self.office, self.add('Mast'), next(isbns)
+        text = f'ISBN,Title,Topic,Price,Sticker,Stock\n{known["isbn"]},Mast,Sea,4.00,9.50,12\n{new},Boom,Sea,3.00,7.00,2\n'
+
+        def books():
+            return [(book['cost'], book['stock'], book.get('listed', True)) for book in self.by_isbn(known['isbn'], new)]
+        self.upload(text)
+        office.find('.rows.surprises tr', '$9.00 → $4.00')
+        office.find('.file-columns tr', '9.50 · 7.00').find_element('css selector', '[value=price]').click()
+        office.find('.columns-edited')
+        self.assertEqual([], office.all('.confirm button'))
+        office.click('button', 'Read the file with these columns')
+        office.find('.difference', '$9.00 → $9.50')
+        office.click('[name=update_stock]')
+        office.click('.confirm button', 'Save 2 books')
+        office.find('.notice', 'New books: 1. Changed books: 1.')
+        self.staff('post', '/v1/orders', {'lines': [{'item': known['id'], 'quantity': 1}]})
+        self.assertEqual([(950, 11, True), (700, 2, True)], books())
+
+        office.open('/office?upload')
+        self.proxy.faults['POST'].append(lost)
+        office.find('.rows.imports button', 'Undo').click()
+        office.driver.switch_to.alert.accept()
+        office.find('.undone')
+        self.assertEqual([(900, 9, True), (700, 0, False)], books())
+
+        self.upload(text)
+        office.find('.rows.added tr', '$7.00')
+        office.click('button', 'Forget it')
+        office.find('.rows.added tr', '$3.00')
 
     def test_more_than_one_request_takes(self):
         office, codes = self.office, [next(isbns) for _ in range(540)]

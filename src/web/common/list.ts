@@ -9,6 +9,7 @@ export interface List<T> {
     items: T[];
     has_more: boolean;
     corrected?: string; ///< the words that the shop searched for instead
+    words_used?: string[]; ///< no book had all words
     unsorted?: boolean; ///< the shop could not sort as asked
 }
 
@@ -20,14 +21,15 @@ export async function read_list<T>(name: string, path: string, options: Options,
     const address = new URL(path, location.href);
     const wanted = Number(address.searchParams.get('limit'));
     const items: T[] = [];
-    let corrected: string | undefined;
+    let corrected: string | undefined, words_used: string[] | undefined;
     for (;;) {
         address.searchParams.set('limit', String(Math.min(wanted - items.length, limit_max)));
         const page = await ask<Record<string, unknown>>(address.href, options);
         items.push(...page[name] as T[]);
         corrected ??= page['corrected'] as string | undefined;
+        words_used ??= page['words_used'] as string[] | undefined;
         const has_more = (page['next'] ?? null) !== null;
-        if (!has_more || items.length >= wanted) return {items, has_more, corrected};
+        if (!has_more || items.length >= wanted) return {items, has_more, corrected, words_used};
         address.searchParams.set('after', String(page['next']));
     }
 }

@@ -1,19 +1,16 @@
 /** The page that imports a file: choose it, answer what it lacks, see the preview, confirm. */
-import {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
 import {Notice} from '../common/parts';
 import {link} from '../common/route';
-import {FieldName, label_of, parse_field, shown_value} from './fields';
+import {Answers, Column, Header, Unreadable, empty_fields, field_label, note_text, remember_columns, remembered_columns, translated, without_options} from './book_file';
+import {FieldName, field_names, label_of, parse_field, shown_value} from './fields';
 import {count_text} from './numbers';
-import {Card, Explained, Field, More, PageHead, TopicList} from './parts';
+import {Card, Explained, Field, PageHead, TopicList} from './parts';
 import {t} from './texts';
-import {Answers, Choice, Preview, Refused, Row, Step, Unreadable, empty_fields, examine, file_bytes_max, is_taken, rows_to_save, save_upload, upload,
-    without_options} from './upload';
-
-/** At most the 100 ids that one look-up takes. */
-const page_rows = 20;
+import {Choice, Preview, Refused, Row, Step, examine, file_bytes_max, is_taken, rows_to_save, save_upload, upload} from './upload';
+import {EarlierImports, OpenRows, Paged, Surprises, Undo} from './upload_lists';
 
 function Chooser() {
     const choose = (files?: FileList | null) => { if (files?.[0]) void examine(files[0]); };
@@ -61,6 +58,56 @@ function Questions({missing, likely}: {missing: string[]; likely?: string}) {
     );
 }
 
+const column_fields = [...field_names.map(name => name === 'cost' ? 'price' : name), 'listed', 'id', 'cost'];
+const is_price = (field: string) => field === 'price' || field === 'cost';
+
+/** Each column with its first values and its field. A change reads the file again. `refused`: the doubts are still open. */
+function Columns({header, refused}: {header: Header; refused?: boolean}) {
+    const {columns = [], doubts = []} = header, {file, answers} = upload.value!;
+    const remembered = remembered_columns(header);
+    const [edits, setEdits] = useState<Record<string, string>>({});
+    if (columns.length === 0) return null;
+    const field_of = ({name, field}: Column) => Object.keys(edits).find(key => edits[key] === name)
+        ?? (field in edits || (refused && doubts.some(doubt => doubt.field === field)) ? '' : field);
+    const choose = (column: Column, field: string) => {
+        const former = field_of(column);
+        setEdits({...edits, ...former && {[former]: ''}, ...is_price(field) && {price: '', cost: ''}, ...field && {[field]: column.name}});
+    };
+    const read_with = (chosen?: Record<string, string>) => {
+        remember_columns(header, chosen);
+        void examine(file, {...answers});
+    };
+    const is_edited = Object.keys(edits).length > 0;
+    return (
+        <>
+            {doubts.map(doubt => (
+                <Notice key={doubt.field} kind="warn">
+                    <p>{t.columns.doubt(field_label(doubt.field))}</p>
+                    <div class="buttons doubt">
+                        {doubt.columns.map(name => <button key={name} type="button" class="button" onClick={() => read_with({...remembered, [doubt.field]: name})}>{name}</button>)}
+                    </div>
+                </Notice>
+            ))}
+            <Paged title={t.columns.title} kind="file-columns" all={[...columns].sort((a, b) => Number(!a.field) - Number(!b.field))} heads={[t.columns.column, t.columns.taken_for]}
+                draw={page => page.map((column, index) => (
+                    <tr key={index}>
+                        <td><strong>{column.name}</strong><p class="soft small">{column.values.join(' · ')}</p></td>
+                        <td>
+                            <select class="field" aria-label={column.name} value={field_of(column)} onChange={event => choose(column, event.currentTarget.value)}>
+                                <option value="">{t.columns.unused}</option>
+                                {[...new Set([...column_fields, column.field])].filter(Boolean).map(field => <option key={field} value={field}>{field_label(field)}</option>)}
+                            </select>
+                        </td>
+                    </tr>
+                ))} />
+            {is_edited && <div class="buttons columns-edited"><button type="button" class="button main" onClick={() => read_with({...remembered, ...edits})}>{t.columns.apply}</button></div>}
+            {remembered && !is_edited && (
+                <div class="buttons"><span class="soft">{t.columns.remembered}</span><button type="button" class="button" onClick={() => read_with()}>{t.columns.forget}</button></div>
+            )}
+        </>
+    );
+}
+
 function NotRead({problem}: {problem?: Unreadable}) {
     const {file, answers} = upload.value!;
     const missing = problem?.missing ?? [];
@@ -78,7 +125,7 @@ function NotRead({problem}: {problem?: Unreadable}) {
         <>
             {can_answer
                 ? <Card title={t.asks.title}><Questions missing={missing} likely={problem!.encoding} /></Card>
-                : <Notice kind="bad"><p>{t.unreadable}</p><p class="reason" lang="en">{without_options(problem!.detail)}</p></Notice>}
+                : <Notice kind="bad"><p>{translated(t.file_errors, problem!.code, t.unreadable)}</p><details><summary>{t.file_details}</summary><p class="reason" lang="en">{without_options(problem!.detail)}</p></details></Notice>}
             {missing.length > 0 && !answers.partial && (
                 <Card title={t.partial_title}>
                     <p class="soft">{t.partial_hint}</p>
@@ -89,25 +136,9 @@ function NotRead({problem}: {problem?: Unreadable}) {
     );
 }
 
-/** A table of a long list, which grows page by page. `draw` makes the rows of one page. */
-function Paged<T>({title, kind, all, heads, draw}: {title: string; kind: string; all: T[]; heads: string[]; draw: (page: T[]) => ComponentChildren}) {
-    const [pages, setPages] = useState(1);
-    if (all.length === 0) return null;
-    return (
-        <section class={`card rows ${kind}`}>
-            <h2>{title}</h2>
-            <table>
-                <thead><tr>{heads.map(head => <th key={head}>{head}</th>)}</tr></thead>
-                {Array.from({length: pages}, (_, page) => <tbody key={page}>{draw(all.slice(page * page_rows, (page + 1) * page_rows))}</tbody>)}
-            </table>
-            <More shown={all.length > pages * page_rows} more={() => setPages(pages + 1)} />
-        </section>
-    );
-}
-
 function Differences({rows, choice}: {rows: Row[]; choice: Choice}) {
     const {value} = useAnswer<{books: Book[]}>(`v1/books?ids=${rows.map(row => row.item).join()}`);
-    return rows.map(({line, item, book, changed = []}) => {
+    return rows.map(({line, item, book, changed = [], stock = book.stock}) => {
         const old = value?.books.find(({id}) => id === item);
         // Lists leave the description out, so the old one is not shown.
         return (
@@ -117,7 +148,7 @@ function Differences({rows, choice}: {rows: Row[]; choice: Choice}) {
                     {changed.map(member => (
                         <p key={member} class={is_taken(member, choice) ? 'difference' : 'difference kept'}>
                             <span class="soft">{label_of(member)}</span>{' '}
-                            <span class="old">{old && member !== 'description' ? shown_value(old, member) : '…'}</span> → <span class="new">{shown_value(book, member)}</span>
+                            <span class="old">{old && member !== 'description' ? shown_value(old, member) : '…'}</span> → <span class="new">{shown_value({...book, stock}, member)}</span>
                             {!is_taken(member, choice) && <> <span class="pill">{t.not_taken}</span></>}
                         </p>
                     ))}
@@ -130,15 +161,16 @@ function Differences({rows, choice}: {rows: Row[]; choice: Choice}) {
 function RefusedRows({rows}: {rows: Refused[]}) {
     return (
         <Paged title={t.refused_rows} kind="refused" all={rows} heads={[t.row, t.why]}
-            draw={page => page.map(({line, title, reason}, index) => <tr key={index}><td class="number">{line}</td><td><strong>{title}</strong><p class="reason">{without_options(reason)}</p></td></tr>)} />
+            draw={page => page.map(({line, title, reason}, index) => <tr key={index}><td class="number">{line}</td><td><strong>{title}</strong><p class="reason">{reason}</p></td></tr>)} />
     );
 }
 
 function Previewed({preview}: {preview: Preview}) {
-    const {added, differing, same, refused, refused_count, contents: {defaults, notes = [], ignored_columns = [], lacks_titles}} = preview;
+    const {added, differing, same, refused, refused_count, contents: {defaults, coded_notes = [], lacks_titles}} = preview;
+    const notes = coded_notes.filter(({code}) => code !== 'columns' && code !== 'chosen-column').map(note_text); // the table shows these
     const empty = empty_fields(preview.contents);
-    // The ids in the file may be those of another system, which would turn books into other ones.
-    const renames = differing.some(row => row.book.id && row.changed?.includes('title'));
+    // During an upgrade the shop does not ask about ids that may be another system's.
+    const renames = !preview.planned && differing.some(row => row.book.id && row.changed?.includes('title'));
     const [choice, setChoice] = useState<Choice>({update: !renames, update_stock: false});
     const count = rows_to_save(preview, choice).length;
     const counts = {added: added.length, differing: differing.length, same, refused: refused_count};
@@ -153,7 +185,7 @@ function Previewed({preview}: {preview: Preview}) {
     };
     const new_row = ({line, book}: Row) => (
         <tr key={line}>
-            <td>{book.title} {book.variant && <span class="pill">{book.variant}</span>}<p class="soft small">{[book.authors?.join(', '), book.topic ?? defaults?.topic].filter(Boolean).join(' · ')}</p></td>
+            <td>{book.title} {(book.variant ?? book.new_variant) && <span class="pill">{book.variant ?? book.new_variant}</span>}<p class="soft small">{[book.authors?.join(', '), book.topic ?? defaults?.topic].filter(Boolean).join(' · ')}</p></td>
             {['cost', 'stock'].map(member => <td key={member} class="amount">{shown_value({stock: 0, ...defaults, ...book}, member)}</td>)}
         </tr>
     );
@@ -164,9 +196,12 @@ function Previewed({preview}: {preview: Preview}) {
                     <li key={name} class={number > 0 ? `card ${name}` : 'card'}><p class="figure number">{count_text(number)}</p><p class="soft">{t.counts[name as keyof typeof counts]}</p></li>
                 ))}
             </ul>
+            <Surprises preview={preview} />
+            <OpenRows preview={preview} />
             {lacks_titles && <Notice kind="info">{t.no_titles}</Notice>}
             {renames && <Notice kind="warn">{t.renames}</Notice>}
             {empty.length > 0 && <Card title={t.asks.some_rows}><Questions missing={empty} /></Card>}
+            <Columns header={preview.contents} />
             <Card>
                 {option('update')}
                 {option('update_stock')}
@@ -175,14 +210,7 @@ function Previewed({preview}: {preview: Preview}) {
                     {count > 0 && <button type="button" class="button main" onClick={() => void save_upload(choice)}>{t.save_books(count, count_text(count))}</button>}
                 </div>
             </Card>
-            {notes.length + ignored_columns.length > 0 && (
-                <Card title={t.notes}>
-                    <ul class="notes soft">
-                        {notes.map(note => <li key={note} class="reason" lang="en">{without_options(note)}</li>)}
-                        {ignored_columns.length > 0 && <li>{t.ignored_columns(ignored_columns.join(', '))}</li>}
-                    </ul>
-                </Card>
-            )}
+            {notes.length > 0 && <Card title={t.notes}><ul class="notes soft">{notes.map(note => <li key={note} class="reason">{note}</li>)}</ul></Card>}
             <RefusedRows rows={refused} />
             <Paged title={t.differing_rows} kind="differing" all={differing} heads={[t.book, t.shop_to_file]} draw={page => <Differences rows={page} choice={choice} />} />
             <Paged title={t.new_rows} kind="added" all={added} heads={[t.book, t.fields.cost, t.fields.stock]} draw={page => page.map(new_row)} />
@@ -194,7 +222,7 @@ function StepView({step}: {step: Step}) {
     switch (step.name) {
         case 'reading': return <Card><p role="status">{t.reading}</p><progress aria-label={t.reading} /></Card>;
         case 'too large': return <Notice kind="bad">{t.too_large(Math.floor(file_bytes_max / 2 ** 20))}</Notice>;
-        case 'unreadable': return <NotRead problem={step.problem} />;
+        case 'unreadable': return <><NotRead problem={step.problem} />{step.problem && <Columns header={step.problem} refused />}</>;
         case 'preview': return <Previewed preview={step.preview} />;
         case 'comparing':
         case 'saving': {
@@ -205,7 +233,7 @@ function StepView({step}: {step: Step}) {
             <>
                 <Notice kind={step.problem ? 'warn' : 'info'}>{step.problem ? t.import_stopped : t.imported} {t.import_counts(count_text(step.added), count_text(step.updated))}</Notice>
                 <Explained problem={step.problem} />
-                <div class="buttons"><a class="button main" href={location.pathname}>{t.to_books}</a></div>
+                <div class="buttons"><a class="button main" href={location.pathname}>{t.to_books}</a>{step.id && <Undo id={step.id} />}</div>
                 <RefusedRows rows={step.refused} />
             </>
         );
@@ -219,7 +247,7 @@ export function UploadPage() {
             <PageHead title={t.upload} hint={now ? now.file.name : t.upload_hint}>
                 {now && now.step.name !== 'saving' && <button type="button" class="button" onClick={() => { upload.value = null; }}>{t.other_file}</button>}
             </PageHead>
-            <div class="stack">{now ? <StepView step={now.step} /> : <Chooser />}</div>
+            <div class="stack">{now ? <StepView step={now.step} /> : <><Chooser /><EarlierImports /></>}</div>
         </div>
     );
 }

@@ -164,10 +164,11 @@ export function Catalogue({query}: {query: URLSearchParams}) {
         <>
             <Topics chosen={topic} all={!topic && !words} />
             <div class="list-head">
-                <Heading>{words ? t.found(list?.corrected ?? words) : topic ?? t.all_books}</Heading>
+                <Heading>{words ? t.found(list?.words_used?.join(' ') ?? list?.corrected ?? words) : topic ?? t.all_books}</Heading>
                 <Choices query={query} />
             </div>
-            {words && list?.corrected && <p class="corrected soft" role="status">{t.corrected(words)}</p>}
+            {words && list?.words_used && <p class="corrected soft" role="status">{t.words_dropped(words)}</p>}
+            {words && list?.corrected && !list.words_used && <p class="corrected soft" role="status">{t.corrected(words)}</p>}
             {chosen_sort && list?.unsorted && <Notice kind="warn">{t.unsorted}</Notice>}
             <Trouble shown={trouble} />
             {refused && <p role="alert">{refused.detail}</p>}

@@ -212,7 +212,6 @@ export const english = {
     nothing_to_save: 'There is nothing to save.',
     save_books: (count: number, text: string) => `Save ${text} ${count === 1 ? 'book' : 'books'}`,
     notes: 'How the file was read',
-    ignored_columns: (names: string) => `Columns that are not used: ${names}`,
     refused_rows: 'Refused rows are left out',
     row: 'Row',
     repeated_row: (first: number) => `Row ${first} has the same book or the same ISBN.`,

@@ -208,7 +208,6 @@ export const french: typeof english = {
     nothing_to_save: 'Il n’y a rien à enregistrer.',
     save_books: (count, text) => `Enregistrer ${text} ${count < 2 ? 'livre' : 'livres'}`,
     notes: 'Comment le fichier a été lu',
-    ignored_columns: names => `Colonnes non utilisées : ${names}`,
     refused_rows: 'Les lignes refusées sont ignorées',
     row: 'Ligne',
     repeated_row: first => `La ligne ${first} a le même livre ou le même ISBN.`,

@@ -208,7 +208,6 @@ export const german: typeof english = {
     nothing_to_save: 'Es gibt nichts zu speichern.',
     save_books: (count, text) => `${text} ${count === 1 ? 'Buch' : 'Bücher'} speichern`,
     notes: 'So wurde die Datei gelesen',
-    ignored_columns: names => `Nicht verwendete Spalten: ${names}`,
     refused_rows: 'Abgelehnte Zeilen werden ausgelassen',
     row: 'Zeile',
     repeated_row: first => `Zeile ${first} hat dasselbe Buch oder dieselbe ISBN.`,

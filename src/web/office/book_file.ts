@@ -1,0 +1,104 @@
+/** The shop's reading of a file: its rows and columns, the staff's remembered choice of columns, and the reasons in their language. */
+import type {Book, Problem} from '../common/api';
+import {Refusal} from '../common/request';
+import {stored} from '../common/signal';
+import {label_of} from './fields';
+import {parse_price, price_text} from './numbers';
+import {staff_request} from './session';
+import {t} from './texts';
+
+export interface Column { name: string; field: string; values: string[] }
+export interface Header { columns?: Column[]; doubts?: {field: string; columns: string[]}[] }
+interface RowProblem { line: number; field?: string; reason: string; code?: string; value?: string }
+interface Note { code: string; text: string; value: string; line: number; rows: number }
+
+export interface Contents extends Header {
+    rows: {line: number; book: Partial<Book> & {new_variant?: string}}[];
+    defaults?: Partial<Book>;
+    problems?: RowProblem[];
+    refused?: number;
+    coded_notes?: Note[];
+    counts_shelf?: boolean;
+    lacks_titles?: boolean; ///< set by this page: the file could only be read as a list of changes
+}
+
+export type Unreadable = Problem & Header & {code?: string; missing?: string[]; encoding?: string};
+
+/** The name of the column for each field that the staff has chosen; empty: none. */
+export type ChosenColumns = Record<string, string>;
+/** The staff's answers to questions about the file. `partial`: it only changes books that the shop has. */
+export interface Answers { topic?: string; price?: string; encoding?: string; partial?: boolean }
+
+const headers_max = 50;
+/** By header, the latest first. */
+const choices = stored<[string, ChosenColumns][]>('office-columns', [], (value): value is [string, ChosenColumns][] => Array.isArray(value) && value.every(Array.isArray));
+const key_of = ({columns = []}: Header) => JSON.stringify(columns.map(column => column.name));
+
+export const remembered_columns = (header: Header) => choices.value.find(([key]) => key === key_of(header))?.[1];
+
+/** Without `chosen`, forgets the choice. */
+export function remember_columns(header: Header, chosen?: ChosenColumns) {
+    const others = choices.value.filter(([key]) => key !== key_of(header));
+    choices.value = chosen ? [[key_of(header), chosen], ...others.slice(0, headers_max - 1)] : others;
+}
+
+function read_file(file: File, {topic, price, encoding, partial}: Answers, chosen: ChosenColumns) {
+    const columns = Object.entries(chosen).map(pair => pair.join('=')).join();
+    const cost = parse_price(price ?? '');
+    const defaults = [topic?.trim() && `topic=${topic.trim()}`, cost !== undefined && `price=${price_text(cost, '.')}`].filter(Boolean).join();
+    const query = new URLSearchParams({...columns && {columns}, ...defaults && {defaults}, ...encoding && {encoding}, ...partial && {partial: 'true'}});
+    return staff_request<Contents>(`v1/book-files?${query}`, {method: 'POST', body: file, timeout_ms: 300_000});
+}
+
+/** A file without titles may be a price list. If it is not, the first refusal has the better reason. */
+async function read_books_or_changes(file: File, answers: Answers, chosen: ChosenColumns): Promise<Contents> {
+    try {
+        return await read_file(file, answers, chosen);
+    } catch (failure) {
+        const problem: Unreadable | undefined = failure instanceof Refusal ? failure.problem : undefined;
+        if (answers.partial || problem?.status !== 422 || problem.missing || problem.encoding) throw failure;
+        const changes = await read_file(file, {...answers, partial: true}, chosen).catch((second: unknown) => {
+            const other: Unreadable | undefined = second instanceof Refusal ? second.problem : undefined;
+            throw other?.encoding || other?.doubts?.length ? second : failure;
+        });
+        return {...changes, lacks_titles: true};
+    }
+}
+
+/** The readers end some sentences with advice for the command line. */
+export function without_options(sentence: string): string {
+    const before = /^(.*)(?:; |\. |, or |, and ).*--(?:columns|defaults|encoding|update)\b/s.exec(sentence)?.[1];
+    return before === undefined ? sentence : without_options(before);
+}
+
+/** The fields that some rows leave empty. An answer gives those rows a value. */
+export const empty_fields = ({problems = []}: Contents) =>
+    ['topic', 'price'].filter(name => problems.some(({field, code}) => field === name && code === 'missing'));
+
+/** The first reading tells the header. A refusal keeps it, so that the staff can always choose again. */
+export async function read_as_remembered(file: File, answers: Answers): Promise<Contents> {
+    const first = read_books_or_changes(file, answers, {});
+    const header: Header = await first.catch((failure: unknown) => failure instanceof Refusal ? failure.problem as Unreadable : {});
+    const chosen = remembered_columns(header);
+    if (!chosen) return first;
+    return read_books_or_changes(file, answers, chosen).catch((failure: unknown) => {
+        const problem: Unreadable | undefined = failure instanceof Refusal ? failure.problem : undefined;
+        if (problem && key_of(problem) !== key_of(header)) problem.columns = header.columns;
+        throw failure;
+    });
+}
+
+export const field_label = (field: string) => (t.columns.fields as Record<string, string>)[field] ?? label_of(field === 'price' ? 'cost' : field);
+
+/** `english`: the shop's own sentence, for a code that has no text here. */
+export function translated(texts: object, code: string | undefined, english: string, value = '') {
+    const text = (texts as Record<string, string>)[code ?? ''];
+    return text === undefined ? without_options(english) : value ? `${text} ${t.quoted_cell(value)}` : text;
+}
+
+export const sentence_of = ({code, reason, value}: RowProblem) => translated(t.cell_problems, code, reason, value);
+
+export function note_text({code, text, value, line, rows}: Note) {
+    const sentence = translated(t.file_notes, code, text, code === 'default-needed' ? field_label(value) : value);
+    return line > 0 && code in t.file_notes ? `${sentence} ${t.noted_rows(rows, line)}` : sentence;
+}
