@@ -105,9 +105,12 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patc
     if (!row.isbn.empty()) {
         if (const StoredBook* book = inventory.find(row.isbn, row.variant))
             return {{book, Likeness::identity}};
-        if (row.variant.empty() && !given.has("variant"))
+        if (row.variant.empty() && !given.has("variant")) {
+            if (const StoredBook* book = inventory.find(row.isbn, given.values.new_variant))
+                return {{book, Likeness::identity}};
             for (const StoredBook* book : inventory.with_isbn(row.isbn))
                 found.push_back({book, Likeness::isbn});
+        }
     }
     if (found.empty() && row.id == ItemId{} && !row.title.empty())
         found = namesakes_of(inventory, given, row);

@@ -120,6 +120,7 @@ private:
                                   "the shop does not have this book, and a new one needs a " +
                                       std::string(name));
         Book book = with_defaults(import_, row);
+        if (book.variant.empty()) book.variant = row.values.new_variant;
         if (withdrawn != nullptr) book.id = withdrawn->id;
         if (book.id == ItemId{}) book.id = free_id(row.values.new_id);
         if (book.id == ItemId{})

@@ -175,8 +175,14 @@ struct ChangeStock {
 /// A row of a file.
 struct ImportedBook : Book {
     ItemId new_id{}; ///< the id if the book is new and this id is free; it does not identify the book
+    std::string new_variant = {}; ///< the variant if the book is new and has none
     static constexpr auto fields() {
-        return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) + Book::fields();
+        // The index of a field is stored, so later fields of Book follow new_variant.
+        return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
+               record::slice<0, 16>(Book::fields()) +
+               list(field("new_variant", &ImportedBook::new_variant,
+                          {.max = 100, .since = imports_level, .optional = true})) +
+               record::slice<16>(Book::fields());
     }
     bool operator==(const ImportedBook&) const = default;
 };

@@ -37,8 +37,28 @@ void JournalAudit::add_entry(const shop::Entry& entry) {
     if (restores) restored_ = entry.number;
     for (const auto& [item, delta] : entry.stock)
         stock_[number(item)] += delta;
+    if (entry.import) add_imported(entry, *entry.import);
     std::vector<shop::StockDelta> taken = states_.add_entry(entry);
     if (entry.type == shop::entry_type::order_placed) add_placed(entry, std::move(taken));
+}
+
+void JournalAudit::add_imported(const shop::Entry& entry, const shop::ImportMark& mark) {
+    const shop::StockDelta stock = entry.stock.empty()
+                                       ? shop::StockDelta{entry.book ? entry.book->id : shop::ItemId{}}
+                                       : entry.stock.front();
+    if (mark.undoes == shop::EntryNumber{}) return imported_.push_back({entry.number, mark.id, stock});
+    const std::string text = "entry " + std::to_string(number(entry.number)) + " undoes entry " +
+                             std::to_string(number(mark.undoes));
+    const auto made = std::ranges::lower_bound(imported_, mark.undoes, {}, &ImportedEntry::entry);
+    if (made == imported_.end() || made->entry != mark.undoes || made->stock.item != stock.item ||
+        std::exchange(made->import, shop::EntryNumber{}) != mark.id) {
+        mismatches.add(text + ", which is undone already, or not of this import and book");
+        return;
+    }
+    const std::int64_t left = made->stock.delta + stock.delta;
+    const std::int64_t now = stock_[number(stock.item)];
+    if ((left > 0 && now != 0) || (left < 0 && now != shop::amount_max))
+        mismatches.add(text + " with another number of copies");
 }
 
 void JournalAudit::add_placed(const shop::Entry& entry, std::vector<shop::StockDelta> taken) {

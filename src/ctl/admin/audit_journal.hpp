@@ -13,8 +13,8 @@
 namespace bookstore::ctl {
 
 /// Entries and orders each come by number. Before add_order(), give it entries as long as wants_entries()
-/// says so and there are any. Its memory then depends only on the number of books, the size of a page
-/// and the orders that StateAudit keeps.
+/// says so and there are any. Its memory then depends only on the number of books and of imported rows, the
+/// size of a page and the orders that StateAudit keeps.
 class JournalAudit {
 public:
     /// `order`: the next order; nothing: all orders were added. Notes the entries whose orders should have
@@ -30,7 +30,7 @@ public:
     std::size_t waiting_entries() const { return placed_.size(); }
 
     FirstTexts gaps;       ///< in the numbers of entries
-    FirstTexts mismatches; ///< entries whose order is missing or different
+    FirstTexts mismatches; ///< entries whose order is missing or different, and wrong undoings
     FirstTexts unentered;  ///< orders without an entry
 
 private:
@@ -42,6 +42,14 @@ private:
         std::vector<shop::StockDelta> stock; ///< empty for a sale from before the journal
     };
 
+    /// An entry of an import.
+    struct ImportedEntry {
+        shop::EntryNumber entry{};
+        shop::EntryNumber import{}; ///< 0 once the entry is undone
+        shop::StockDelta stock;
+    };
+
+    void add_imported(const shop::Entry& entry, const shop::ImportMark& mark);
     void add_placed(const shop::Entry& entry, std::vector<shop::StockDelta> taken);
     bool needs_entry() const;
 
@@ -51,6 +59,7 @@ private:
     std::optional<shop::EntryNumber> entered_since_;
     std::map<shop::OrderNumber, Placed> placed_;
     std::map<std::uint64_t, std::int64_t> stock_;
+    std::vector<ImportedEntry> imported_; ///< by number
     StateAudit states_;
 };
 

@@ -16,9 +16,7 @@
 #include <unistd.h>
 
 namespace bookstore::ctl {
-namespace {
 
-/// "title=Titel,stock=Bestand"
 std::map<std::string, std::string> parse_pairs(const Options& options, const std::string& name) {
     std::map<std::string, std::string> pairs;
     const auto given = options.setting(name);
@@ -34,8 +32,6 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
     }
     return pairs;
 }
-
-} // namespace
 
 shop::CatalogFileOptions file_options(const Options& options) {
     shop::CatalogFileOptions wanted;
@@ -133,18 +129,8 @@ shop::ByteSource RepeatableInput::open() {
 }
 
 bool RepeatedRows::is_repeated(const shop::BookRow& row) {
-    const shop::Book& book = row.book;
-    std::string name = "\n" + book.title + "\n" + book.variant;
-    for (const std::string& author : book.authors)
-        (name += '\n') += author;
-    const bool same_name = !book.title.empty() && remember(name);
-    // Two ISBNs are two editions, but a row can give its ISBN to a book that has none.
-    const std::string without_isbn = "none" + name;
-    if (book.isbn.empty() && !same_name) remember(without_isbn);
-    const bool repeated = book.isbn.empty() ? same_name
-                                            : remember(book.isbn + book.variant) ||
-                                                  hashes_.contains(std::hash<std::string>()(without_isbn));
-    return repeated && !gives(row, "id");
+    const std::string identity = shop::identity_of(row.book);
+    return !identity.empty() && remember(identity) && (!gives(row, "id") || !row.book.isbn.empty());
 }
 
 bool RepeatedRows::remember(const std::string& key) {

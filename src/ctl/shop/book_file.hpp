@@ -15,6 +15,9 @@
 
 namespace bookstore::ctl {
 
+/// An option such as "title=Titel,stock=Bestand". Throws UsageError.
+std::map<std::string, std::string> parse_pairs(const Options& options, const std::string& name);
+
 /// --columns, --defaults, --encoding and --first-id. Throws UsageError.
 shop::CatalogFileOptions file_options(const Options& options);
 
@@ -50,7 +53,7 @@ private:
 /// Notices rows that name the same book as an earlier row, by hashes. The reader itself refuses repeated ids.
 class RepeatedRows {
 public:
-    /// A book takes up to two. So many need less than 40 MB.
+    /// One for each book. So many need less than 40 MB.
     static constexpr std::size_t hashes_max = 3'000'000;
 
     explicit RepeatedRows(std::size_t capacity = hashes_max) : capacity_(capacity) {}

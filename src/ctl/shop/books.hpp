@@ -16,6 +16,10 @@ namespace bookstore::ctl {
 
 extern const Command set_command, unlist_command, count_command, export_command;
 
+/// `import --list` and `import --undo`.
+boost::asio::awaitable<int> list_imports(Context& context);
+boost::asio::awaitable<int> undo_import(Context& context);
+
 /// The shop refuses a request because some of its processes are of an earlier release.
 class NotUpgraded : public CommandFailed {
 public:

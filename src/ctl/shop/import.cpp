@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <deque>
 #include <span>
 #include <utility>
 
@@ -31,8 +32,18 @@ Progress progress_of(Context& context) {
     return {context.live() ? context.out : context.err, context.live(), context.scheduler.now()};
 }
 
-/// Sends the rows of a file in batches. Only one batch is under way, so new books get their ids in the order
-/// of the file. References outlive it.
+/// --match: the book of each line; 0 for a new one. Throws UsageError.
+std::map<std::uint64_t, ItemId> chosen_books(const Options& options) {
+    std::map<std::uint64_t, ItemId> chosen;
+    for (const auto& [line, book] : parse_pairs(options, "match"))
+        chosen[static_cast<std::uint64_t>(parse_integer("line", line, 1, INT64_MAX))] =
+            book == "new" ? ItemId{} : parse_item(book);
+    return chosen;
+}
+
+/// Previews all rows of a file, and then sends those that change something, each with the book that the
+/// preview has found. Only one batch is under way, so new books get their ids in the order of the file.
+/// References outlive it.
 class Importer {
 public:
     /// Throws UsageError.
@@ -41,57 +52,108 @@ public:
           report_(report),
           skip_(static_cast<std::uint64_t>(context.options.number("skip", 0, 0, INT64_MAX))),
           batch_books_(static_cast<std::size_t>(
-              context.options.number("clients", ImportBooks::books_max, 1, ImportBooks::books_max))) {}
+              context.options.number("clients", ImportBooks::books_max, 1, ImportBooks::books_max))),
+          chosen_(chosen_books(context.options)) {}
 
-    /// `total`: the number of rows. Counts refused rows and goes on; throws CommandFailed and
-    /// CatalogFileError for problems that every row would have.
-    awaitable<void> run(CatalogFile& rows, std::uint64_t total) {
-        Progress progress = progress_of(context_);
+    // `total`: the number of rows. Both functions count refused rows and go on. They throw CommandFailed and
+    // CatalogFileError for problems that every row would have.
+
+    /// `counted`: see ImportBooks.
+    awaitable<void> preview(CatalogFile rows, std::uint64_t total, bool counted) {
+        counted_ = counted && context_.options.has("update-stock");
         opening_ = R"({"defaults":)" + record::to_json(rows.defaults()) + R"(,"update":)" +
                    record::to_json(takes_values(context_.options)) + R"(,"update_stock":)" +
                    record::to_json(context_.options.has("update-stock")) + R"(,"books":[)";
-        report_.answered = std::min(skip_, total);
-        while (auto row = rows.next()) {
-            const std::uint64_t number = row->number;
-            if (number <= skip_ && row->problems.empty()) repeated_.is_repeated(*row); // remembers it
-            if (number > skip_) co_await take(std::move(*row));
-            if (number % std::min<std::uint64_t>(rows_between_signals, batch_books_) != 0) continue;
-            progress.show(context_.scheduler.now(), "rows", number, total);
-            co_await check_interruption(context_);
-        }
-        co_await flush();
-        report_.answered = total;
+        co_await run(rows, total);
         if (repeated_.overflowed())
             context_.warn(
                 "the file is too long to find all repeated rows; the shop decides about the others");
     }
 
+    /// `rows`: the same file again.
+    awaitable<void> save(CatalogFile rows, std::uint64_t total) {
+        if (plan_.empty()) co_return;
+        saving_ = true;
+        report_.added = 0;
+        report_.updated = {};
+        co_await run(rows, total);
+        if (!plan_.empty()) throw CommandFailed(changed_file);
+    }
+
 private:
+    static constexpr const char* changed_file = "the file has changed during the import";
+    static constexpr std::size_t match_bytes_max = 40, closing_bytes_max = 100; ///< in a request
+
     struct Waiting {
         BookRow row;
         std::string json;
+        std::optional<ItemId> match;
+    };
+    /// A row that changes something.
+    struct Planned {
+        std::uint64_t number = 0;
+        std::size_t hash = 0; ///< of its JSON
+        ItemId item{};
     };
 
     bool is_dry() const { return report_.kind != ImportKind::import; }
 
-    awaitable<void> take(BookRow row) {
+    awaitable<void> run(CatalogFile& rows, std::uint64_t total) {
+        Progress progress = progress_of(context_);
+        report_.answered = std::min(skip_, total);
+        while (auto row = rows.next()) {
+            const std::uint64_t number = row->number;
+            auto wanted = saving_ ? select_planned(std::move(*row)) : select_valid(std::move(*row));
+            if (wanted) co_await take(std::move(*wanted));
+            if (number % std::min<std::uint64_t>(rows_between_signals, batch_books_) != 0) continue;
+            progress.show(context_.scheduler.now(), saving_ ? "rows" : "rows compared", number, total);
+            co_await check_interruption(context_);
+        }
+        co_await flush();
+        report_.answered = total;
+    }
+
+    std::optional<Waiting> select_valid(BookRow row) {
+        // The first row about a book counts. With --update, a later one would overwrite it.
+        const bool repeats = row.problems.empty() && repeated_.is_repeated(row);
+        if (row.number <= skip_) return std::nullopt;
         if (!row.problems.empty()) {
             report_.refuse(row, row.problems);
-            co_return;
+            return std::nullopt;
         }
         if (++report_.valid <= ImportReport::books_max) report_.first_valid.push_back(row.book);
-        // The first row about a book counts. With --update, a later one would overwrite it.
-        if (repeated_.is_repeated(row)) {
-            ++report_.repeated;
-            refuse(row, "",
-                   std::string("repeats the book of an earlier row; if it is another book, give it ") +
-                       (row.book.isbn.empty() ? "an id, an ISBN, authors or a variant" : "a variant"));
-            co_return;
+        if (repeats) {
+            refuse_repeated(row);
+            return std::nullopt;
         }
-        std::string json = record::to_json(shop::to_patch(row));
-        if (opening_.size() + batch_bytes_ + json.size() + 2 > ImportBooks::json_bytes_max) co_await flush();
-        batch_bytes_ += json.size() + 1;
-        batch_.push_back({std::move(row), std::move(json)});
+        return waiting_for(std::move(row));
+    }
+
+    std::optional<Waiting> select_planned(BookRow row) {
+        if (plan_.empty() || plan_.front().number != row.number) return std::nullopt;
+        Waiting one = waiting_for(std::move(row));
+        if (std::hash<std::string>()(one.json) != plan_.front().hash) throw CommandFailed(changed_file);
+        one.match = plan_.front().item;
+        plan_.pop_front();
+        return one;
+    }
+
+    Waiting waiting_for(BookRow row) const {
+        auto patch = shop::to_patch(row);
+        std::optional<ItemId> match;
+        if (const auto chosen = chosen_.find(row.line); chosen != chosen_.end()) {
+            match = chosen->second;
+            std::erase(patch.members, "id");
+        }
+        return {std::move(row), record::to_json(patch), match};
+    }
+
+    awaitable<void> take(Waiting one) {
+        const std::size_t bytes = one.json.size() + 1 + match_bytes_max;
+        if (opening_.size() + batch_bytes_ + bytes + closing_bytes_max > ImportBooks::json_bytes_max)
+            co_await flush();
+        batch_bytes_ += bytes;
+        batch_.push_back(std::move(one));
         if (batch_.size() == batch_books_) co_await flush();
     }
 
@@ -108,12 +170,18 @@ private:
 
     http::ClientRequest request_for(std::span<const Waiting> batch) {
         auto request =
-            request_to(http::Verb::post, is_dry() ? "/v1/book-batches?dry_run=true" : "/v1/book-batches");
-        if (!is_dry()) request.headers.emplace_back("Idempotency-Key", context_.random.uuid());
+            request_to(http::Verb::post, saving_ ? "/v1/book-batches" : "/v1/book-batches?dry_run=true");
+        if (saving_) request.headers.emplace_back("Idempotency-Key", context_.random.uuid());
         request.body = opening_;
-        for (const Waiting& one : batch)
-            (request.body += one.json) += ',';
+        std::vector<shop::ChosenMatch> matches;
+        for (std::size_t i = 0; i < batch.size(); ++i) {
+            (request.body += batch[i].json) += ',';
+            if (const auto match = batch[i].match) matches.push_back({i, *match});
+        }
         request.body.back() = ']';
+        if (shop_plans_)
+            request.body += R"(,"import":)" + decimal(report_.import) + R"(,"counted":)" +
+                            record::to_json(counted_) + R"(,"matches":)" + record::to_json(matches);
         request.body += '}';
         return request;
     }
@@ -150,34 +218,71 @@ private:
             co_return;
         }
         require_success(*response);
-        has_answers_ = true;
-        const auto results = parse<shop::Imported>(*response).results;
-        if (results.size() != batch.size()) fail_shape("it has not one result for each book");
+        const auto answer = parse<shop::Imported>(*response);
+        if (answer.results.size() != batch.size()) fail_shape("it has not one result for each book");
+        // The first answer tells whether the shop knows the members of shop::imports_level.
+        if (!std::exchange(has_answers_, true)) {
+            shop_plans_ = answer.planned;
+            if (!shop_plans_ && !chosen_.empty())
+                throw CommandFailed("--match needs a shop whose upgrade is finished");
+            if (shop_plans_ && (counted_ || !chosen_.empty())) {
+                co_await send(batch);
+                co_return;
+            }
+        }
+        const bool was_undone = report_.import != shop::EntryNumber{} && answer.import != report_.import;
+        report_.import = answer.import;
         for (std::size_t i = 0; i < batch.size(); ++i)
-            co_await count(batch[i].row, results[i]);
+            co_await count(batch[i], answer.results[i]);
+        if (was_undone) throw CommandFailed("the import was undone while it ran; see `import --list`");
     }
 
-    awaitable<void> count(const BookRow& row, const shop::ImportResult& result) {
+    awaitable<void> count(const Waiting& one, const shop::ImportResult& result) {
         namespace is = shop::import_result;
+        const BookRow& row = one.row;
         const bool taken = result.result == is::updated;
+        const bool known = taken || result.result == is::same || result.result == is::differs;
+        if (result.reason == "repeated" ||
+            (known && !saving_ && !matched_.insert(number(result.item)).second)) {
+            refuse_repeated(row);
+            co_return;
+        }
+        if (!saving_ && (taken || result.result == is::added)) {
+            plan_.push_back({row.number, std::hash<std::string>()(one.json), result.item});
+            report_.note_surprises(row, result);
+        }
         if (result.result == is::added) {
             count_new(row);
         } else if (result.result == is::same) {
             ++report_.same;
-        } else if (!taken && result.result != is::differs) {
+        } else if (!result.candidates.empty()) {
+            const std::string option = "--match=" + std::to_string(row.line) + "=";
+            refuse(row, "",
+                   result.problem + ", or decide with " + option + decimal(result.candidates.front()) +
+                       " or " + option + "new");
+        } else if (!known) {
             refuse(row, gives(row, "id") && result.item == row.book.id ? "id" : "", result.problem);
         } else {
             (taken ? report_.updated : report_.kept).add(result.changed);
-            const bool shop_has_old_values = !taken || is_dry();
-            if (!shop_has_old_values || report_.differences.size() == ImportReport::differences_max)
+            if ((taken && !is_dry()) || report_.differences.size() == ImportReport::differences_max)
                 co_return;
             const http::Response old = co_await fetch(context_.shop, "/v1/books/" + decimal(result.item));
             report_.differences.push_back({row.line, parse<Book>(old), row.book, result.changed, taken});
+            report_.differences.back().in_file.stock = result.stock.value_or(row.book.stock);
         }
     }
 
+    void refuse_repeated(const BookRow& row) {
+        ++report_.repeated;
+        refuse(row, "",
+               std::string("repeats the book of an earlier row; if it is another book, give it ") +
+                   (row.book.isbn.empty() ? "an id, an ISBN, authors or a variant" : "a variant"));
+    }
+
     void count_new(const BookRow& row) {
-        if (++report_.added <= ImportReport::books_max) report_.first_added.push_back(row.book);
+        if (++report_.added > ImportReport::books_max) return;
+        Book& book = report_.first_added.emplace_back(row.book);
+        if (book.variant.empty()) book.variant = row.form;
     }
 
     void refuse(const BookRow& row, std::string field, std::string reason) {
@@ -193,15 +298,18 @@ private:
     ImportReport& report_;
     std::uint64_t skip_;
     std::size_t batch_books_;
+    std::map<std::uint64_t, ItemId> chosen_;
     std::string opening_; ///< of each request's body, up to its first book
     std::vector<Waiting> batch_;
     std::size_t batch_bytes_ = 0;
     RepeatedRows repeated_;
-    bool has_answers_ = false;
+    boost::unordered_flat_set<std::uint64_t> matched_; ///< the ids of the known books that rows mean
+    std::deque<Planned> plan_;
+    bool has_answers_ = false, shop_plans_ = false, counted_ = false, saving_ = false;
 };
 
-/// Sets the currency and its decimals. Returns why the shop could not be asked; the decimals are then a
-/// guess.
+/// Sets the locale, the currency and its decimals. Returns why the shop could not be asked; the decimals are
+/// then a guess.
 awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions& into) {
     if (const auto given = context.options.setting("currency")) {
         into.currency = boost::to_upper_copy(*given, std::locale::classic());
@@ -215,7 +323,11 @@ awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions&
         into.decimals = co_await fetch_decimals(context.shop);
         auto request = request_to(http::Verb::get, "/v1/shop");
         const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
-        if (response.status == 200) into.currency = parse<roles::json::Shop>(response).currency;
+        if (response.status == 200) {
+            const auto settings = parse<roles::json::Shop>(response);
+            into.currency = settings.currency;
+            into.locale = settings.locale;
+        }
     } catch (const CommandFailed& e) {
         co_return std::string(e.what());
     }
@@ -226,6 +338,7 @@ awaitable<std::string> find_currency(Context& context, shop::CatalogFileOptions&
 struct FileSurvey {
     std::uint64_t rows = 0;
     std::uint64_t highest_id = 0;
+    bool counts_shelf = false;
 };
 
 awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& report) {
@@ -241,6 +354,7 @@ awaitable<FileSurvey> survey(Context& context, CatalogFile rows, ImportReport& r
     if (found.rows == 0) throw CommandFailed("there is no book in it");
     report.notes = rows.notes();
     report.ignored_columns = rows.ignored_columns();
+    found.counts_shelf = rows.counts_shelf();
     co_return found;
 }
 
@@ -272,12 +386,13 @@ awaitable<int> import_file(Context& context) {
     if (!wanted.first_id && file.highest_id > 0 && file.highest_id < shop::item_number_max / 2)
         wanted.first_id = file.highest_id + 1;
 
-    CatalogFile rows = open_rows(input.open(), wanted);
+    co_await importer.preview(open_rows(input.open(), wanted), file.rows, file.counts_shelf);
+    for (const std::string& warning : report.warnings())
+        context.warn(warning);
     std::string failure;
     try {
-        co_await importer.run(rows, file.rows);
+        if (!dry) co_await importer.save(open_rows(input.open(), wanted), file.rows);
     } catch (const std::exception& e) {
-        if (dry) throw;
         failure = e.what();
     }
     context.out << (context.json() ? boost::json::serialize(report.json()) + "\n"
@@ -293,6 +408,11 @@ awaitable<int> import_file(Context& context) {
 }
 
 awaitable<int> import_books(Context& context) {
+    if (context.options.has("list")) co_return co_await list_imports(context);
+    if (context.options.has("undo")) co_return co_await undo_import(context);
+    if (context.options.arguments.empty())
+        throw UsageError("import: an argument is missing; usage: bookstorectl import " +
+                         std::string(context.options.definition->synopsis));
     const std::string file = context.options.arguments.front() + ": ";
     try {
         co_return co_await import_file(context);
@@ -310,6 +430,9 @@ constexpr CommandOption import_options[] = {
     {"dry-run", "", "Only shows what would change."},
     {"update", "", "Known books take the file's prices and details."},
     {"update-stock", "", "As --update, and they also take the file's stock."},
+    {"match", "LINE=ITEM,...", "The book that a line means, e.g. 2=41,7=new."},
+    {"undo", "", "Undoes the last import, or the one with the given ID."},
+    {"list", "", "Lists the last imports."},
     {"columns", "FIELD=NAME,...", "The names of the file's columns, e.g.\ntitle=Titel,stock=Bestand."},
     {"defaults", "FIELD=TEXT,...", "Values that new books lack, e.g.\ntopic=books,price=9.90,stock=1."},
     {"encoding", "NAME", "Of a file that is not UTF-8, e.g. windows-1252."},
@@ -323,7 +446,7 @@ constexpr CommandOption import_options[] = {
 
 const Command import_command{
     .name = "import",
-    .synopsis = "FILE [--update]",
+    .synopsis = "FILE | --undo [ID]",
     .summary = "Adds the books in a file, or updates them.",
     .details =
         "FILE is CSV, xlsx, JSON or ONIX; - is the standard input. Usual names of columns and the exports\n"
@@ -337,9 +460,12 @@ const Command import_command{
         "those that differ. With --update they take the file's, and a list of ISBNs and prices is enough.\n"
         "Empty cells change nothing. Needs the admin credential when the shop has one.\n"
         "\n"
+        "Surprises, such as a price of 0, come first, as warnings. --undo gives books their former values,\n"
+        "takes the imported copies away and unlists new books. Later sales and corrections stay.\n"
+        "\n"
         "Exit status: 0 all books are in the shop; 1 some are not; 2 bad usage.\n",
     .options = import_options,
-    .arguments_min = 1,
+    .arguments_max = 1,
     .run = &import_books,
 };
 

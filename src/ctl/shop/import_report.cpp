@@ -99,12 +99,50 @@ boost::json::object difference_json(const BookDifference& one) {
             {"file", std::move(in_file)}};
 }
 
+std::string show_surprise(const std::string& surprise, const Book& row, const shop::ImportResult& result,
+                          int decimals) {
+    namespace is = shop::surprise;
+    const Book& former = result.former.values;
+    const bool is_new = result.item == ItemId{};
+    const std::string book =
+        is_new ? "the new book " + show_value(row, "title", decimals)
+               : "item " + decimal(result.item) + " " + show_value(former, "title", decimals);
+    if (surprise == is::other_title)
+        return book + " gets the title " + show_value(row, "title", decimals) +
+               "; if the id is another system's, use --columns=id=";
+    if (surprise == is::price_zero || surprise == is::price_jump)
+        return book + " gets the price " + amount(row.cost, decimals) +
+               (is_new ? "" : " instead of " + amount(former.cost, decimals));
+    if (surprise == is::other_variant) return book + " has the ISBN of a known book, but another variant";
+    if (surprise == is::held_copies) return book + " has copies in open orders; check its stock with `count`";
+    return book + ": " + surprise;
+}
+
 } // namespace
 
 void ChangedBooks::add(const std::vector<std::string>& changed) {
     ++count;
     for (const std::string& member : changed)
         ++members[member];
+}
+
+void ImportReport::note_surprises(const shop::BookRow& row, const shop::ImportResult& result) {
+    for (const std::string& surprise : result.surprises) {
+        if (surprises.size() < problems_max)
+            surprises.push_back({row.line, surprise, show_surprise(surprise, row.book, result, decimals)});
+        else
+            ++surprises_not_shown;
+    }
+}
+
+std::vector<std::string> ImportReport::warnings() const {
+    std::vector<std::string> lines;
+    lines.reserve(surprises.size() + 1);
+    for (const shop::RowProblem& surprise : surprises)
+        lines.push_back(printable(to_string(surprise)));
+    if (surprises_not_shown > 0)
+        lines.push_back("and " + quantity_of(surprises_not_shown, "more surprise", "more surprises"));
+    return lines;
 }
 
 void ImportReport::refuse(const shop::BookRow& row, std::vector<shop::RowProblem> reasons) {
@@ -138,6 +176,8 @@ std::string ImportReport::text(const Style& style) const {
     if (kept.count > 0)
         out += "the shop has other values for " + show_changed(kept) +
                " and keeps them; --update takes those of the file\n";
+    if (import != shop::EntryNumber{})
+        out += "`bookstorectl import --undo " + decimal(import) + "` undoes this import\n";
     return out + show_counts(*this) + "\n";
 }
 
@@ -159,6 +199,11 @@ boost::json::object ImportReport::json() const {
                             {"first_differences", std::move(listed_differences)},
                             {"ignored_columns", value_from(ignored_columns)},
                             {"notes", value_from(notes)}};
+    if (!surprises.empty()) out["surprises"].emplace_array();
+    for (const shop::RowProblem& surprise : surprises)
+        out["surprises"].as_array().push_back(boost::json::object{
+            {"line", surprise.line}, {"kind", surprise.field}, {"reason", surprise.reason}});
+    if (import != shop::EntryNumber{}) out["import"] = number(import);
     if (kind == Kind::import) {
         out["done"] = done();
         return out;

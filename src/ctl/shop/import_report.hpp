@@ -57,6 +57,13 @@ struct ImportReport {
     std::vector<shop::Book> first_valid, first_added;
     std::vector<BookDifference> differences; ///< the first ones
 
+    std::vector<shop::RowProblem> surprises; ///< the first ones; `field` is a shop::surprise
+    std::uint64_t surprises_not_shown = 0;
+    shop::EntryNumber import{}; ///< 0: there is nothing to undo
+
+    void note_surprises(const shop::BookRow& row, const shop::ImportResult& result);
+    /// One line for each surprise.
+    std::vector<std::string> warnings() const;
     void refuse(const shop::BookRow& row, std::vector<shop::RowProblem> reasons);
     /// The number of rows, from the beginning of the file, that are all in the shop.
     std::uint64_t done() const;

@@ -61,6 +61,9 @@ std::string show_entry(const shop::Entry& entry, int decimals, const Style& styl
     if (!changed.empty()) parts.push_back("new " + boost::join(changed, " and "));
     add_checkout_parts(entry, decimals, parts);
     if (!entry.reason.empty()) parts.push_back("reason \"" + entry.reason + "\"");
+    if (const auto& import = entry.import)
+        parts.push_back((import->undoes == EntryNumber{} ? "import " : "undoes import ") +
+                        decimal(import->id));
     if (entry.kept) parts.push_back("continues after entry " + decimal(*entry.kept));
     if (!entry.by.empty()) parts.push_back("by " + entry.by);
     return decimal(entry.number) + "  " + style.dim(utc_text(entry.at)) + "  " +

@@ -5,6 +5,8 @@
 
 #include <boost/algorithm/string/join.hpp>
 
+#include <bookstore/base/text.hpp>
+
 #include "ctl/shop/book_file.hpp"
 #include "ctl/shop/books.hpp"
 
@@ -24,6 +26,7 @@ struct StockLine {
     ItemId item{};
     std::string isbn, variant;
     std::int64_t copies = 0;
+    std::string title;
 };
 
 /// The books and quantities in the file of a delivery or a count. Collects the problems of all rows.
@@ -52,10 +55,12 @@ public:
                                     " different books, and only so many can change together; nothing was "
                                     "changed. Split the file before line " +
                                     std::to_string(row.line));
-            known = lines_.insert(known, {row.line, book.id, book.isbn, book.variant, 0});
+            known = lines_.insert(known, {row.line, book.id, book.isbn, book.variant, 0, book.title});
         }
         known->copies = std::min(known->copies + book.stock, shop::amount_max + 1); // the shop refuses that
     }
+
+    const std::vector<StockLine>& lines() const { return lines_; }
 
     std::vector<std::string> isbns() const {
         std::set<std::string> all;
@@ -121,6 +126,21 @@ private:
     bool has_default_ = false;
 };
 
+/// Without an ISBN, only the title can tell that an id is another system's.
+awaitable<void> warn_of_foreign_ids(Context& context, const StockFile& file) {
+    for (const StockLine& line : file.lines()) {
+        if (!line.isbn.empty() || line.title.empty()) continue;
+        auto request = request_to(http::Verb::get, "/v1/books/" + decimal(line.item));
+        const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+        if (response.status != 200) continue; // the change will be refused
+        const std::string title = parse<Book>(response).title;
+        if (base::lower_ascii(title) == base::lower_ascii(line.title)) continue;
+        context.warn(printable("line " + std::to_string(line.line) + ": item " + decimal(line.item) +
+                               " is \"" + title + "\", not \"" + line.title +
+                               "\"; if the id is another system's, correct the stock of that item"));
+    }
+}
+
 awaitable<std::vector<StockChange>> read_stock_file(Context& context, std::string name, StockMember member) {
     shop::CatalogFileOptions wanted = file_options(context.options);
     wanted.partial = wanted.lists_quantities = true;
@@ -137,6 +157,7 @@ awaitable<std::vector<StockChange>> read_stock_file(Context& context, std::strin
             context.err << "ignored columns: " << printable(boost::join(rows.ignored_columns(), ", "))
                         << "\n";
         const std::vector<Book> books = co_await find_by_isbn(context.shop, file.isbns());
+        co_await warn_of_foreign_ids(context, file);
         co_await check_interruption(context);
         co_return file.changes(books, member);
     } catch (const shop::CatalogFileError& e) {

@@ -51,6 +51,13 @@ void use_oldest_command(shop::CatalogCommand& command) {
     command = std::move(update);
 }
 
+void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
+    import.planned = level >= shop::imports_level;
+    if (import.planned) return;
+    for (auto& row : import.books) // the former rules would not find a book with this variant again
+        row.values.new_variant.clear();
+}
+
 boost::asio::awaitable<http::Response> preview_import(const ChangeContext& context, std::string command,
                                                       base::TimePoint deadline) {
     const auto bytes =
@@ -105,7 +112,7 @@ boost::asio::awaitable<http::Response> propose_change(ChangeContext context, htt
     if (auto refusal = set_terms(context, request, *command.value)) co_return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(*command.value);
     if (auto* import = std::get_if<shop::ImportBooks>(&*command.value))
-        import->planned = context.link.feature_level() >= shop::imports_level;
+        fit_to_level(*import, context.link.feature_level());
     // A repeated step changes nothing, and a repeated request makes the next one.
     const bool undoes = std::holds_alternative<shop::UndoImport>(*command.value);
     if (undoes) terms.key.clear();
