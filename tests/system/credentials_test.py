@@ -62,6 +62,8 @@ ACCESS = {
                  'PATCH /v1/books/{id}': 'administrator',
                  'POST /v1/stock-changes': 'administrator',
                  'POST /v1/book-batches': 'administrator',
+                 'GET /v1/imports': 'administrator',
+                 'POST /v1/imports/{id}/undo': 'administrator',
                  'POST /v1/book-files': 'administrator',
                  'POST /v1/orders': 'public',
                  'GET /v1/orders/{number}': 'public',   # for who knows its key
@@ -103,6 +105,7 @@ BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
+             'POST /v1/imports/{id}/undo': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],
              **dict.fromkeys(('DELETE /v1/reservations/{key}', 'POST /v1/checkouts', 'GET /v1/checkouts/{id}', 'DELETE /v1/checkouts/{id}',
                               'POST /v1/payments/{payment_id}/refund', 'POST /v1/payments/{payment_id}/settlement'), [404])}

@@ -72,6 +72,42 @@ class Import(unittest.TestCase):
         self.assertIn('another book with the id 1; --columns=id= ', self.ctl('import', file, status=1))
         self.assertIn('1 book added', self.ctl('import', file, '--columns=id='))
 
+    def test_surprises_are_warnings_and_an_import_is_undone(self):
+        self.ctl('import', '-', input=b'id,title,topic,price,stock\n700,Reef Knots,sea,20,3\n')
+        command = [str(BIN / 'bookstorectl'), f'--endpoints={self.shop["frontend", 0].address}']
+        file = self.write('till.csv', 'id,title,price,stock\n700,Jam Recipes,4,2\n')
+        for arguments, warning in ((['restock', f'--file={file}'], 'line 2: item 700 is "Reef Knots", not "Jam Recipes"'),
+                                   (['import', file, '--update'], r'(?s)line 2: item 700 "Reef Knots" gets the title.*4.00 instead of 20.00')):
+            self.assertRegex(subprocess.run(command + arguments, capture_output=True, text=True, check=True, timeout=TIMEOUT_S).stderr, warning)
+        self.assertIn('nothing was changed', self.ctl('import', '--undo', '--dry-run'))
+        self.assertEqual('Jam Recipes', self.book(700)[0])
+        self.assertIn('0 added, 1 updated; undone', self.ctl('import', '--undo'))
+        self.assertIn('nothing was changed', self.ctl('import', '--undo'))
+        self.assertEqual(('Reef Knots', 'sea', 2000, 5), self.book(700))
+        self.ctl('import', '--undo', json.loads(self.ctl('--output=json', 'import', '--list'))['imports'][1]['id'])
+        self.assertEqual(2, self.book(700)[3])
+        self.assertIn('clean', self.ctl(f'--config={self.shop.config}', 'audit', f'--wait={TIMEOUT_S}'))
+
+    def test_the_preview_holds_across_batches_and_a_doubt_is_a_question(self):
+        file = self.write('odes.csv', 'title,authors,topic,price\nOdes,,verse,9\nOdes,Keats,verse,8\nOdes,Pindar,verse,7\n')
+        self.assertIn('3 books could be added', self.ctl('import', file, '--clients=1', '--update', '--dry-run'))
+        self.assertIn('3 books added', self.ctl('import', file, '--clients=1', '--update'))
+        self.assertIn('3 added', self.ctl('import', '--list').splitlines()[0])
+        self.assertIn('0 books added, 3 were there', self.ctl('import', file, '--clients=1', '--update'))
+        dear = self.write('dear.csv', 'title,authors,topic,price\nOdes,Horace,verse,90\n')
+        self.assertIn('--match=2=new', self.ctl('import', dear, '--update', status=1))
+        self.assertIn('1 book added', self.ctl('import', dear, '--update', '--match=2=new'))
+
+    def test_copies_on_hand_include_reserved_ones(self):
+        self.ctl('import', '-', input=b'id,title,topic,price,stock\n800,Buoys,sea,20,1\n')
+        held = self.shop.post('/v1/reservations', {'lines': [{'item': 800, 'quantity': 1}]}, headers={'Idempotency-Key': 'buoys'})
+        self.assertEqual(201, held.status)
+        for column, copies, stock in (('On hand', 1, 0), ('Bestand', 3, 2), ('stock', 3, 3)):
+            self.ctl('import', '-', '--update-stock', input=f'id,{column}\n800,{copies}\n'.encode())
+            self.assertEqual(stock, self.book(800)[3])
+        exported = self.ctl('export', 'books', '--format=csv').encode()
+        self.assertRegex(self.ctl('import', '-', '--update-stock', input=exported), r'\n0 books added, \d+ were there already\n')
+
     def test_a_longer_list_without_ids_adds_only_its_new_books(self):
         monday = b'title,topic,price,stock\nEmma,austen,8,4\nPersuasion,austen,9,2\n'
         tuesday = monday.replace(b'\nEmma', b'\nSanditon,austen,7,1\nEmma') + b'Sanditon,austen,7,1\n'

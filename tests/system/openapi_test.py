@@ -80,6 +80,9 @@ REFUSALS = [
     ('changeStock', 413, dict(body=LARGE)),
     ('changeStock', 415, dict(body='item=1', headers=FORM)),
     ('changeStock', 422, {'body': {'changes': [{'item': 1, 'delta': 2}]}, 'Idempotency-Key': 'key-of-changeStock'}),
+    ('undoImport', 404, dict(id=1)),
+    ('undoImport', 415, dict(body='a=b', headers=FORM)),
+    ('importBooks', 404, dict(body={'books': [BOOK], 'matches': [{'row': 0, 'item': 9999}]})),
     ('importBooks', 413, dict(body=LARGE * 8)),
     ('importBooks', 415, dict(body='title=Knots', headers=FORM)),
     ('importBooks', 422, {'body': {'books': [{'id': 1}]}, 'Idempotency-Key': 'key-of-importBooks'}),
@@ -326,6 +329,8 @@ class OpenApi(unittest.TestCase):
             self.ask('changeBook', 'frontend', id=book, body=change)
         types = [entry['type'] for item in (1, book) for entry in self.ask('readJournal', 'frontend', item=item).json()['entries']]
         self.assertEqual(['stock.opened', 'order.placed', 'book.added', 'stock.changed', 'book.changed'], types)
+        imported = self.ask('importBooks', 'frontend', body={'books': [{'id': book, 'cost': 0}], 'update': True})
+        self.examples['undoImport', 'id'] = imported.json()['import']
 
     def try_reservations(self):
         bought, released = (self.ask('createReservation', 'frontend').json()['reservation'] for _ in range(2))

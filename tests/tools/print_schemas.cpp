@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 
 #include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/import_protocol.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
 
@@ -173,6 +174,8 @@ int main() try {
     places.response<shop::StockChanged>("/v1/stock-changes post");
     places.request<shop::ImportBooks>("/v1/book-batches post");
     places.response<shop::Imported>("/v1/book-batches post");
+    places.response<roles::FoundImports>("/v1/imports get");
+    places.response<shop::ImportRecord>("/v1/imports/{id}/undo post");
     places.request<json::ForwardedUpdate>("/update post");
     places.component<roles::Purchase>("OrderRequest", Source::request);
     for (const char* operation : {"/search get", "/lookup get", "/query get", "/update post"})

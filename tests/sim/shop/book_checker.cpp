@@ -129,12 +129,38 @@ private:
         std::uint64_t number = 0;     ///< of its last entry
         verify::Instant earliest = 0; ///< no answer can show it before this time
         BookSet books;
+        std::set<std::uint64_t> withdrawn; ///< see ImportRules
     };
+
+    /// `step` has the books after `entry`.
+    void follow_imports(const shop::Entry& entry, Step& step) {
+        if (entry.book && entry.book->listed) step.withdrawn.erase(number(entry.book->id));
+        if (!entry.import) return;
+        const std::uint64_t item = number(entry.items().at(0));
+        Step& former = steps_.back();
+        if (entry.import->undoes != shop::EntryNumber{}) {
+            if (entry.import->added) step.withdrawn.insert(item);
+            return;
+        }
+        const auto before = item < former.books.size() ? former.books[item] : nullptr;
+        imports_[number(entry.import->id)].push_back({before, step.books.at(item), entry.import->added});
+        // A recovery may have lost the entry that unlisted the book.
+        if (seen_.may_forget() && entry.import->added && before && before->contains("listed"))
+            former.withdrawn.insert(item);
+    }
+
+    bool is_undone(const SentChange& change, const BookSet& before, const BookSet& after) {
+        return (!change.returned || seen_.may_forget() ||
+                (change.status == 200 && change.answer.at("undone") == true)) &&
+               is_undoing(before, imports_[change.item], after, !seen_.catalog_recovered);
+    }
 
     void replay(const Decision& decision) {
         Step step = steps_.empty() ? Step{} : steps_.back();
-        for (const shop::Entry& entry : decision.entries)
+        for (const shop::Entry& entry : decision.entries) {
             replay_entry(entry, step.books);
+            follow_imports(entry, step);
+        }
         const shop::Entry& last = decision.entries.back();
         if (ledger_ != nullptr) hold_copies(*ledger_, last, step.books);
         if (ledger_ != nullptr && takes_new_copies(last)) check_prices(last, step.books);
@@ -154,7 +180,13 @@ private:
         // The order group may store its first entry much later.
         if (change.returned && !seen_.catalog_recovered)
             compared_from_ = std::min(compared_from_, *change.returned);
-        const Prediction prediction = predict(steps_.back().books, change);
+        if (change.kind == SentChange::Kind::undo) {
+            if (is_undone(change, steps_.back().books, after)) return;
+            throw sim::Failure("an undoing differs from " + text_of_change(change) + ": " +
+                               record::to_json(entry));
+        }
+        const Prediction prediction =
+            predict(steps_.back().books, change, {entry.import.has_value(), steps_.back().withdrawn});
         const json::value* reason = change.body.if_contains("reason");
         if (prediction.status >= 400 || !same_books(prediction.books, after) ||
             (reason != nullptr && *reason != json::value(entry.reason)))
@@ -170,8 +202,11 @@ private:
     void add_answer(const SentChange& change) {
         if (!change.returned || made_.contains(&change)) return;
         // It has no entry, so it was refused or had nothing to change.
-        const auto fits = [&change](const BookSet& books, std::uint64_t) {
-            const Prediction prediction = predict(books, change);
+        const auto fits = [this, &change](const BookSet& books, std::uint64_t entry) {
+            if (change.kind == SentChange::Kind::undo) return is_undone(change, books, books);
+            const Step& step = *std::ranges::lower_bound(steps_, entry, {}, &Step::number);
+            const Prediction prediction =
+                predict(books, change, {change.answer.contains("planned"), step.withdrawn});
             return explains(prediction, change) && same_books(prediction.books, books);
         };
         answers_.push_back(
@@ -217,6 +252,7 @@ private:
     verify::Instant compared_from_ = 0;
     std::uint64_t first_ = 1; ///< from this entry on, the journal lacks no decision
     std::vector<Step> steps_;
+    std::map<std::uint64_t, std::vector<ImportedRow>> imports_;
     std::set<const SentChange*> made_;
     std::vector<Claim> answers_;
 };

@@ -209,16 +209,46 @@ Ids recognised_by(const json::object& row, const BookSet& books) {
     });
 }
 
-Prediction predict_import(const BookSet& books, const json::object& body) {
+/// Narrows `known` to the books that a row without id and ISBN may mean. False: the shop has to ask.
+bool settle_namesakes(const json::object& row, const BookSet& books, const ImportRules& rules, Ids& known) {
+    const auto is_other = [&](std::uint64_t id) {
+        return text_in(*books[id], "publisher") != text_in(row, "publisher");
+    };
+    if (!std::ranges::all_of(known, is_other)) {
+        std::erase_if(known, is_other);
+        return known.size() == 1;
+    }
+    std::erase_if(known, [&](std::uint64_t id) { return rules.withdrawn.contains(id); });
+    if (known.size() != 1) return known.empty();
+    const std::int64_t from = number_in(*books[known.front()], "cost"), to = number_in(row, "cost");
+    return to < 2 * from && from < 2 * to;
+}
+
+Prediction predict_import(const BookSet& books, const json::object& body, const ImportRules& rules) {
     Prediction prediction{200, books};
     for (const json::value& value : body.at("books").as_array()) {
         json::object row = value.as_object();
-        const Ids known = recognised_by(row, prediction.books);
-        const bool is_new = known.empty();
+        Ids known = recognised_by(row, prediction.books);
+        if (rules.planned && ((row.contains("authors") && !settle_namesakes(row, books, rules, known)) ||
+                              (!known.empty() && std::ranges::count(prediction.items, known.front()) > 0))) {
+            prediction.items.push_back(0);
+            prediction.results.emplace_back("refused");
+            continue;
+        }
+        const bool returns = rules.planned && !known.empty() && rules.withdrawn.contains(known.front());
+        const bool is_new = known.empty() || returns;
         json::object book = is_new ? body.at("defaults").as_object() : *prediction.books[known.front()];
         if (is_new) merge_into(book, {{"id", prediction.books.size()}, {"stock", 0}});
         if (!is_new && !body.at("update_stock").as_bool()) row.erase("stock");
         merge_into(book, row);
+        if (returns) {
+            const json::object& old = *books[known.front()];
+            book["id"] = known.front();
+            for (const char* held : {"reserved", "unshipped"})
+                if (old.contains(held))
+                    merge_into(book, {{held, old.at(held)}, {"delta", -number_in(old, held)}});
+            book["stock"] = std::max(number_in(book, "stock"), number_in(old, "stock"));
+        }
         prediction.items.push_back(id_in(book));
         prediction.results.emplace_back(is_new                                   ? "added"
                                         : book == *prediction.books[id_in(book)] ? "same"
@@ -258,11 +288,43 @@ bool explains(const BookSet& books, const BookRead& read) {
                        read.path == "/search" ? Members::original : Members::all);
 }
 
-Prediction predict(const BookSet& books, const SentChange& change) {
+bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result,
+                bool keeps_texts) {
+    const auto member = [](const json::object& book, const char* name) {
+        return book.contains(name) ? book.at(name) : json::value();
+    };
+    const auto is_unknown = [](const json::object& book) {
+        return book.contains("description") && book.at("description").is_null();
+    };
+    for (const auto& [before, after, added] : rows) {
+        json::object book = *books.at(id_in(*after)), patch;
+        const std::int64_t delta = number_in(*after, "stock") - (before ? number_in(*before, "stock") : 0);
+        patch["stock"] = std::max<std::int64_t>(number_in(book, "stock") - delta, 0);
+        if (added) patch["listed"] = false;
+        for (const char* name : {"title", "cost", "publisher", "description"})
+            if (!added && member(*before, name) != member(*after, name) &&
+                member(book, name) == member(*after, name))
+                patch[name] = member(*before, name);
+        const bool any_text = !added && (!keeps_texts || is_unknown(*before) || is_unknown(book));
+        merge_into(book, patch);
+        if (any_text) {
+            book.erase("description");
+            if (const auto* text = result.at(id_in(book))->if_contains("description"))
+                book["description"] = *text;
+        }
+        put_book(books, std::move(book));
+    }
+    return std::ranges::equal(books, result, [](const auto& one, const auto& other) {
+        return one && other ? *one == *other : one == other;
+    });
+}
+
+Prediction predict(const BookSet& books, const SentChange& change, const ImportRules& rules) {
     using enum SentChange::Kind;
     if (change.kind == edit) return predict_edit(books, change);
     if (change.kind == add) return predict_add(books, change.body);
-    return change.kind == stock ? predict_stock(books, change.body) : predict_import(books, change.body);
+    return change.kind == stock ? predict_stock(books, change.body)
+                                : predict_import(books, change.body, rules);
 }
 
 bool explains(const Prediction& prediction, const SentChange& change) {

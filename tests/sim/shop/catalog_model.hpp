@@ -28,7 +28,21 @@ struct Prediction {
     std::vector<std::uint64_t> items = {}; ///< of the answer
     std::vector<std::string> results = {}; ///< of an import, for each item
 };
-Prediction predict(const BookSet& books, const SentChange& change);
+/// What an import depends on, besides the books.
+struct ImportRules {
+    bool planned = false;              ///< the shop has shop::imports_level
+    std::set<std::uint64_t> withdrawn; ///< books that an undoing has unlisted
+};
+/// Not for an undoing.
+Prediction predict(const BookSet& books, const SentChange& change, const ImportRules& rules);
+
+/// A book before and after an entry of an import.
+struct ImportedRow {
+    BookSet::value_type before, after;
+    bool added = false;
+};
+/// Whether undoing `rows` turns `books` into `result`. `keeps_texts`: no former description can be lost.
+bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookSet& result, bool keeps_texts);
 
 /// Whether the change got the predicted answer.
 bool explains(const Prediction& prediction, const SentChange& change);

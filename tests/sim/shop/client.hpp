@@ -140,7 +140,8 @@ private:
     std::optional<std::int64_t> random_total(const Lines& lines);
     void record(verify::Instant call, bool answered, decltype(verify::Operation::what) what);
 
-    std::uint64_t cursor_ = 0; ///< in the journal
+    std::uint64_t cursor_ = 0;          ///< in the journal
+    std::optional<SentChange> undoing_; ///< of this client's last import; not sent yet
 };
 
 http::Request make_request(http::Verb verb, std::string path, http::Headers query = {},

@@ -180,7 +180,7 @@ private:
     std::vector<Decision> find_decisions() const {
         std::map<std::string, const SentChange*> sent;
         for (const SentChange& change : seen_.changes)
-            sent[change.key] = &change;
+            sent[change.kind == SentChange::Kind::undo ? to_string(change.item) : change.key] = &change;
         std::set<const SentChange*> made;
         std::vector<Decision> decisions;
         for (const Entry& entry : entries_ | std::views::values) {
@@ -190,10 +190,13 @@ private:
                 continue;
             }
             // The rows of an import have its key as their publisher.
-            const auto found = sent.find(entry.key.empty() && entry.book ? entry.book->publisher : entry.key);
+            const bool undoes = entry.import && entry.import->undoes != shop::EntryNumber{};
+            const auto found = sent.find(undoes ? to_string(number(entry.import->id))
+                                         : entry.key.empty() && entry.book ? entry.book->publisher
+                                                                           : entry.key);
             if (found == sent.end()) reject_entry(entry, "belongs to no request");
             const SentChange* change = found->second;
-            if (change->kind == SentChange::Kind::import && decisions.back().change == change) {
+            if ((undoes || change->kind == SentChange::Kind::import) && decisions.back().change == change) {
                 decisions.back().entries.push_back(entry);
                 continue;
             }

@@ -47,10 +47,10 @@ struct BookRead {
 
 /// A request of the staff, with all attempts under its key.
 struct SentChange {
-    enum class Kind { edit, add, stock, import };
+    enum class Kind { edit, add, stock, import, undo };
 
     Kind kind = Kind::edit;
-    std::uint64_t item = 0; ///< of an edit
+    std::uint64_t item = 0; ///< of an edit; of an undoing, the import
     boost::json::object body = {};
     /// The client has recorded its effect in the history. The effect of other changes depends on the state,
     /// and is taken from the journal.

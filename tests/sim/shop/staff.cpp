@@ -1,4 +1,4 @@
-// The requests of the staff: changes to books, corrections, stock changes and imports.
+// The requests of the staff: changes to books, corrections, stock changes, imports and their undoing.
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -17,6 +17,7 @@ using sim::one_in;
 http::Request request_for(const SentChange& change) {
     using enum SentChange::Kind;
     const std::string path = change.kind == edit    ? "/v1/books/" + std::to_string(change.item)
+                             : change.kind == undo  ? "/v1/imports/" + std::to_string(change.item) + "/undo"
                              : change.kind == add   ? "/v1/books"
                              : change.kind == stock ? "/v1/stock-changes"
                                                     : "/v1/book-batches";
@@ -92,7 +93,11 @@ awaitable<void> Client::add_book() {
 awaitable<void> Client::random_correction() {
     const std::string key = new_change_key();
     const auto kind = context_.seen.journal_started ? context_.random.below(10) : 0;
-    SentChange change = kind < 6 ? random_edit() : kind < 9 ? random_stock_change() : random_import(key);
+    SentChange change = kind < 5 ? random_edit() : kind < 8 ? random_stock_change() : random_import(key);
+    if (undoing_ && one_in(context_.random, 2)) {
+        change = std::move(*undoing_);
+        undoing_.reset();
+    }
     change.key = key;
     return correct(std::move(change));
 }
@@ -159,6 +164,7 @@ SentChange Client::random_import(const std::string& key) {
             row["id"] = random_number(1, 3);
         } else if (kind == 1) {
             row["isbn"] = random_of(isbn_pool);
+            row["variant"] = nullptr;
             row["title"] = random_of(title_pool) + (" " + key);
         } else {
             row["title"] = "Volume " + std::to_string(random.below(3));
@@ -196,6 +202,11 @@ awaitable<void> Client::correct(SentChange change) {
     if (!seen.catalog_upgraded)
         context_.fail("the change " + change.key + " was decided before the catalog was upgraded");
     if (change.status == 200) ++seen.corrections;
+    if (const json::value* import = change.answer.if_contains("import")) {
+        undoing_ = SentChange{.kind = SentChange::Kind::undo, .item = import->to_number<std::uint64_t>()};
+        for (const json::value& row : change.answer.at("results").as_array())
+            if (row.at("result") == "added") seen.corrected.insert(row.at("item").to_number<std::uint64_t>());
+    }
     co_await read_books_back();
     if (looks) co_await look();
 }
@@ -226,7 +237,8 @@ awaitable<std::vector<Client::ShownBook>> Client::send_change(SentChange& change
         if (change.status != success && change.status != 404 && change.status != 409)
             context_.fail("status " + std::to_string(change.status) + " for the change " + change.key + ": " +
                           response->body);
-        if (change.status == success && change.kind != SentChange::Kind::import)
+        if (change.status == success && change.kind != SentChange::Kind::import &&
+            change.kind != SentChange::Kind::undo)
             books = parse_books(*response, change.answer);
         // A frontend that still works below the journal's level changes stock and cost as an earlier release
         // does, and gets only the original members. Such an answer is recorded like one of /lookup.

@@ -83,6 +83,23 @@ shop::Entry five_opened() {
     return entry_of(1, type::stock_opened, 5);
 }
 
+TEST_CASE("an entry of an import is undone once, with its copies or all that are left", "[ctl][audit]") {
+    const auto marked = [](std::uint64_t number, std::int64_t delta, std::uint64_t undoes) {
+        shop::Entry entry = entry_of(number, type::stock_changed, delta);
+        entry.import = shop::ImportMark{.id = shop::EntryNumber{1}, .undoes = shop::EntryNumber{undoes}};
+        return entry;
+    };
+    const auto faults = [&](const Entries& more, std::int64_t stock) {
+        Entries entries{marked(1, 5, 0), sale_entry(2, 1)};
+        entries.insert(entries.end(), more.begin(), more.end());
+        return found_in(facts_of(entries, orders_of({1}), stock)).size();
+    };
+    CHECK(faults({marked(3, -4, 1)}, 0) == 0);
+    CHECK(faults({marked(3, -3, 1)}, 1) == 1);
+    CHECK(faults({marked(3, -4, 2)}, 0) == 1);
+    CHECK(faults({marked(3, -4, 1), marked(4, 0, 1)}, 0) == 1);
+}
+
 TEST_CASE("the numbers of entries rise by one, except at shop.restored", "[ctl][audit]") {
     const auto restocked = [](std::uint64_t number) { return entry_of(number, type::stock_changed, 1); };
     CHECK(found_in({five_opened(), entry_of(900, type::shop_restored), restocked(901)}, {}, 6).empty());

@@ -44,6 +44,14 @@ ctl::FakeShop::Handler results_by_title(std::map<std::string, std::string> resul
     };
 }
 
+/// The requests after the preview.
+std::vector<http::Request> saved_by(const ctl::FakeShop& shop) {
+    auto requests = shop.requests();
+    std::erase_if(requests,
+                  [](const http::Request& request) { return request.parameter("dry_run").has_value(); });
+    return requests;
+}
+
 std::string rows_titled(int count, const std::string& description = "") {
     std::string rows = "title,topic,price,description\n";
     for (int i = 0; i < count; ++i)
@@ -57,7 +65,7 @@ TEST_CASE("a batch has what the rows give, and numbered ids as wishes", "[ctl][i
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--first-id=100", "--defaults=topic=t"});
     CHECK_THAT(ran.out, EndsWith("\n2 books added\n"));
     CHECK(ran.status == 0);
-    REQUIRE(shop.requests().size() == 1);
+    REQUIRE(saved_by(shop).size() == 1);
     CHECK(boost::json::parse(shop.requests()[0].body) ==
           boost::json::parse(R"({"defaults":{"topic":"t"},"update":false,"update_stock":false,"books":[)"
                              R"({"title":"a, b","cost":250,"stock":5,"new_id":100},)"
@@ -77,9 +85,9 @@ TEST_CASE("batches keep the order of the file and the limits of the shop", "[ctl
     ctl::FakeShop shop(results_by_title());
     const ctl::TempFile file(".csv", rows_titled(count, description));
     CHECK(ctl::at(shop.address(), {"import", file.path()}).status == 0);
-    CHECK(shop.requests().size() == batches);
+    CHECK(saved_by(shop).size() == batches);
     int sent = 0, misplaced = 0;
-    for (const http::Request& request : shop.requests()) {
+    for (const http::Request& request : saved_by(shop)) {
         CHECK(request.body.size() <= shop::ImportBooks::json_bytes_max);
         CHECK(std::ssize(books_in(request)) <= shop::ImportBooks::books_max);
         for (const auto& book : books_in(request))
@@ -91,12 +99,13 @@ TEST_CASE("batches keep the order of the file and the limits of the shop", "[ctl
 
 TEST_CASE("a batch whose answer was lost is repeated with its key", "[ctl][import]") {
     ctl::FakeShop shop([tries = 0](const http::Request& request) mutable {
-        return ++tries == 1 ? http::problem(503, "No leader.") : results_by_title()(request);
+        return !request.parameter("dry_run") && ++tries == 1 ? http::problem(503, "No leader.")
+                                                             : results_by_title()(request);
     });
     const ctl::TempFile file(".jsonl", three_books);
     CHECK_THAT(ctl::at(shop.address(), {"import", file.path(), "--clients=2"}).out,
                EndsWith("3 books added\n"));
-    const auto requests = shop.requests();
+    const auto requests = saved_by(shop);
     REQUIRE(requests.size() == 3);
     CHECK(requests[0].header("Idempotency-Key") == requests[1].header("Idempotency-Key"));
     CHECK(requests[1].header("Idempotency-Key") != requests[2].header("Idempotency-Key"));
@@ -148,14 +157,25 @@ TEST_CASE("bad rows are named, and all others are added", "[ctl][import]") {
 
 TEST_CASE("an import that no row could survive ends at once, and says how to go on", "[ctl][import]") {
     ctl::FakeShop shop([](const http::Request& request) {
-        return books_in(request).at(0).at("id") == 3 ? http::problem(403, "Wrong credential.")
-                                                     : results_by_title()(request);
+        return !request.parameter("dry_run") && books_in(request).at(0).at("id") == 3
+                   ? http::problem(403, "Wrong credential.")
+                   : results_by_title()(request);
     });
     const ctl::TempFile file(".jsonl", three_books);
     const auto ran = ctl::at(shop.address(), {"import", file.path(), "--clients=1"});
     CHECK_THAT(ran.out, EndsWith("2 books added\n"));
     CHECK_THAT(ran.err, Contains("Wrong credential.") && Contains("add --skip=2"));
     CHECK(ran.status == 1);
+}
+
+TEST_CASE("a file that changes after its preview is not imported", "[ctl][import]") {
+    const ctl::TempFile file(".csv", rows_titled(2));
+    ctl::FakeShop shop([&](const http::Request& request) {
+        std::ofstream(file.path()) << rows_titled(2, "other");
+        return results_by_title()(request);
+    });
+    CHECK_THAT(ctl::at(shop.address(), {"import", file.path()}).err, Contains("has changed"));
+    CHECK(saved_by(shop).empty());
 }
 
 TEST_CASE("a file that cannot be read to its end imports nothing", "[ctl][import]") {
@@ -221,14 +241,15 @@ TEST_CASE("repeated rows are found as the shop finds them, in limited memory", "
         made.book.variant = std::move(variant);
         return made;
     };
-    ctl::RepeatedRows rows(8);
+    ctl::RepeatedRows rows(6);
     CHECK_FALSE(rows.is_repeated(row("Emma", "9780141439587")));
     CHECK(rows.is_repeated(row("", "9780141439587")));
-    CHECK(rows.is_repeated(row("Emma")));
+    CHECK_FALSE(rows.is_repeated(row("Emma")));
+    CHECK(rows.is_repeated(row("EMMA")));
     CHECK_FALSE(rows.is_repeated(row("Emma", "9780199535521")));
     CHECK_FALSE(rows.is_repeated(row("Emma", "9780141439587", "signed")));
     CHECK_FALSE(rows.is_repeated(row("Dracula")));
-    CHECK(rows.is_repeated(row("Dracula", "9780141439846")));
+    CHECK_FALSE(rows.is_repeated(row("Dracula", "9780141439846")));
     CHECK_FALSE(rows.overflowed());
     CHECK_FALSE(rows.is_repeated(row("Persuasion")));
     CHECK_FALSE(rows.is_repeated(row("Persuasion")));
@@ -299,7 +320,7 @@ TEST_CASE("a row that repeats an ISBN is refused", "[ctl][import]") {
     const auto rest =
         ctl::at(shop.address(), {"--output=json", "import", file.path(), "--update", "--skip=1"});
     CHECK(boost::json::parse(rest.out).at("repeated") == 1);
-    CHECK(shop.requests().size() == 1);
+    CHECK(saved_by(shop).size() == 1);
 }
 
 TEST_CASE("the refusal of an equal title says what tells two books apart", "[ctl][import]") {

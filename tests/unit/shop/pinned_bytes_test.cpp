@@ -12,7 +12,7 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 28 && std::variant_size_v<CatalogOutcome> == 26 &&
+static_assert(std::variant_size_v<CatalogCommand> == 29 && std::variant_size_v<CatalogOutcome> == 28 &&
                   std::variant_size_v<OrderCommand> == 9 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 

@@ -1,0 +1,334 @@
+// Which book a row means, what a preview promises, and the undoing of an import.
+#include <random>
+
+#include <catch2/catch.hpp>
+
+#include <bookstore/import/catalog_file.hpp>
+#include <bookstore/shop/catalog_state.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::imports_test {
+namespace {
+
+using shop::ImportBooks;
+using shop::ItemId;
+
+/// All rows of a file, as one batch that updates everything.
+ImportBooks batch_of(std::string_view csv) {
+    shop::CatalogFileOptions options;
+    options.partial = true;
+    options.defaults = {{"topic", "sea"}};
+    const auto source = [&csv](char* buffer, std::size_t size) {
+        const std::size_t copied = csv.copy(buffer, size);
+        csv.remove_prefix(copied);
+        return copied;
+    };
+    shop::CatalogFile file(source, options);
+    ImportBooks batch{
+        .books = {}, .defaults = file.defaults(), .update = true, .update_stock = true, .planned = true};
+    while (const auto row = file.next()) {
+        if (!row->problems.empty()) FAIL(to_string(row->problems.front()));
+        batch.books.push_back(to_patch(*row));
+    }
+    return batch;
+}
+
+/// Rows of "id,isbn,title,authors,variant,publisher,published,price,stock". # and % are two ISBNs.
+ImportBooks rows(std::string_view lines) {
+    std::string csv = "id,isbn,title,authors,variant,publisher,published,price,stock\n";
+    for (const char c : lines)
+        csv += c == '#' ? "9780131103627" : c == '%' ? "9780201633610" : std::string(1, c);
+    return batch_of(csv);
+}
+
+/// A catalog without books.
+struct Catalog {
+    Catalog() {
+        state.apply(shop::LoadCatalog{0, true, {}});
+        state.apply(shop::StartJournal{});
+    }
+
+    /// Also compares the outcome with its preview.
+    shop::Imported import(const ImportBooks& batch) {
+        const auto preview = std::get<shop::Imported>(state.preview(batch));
+        auto made = std::get<shop::Imported>(state.apply(batch));
+        auto results = made.results;
+        for (shop::ImportResult& row : results)
+            if (row.result == "added") row.item = {};
+        REQUIRE((results == preview.results));
+        state.check_invariants();
+        return made;
+    }
+    std::vector<shop::StoredEntry> entries() const {
+        std::vector<shop::StoredEntry> all;
+        shop::Cursor cursor;
+        for (const std::string& bytes : state.waiting_entries({}).entries)
+            all.push_back({shop::decode_entry(bytes).value(), (cursor = cursor.next(bytes)).hash});
+        return all;
+    }
+    shop::UndoImport undoing() const {
+        const shop::ImportRecord last = state.imports().at(0);
+        shop::UndoImport step{last.id, last.pending};
+        for (const shop::StoredEntry& stored : entries())
+            if (const auto made = shop::ImportedChange::of(stored.entry, last.id))
+                step.changes.insert(step.changes.begin(), *made);
+        return step;
+    }
+    std::string exported(bool unlisted_too) const {
+        std::string csv = shop::book_csv_header();
+        for (const shop::StoredBook* book : state.all({}, SIZE_MAX))
+            if (unlisted_too || !book->unlisted) csv += shop::book_csv_line(book->book(), 2);
+        return csv;
+    }
+
+    shop::CatalogState state;
+};
+
+std::string summary_of(const shop::Imported& imported) {
+    std::string text;
+    for (const shop::ImportResult& row : imported.results) {
+        (text += text.empty() ? "" : "; ") += row.reason.empty() ? row.result : row.reason;
+        for (const ItemId item : row.item == ItemId{} ? row.candidates : std::vector{row.item})
+            (text += ' ') += std::to_string(number(item));
+        for (const std::string& surprise : row.surprises)
+            (text += ' ') += surprise;
+    }
+    return text;
+}
+
+TEST_CASE("the second file finds the book that it means, or asks", "[api][import]") {
+    constexpr auto cloth = ",#,Tides,Roe,cloth,,,20,1", rare = ",,Tides,Roe,,Gull,1931,400,1";
+    const std::array<const char*, 3> cases[] = {
+        {cloth, ",#,Tides,,,,,22,", "updated 1"},
+        {cloth, "77,#,Tides,,,,,22,", "updated 1"},
+        {cloth, ",,Tides,Roe,,,,22,", "updated 1"},
+        {cloth, ",#,Tides,,signed,,,22,", "added 2 other_variant"},
+        {cloth, ",#,Tides,,,,,9,\n,#,Tides,,cloth,,,20,", "added 2 other_variant; same 1"},
+        {cloth, ",%,Tides,Roe,cloth,,,20,", "added 2"},
+        {",#,Tides,,cloth,,,20,\n,#,Tides,,used,,,5,", ",#,Tides,,,,,22,", "ambiguous 1 2"},
+        {rare, ",#,Tides,Roe,,Tern,2020,6,", "added 2"},
+        {rare, ",,Tides,Roe,,Tern,2020,6,", "added 2"},
+        {rare, ",#,Tides,Roe,,,2020,390,", "added 2"},
+        {rare, ",#,Tides,Roe,,,,390,", "ambiguous 1"},
+        {rare, ",,Tides,Roe,,Tern,,6,", "ambiguous 1"},
+        {rare, ",,Tides,Roe,,Gull,1932,400,", "ambiguous 1"},
+        {rare, ",,Tides,Roe,,Gull & Co,1931,400,", "updated 1"},
+        {",#,Tides,Roe,,Tern,2020,6,", rare, "added 2"},
+        {",,Tides,Roe,,,,20,", ",#,Tides,Roe,,Tern,2020,21,", "updated 1"},
+        {",,Odes,,,,,300,", ",#,Odes,Roe,,,,7,", "ambiguous 1"},
+        {rare, ",,Odes,,,,,300,\n,#,Odes,Roe,,,,7,", "added 2; added 3"},
+        {rare, ",,Odes,,,,,3,\n,,ODES,,,,,4,", "added 2; repeated"},
+        {rare, ",,Odes,,,,,3,\n2,,Maps,,,,,0,", "added 3; added 2 price_zero"},
+        {cloth, ",#,,,cloth,,,21,\n1,,,,,,,22,", "repeated; updated 1"},
+        {cloth, "1,,Jam,,,,,10,", "updated 1 other_title price_jump"},
+        {cloth, "1,%,Jam,,,,,20,", "other_book 1"},
+        {cloth, ",#,,,,,,0,", "updated 1 price_zero"},
+        {cloth, ",#,,,,,,40,", "updated 1 price_jump"},
+        {cloth, ",#,,,,,,39.99,", "updated 1"},
+    };
+    for (const auto& [first, second, expected] : cases) {
+        INFO(first << " then " << second);
+        Catalog catalog;
+        catalog.import(rows(first));
+        CHECK(summary_of(catalog.import(rows(second))) == expected);
+    }
+}
+
+TEST_CASE("a product form is the variant of a new book only", "[api][import]") {
+    Catalog catalog;
+    catalog.import(rows(",#,Tides,,,,,9,"));
+    ImportBooks feed = rows(",#,Tides,,,,,9,\n,%,Odes,,,,,9,");
+    for (auto& row : feed.books)
+        row.values.new_variant = "Hardback";
+    CHECK(summary_of(catalog.import(feed)) == "same 1; added 2");
+    CHECK(summary_of(catalog.import(feed)) == "same 1; same 2");
+    CHECK(catalog.state.find(ItemId{2})->book().variant == "Hardback");
+    catalog.state.apply(catalog.undoing());
+    CHECK(summary_of(catalog.import(feed)) == "same 1; added 2");
+}
+
+/// Few values, so that rows and books often resemble each other.
+std::string random_rows(std::mt19937& random) {
+    const std::vector<std::vector<const char*>> columns{
+        {"", "", "", "#", "%"},   {"Tides", "tides", "Odes"}, {"", "Roe", "Doe"},       {"", "", "used"},
+        {"", "", "Gull", "Tern"}, {"", "", "1931", "2020"},   {"10", "11", "12", "90"}, {"", "1", "4"}};
+    std::string lines;
+    for (auto left = 1 + random() % 4; left > 0; --left) {
+        if (random() % 8 == 0) lines += std::to_string(left);
+        for (const auto& values : columns)
+            (lines += ',') += values[random() % values.size()];
+        lines += '\n';
+    }
+    return lines;
+}
+
+TEST_CASE("random files: the preview is the result, a repetition and an export change nothing, and undoing "
+          "restores",
+          "[api][import]") {
+    int repetitions = 0;
+    for (unsigned seed = 1; seed <= 500; ++seed) {
+        std::mt19937 random(seed);
+        Catalog catalog;
+        catalog.import(rows(random_rows(random)));
+        const std::string before = catalog.exported(true), lines = random_rows(random);
+        ImportBooks batch = rows(lines);
+        batch.update = random() % 4 != 0;
+        const auto made = catalog.import(batch);
+        INFO("seed " << seed << ", update " << batch.update << "\n" << before << lines << summary_of(made));
+        const auto changes_nothing = [&](const ImportBooks& again) {
+            const auto digest = catalog.state.digest();
+            INFO(summary_of(catalog.import(again)));
+            REQUIRE(catalog.state.digest() == digest);
+        };
+        // The other rows may have removed the cause of a refusal.
+        if (std::ranges::count(made.results, "refused", &shop::ImportResult::result) == 0) {
+            changes_nothing(batch);
+            ++repetitions;
+        }
+        if (made.import != shop::EntryNumber{}) catalog.state.apply(catalog.undoing());
+        REQUIRE(catalog.exported(false) == before);
+        changes_nothing(batch_of(catalog.exported(true)));
+    }
+    CHECK(repetitions > 200);
+}
+
+TEST_CASE("a step is undone once, also by a catalog that has taken it over", "[api][import]") {
+    Catalog first, second;
+    first.import(rows(",,Tides,,,,,9,5"));
+    first.import(rows(",,Tides,,,,,9,7\n,,Odes,,,,,9,1"));
+    const shop::UndoImport step = first.undoing();
+    first.state.apply(step);
+    second.state.apply(shop::RenumberChanges{0, 100});
+    second.state.apply(shop::TakeOver{{}, first.entries()});
+    second.state.apply(shop::ResumeJournal{
+        first.state.journal().head, {}, shop::EntryNumber{100}, shop::OrderNumber{1}, {}});
+    for (Catalog* catalog : {&first, &second}) {
+        CHECK(std::get<shop::ImportRecord>(catalog->state.apply(step)).undone);
+        CHECK(catalog->state.find(ItemId{1})->stock == 5);
+        CHECK(summary_of(catalog->import(rows(",,Odes,,,,,9,1"))) == "added 2");
+    }
+}
+
+TEST_CASE("imports and the variants in one batch have limits", "[api][import][limits]") {
+    Catalog catalog;
+    std::string lines;
+    for (std::size_t i = 0; i <= shop::variants_max; ++i)
+        lines += ",#,Tides,,copy " + std::to_string(i) + ",,,9,\n";
+    CHECK_THAT(summary_of(catalog.import(rows(lines))), Catch::EndsWith("added 10; isbn_taken"));
+    const shop::UndoImport oldest = catalog.undoing();
+    ImportBooks batch = rows("1,,,,,,,9,");
+    for (std::size_t i = 0; i < shop::ImportRecord::count_max; ++i) {
+        ++batch.books[0].values.cost;
+        catalog.state.apply(batch);
+    }
+    CHECK(catalog.state.imports().size() == shop::ImportRecord::count_max);
+    CHECK(std::holds_alternative<shop::UnknownImport>(catalog.state.apply(oldest)));
+}
+
+std::string undo_path(const Answer& imported) {
+    return "/v1/imports/" + std::to_string(imported.number("/import")) + "/undo";
+}
+
+TEST_CASE("undoing keeps later sales and corrections, and the corrected file lists its books again",
+          "[api][import]") {
+    Shop shop;
+    const Client& staff = shop.staff;
+    staff.patch("/v1/books/1", R"({"description": "Old text", "isbn": "9780131103627"})").expect(200);
+    const Answer first = staff.post("/v1/book-batches", R"({"update": true, "update_stock": true, "books": [
+        {"id": 1, "cost": 7, "topic": "wrong", "description": "New text", "isbn": null, "stock": 8},
+        {"id": 2, "stock": 1, "description": "First text"}]})");
+    const auto odes =
+        R"({"books": [{"title": "Odes", "topic": "verse", "cost": $, "stock": 3}], "import": $})";
+    staff.post("/v1/book-batches", filled(odes, 1, first.number("/import"))).expect(200);
+    for (const int item : {1, 8})
+        shop.guest.new_key().post("/v1/orders", copies_of(item)).expect(201);
+    staff.patch("/v1/books/1", R"({"topic": "corrected"})").expect(200);
+    staff.patch("/v1/books/3", R"({"isbn": "9780131103627"})").expect(200);
+    shop.restart_all();
+    shop.guest.get("/v1/books?topic=verse").expect(200, R"({"books": [{}]})");
+
+    staff.post(undo_path(first), R"({"all": true})").expect(400);
+    staff.post("/v1/imports/1/undo").expect(404);
+    for (int i = 0; i < 2; ++i)
+        staff.key("k").post(undo_path(first)).expect(200, R"({"undone": true, "reverted": 3, "kept": 1})");
+    shop.guest.get("/v1/books?topic=verse").expect(200, R"({"books": []})");
+    staff.get("/v1/books/1")
+        .expect(
+            200,
+            R"({"cost": 100, "topic": "corrected", "description": "Old text", "isbn": null, "stock": 4})");
+    staff.get("/v1/books/2").expect(200, R"({"stock": 5, "description": null})");
+    staff.get("/v1/books/8").expect(200, R"({"stock": 0, "listed": false})");
+
+    staff.post("/v1/book-batches", filled(odes, 900, first.number("/import"))).expect(200);
+    staff.get("/v1/books/8").expect(200, R"({"cost": 900, "stock": 3, "listed": null})");
+    staff.get("/v1/imports")
+        .expect(200,
+                R"({"imports": [{"added": 1, "undone": false}, {"added": 1, "updated": 2, "by": "alice"}]})");
+}
+
+TEST_CASE("long descriptions return in several steps", "[api][import][limits]") {
+    Shop shop;
+    const auto import_all = [&](const std::string& description) {
+        Answer answer;
+        for (int id = 10; id < 40; ++id)
+            answer = shop.staff.post("/v1/book-batches",
+                                     filled(R"({"update": true, "import": $, "books": [
+                {"id": $, "title": "T", "topic": "t", "cost": 1, "description": $}]})",
+                                            id == 10 ? 0 : answer.number("/import"), id, description));
+        return undo_path(answer);
+    };
+    const std::string former(20'000, 'a');
+    import_all(former);
+    for (const std::size_t bytes : {1u, 20'000u}) {
+        const std::string path = import_all(std::string(bytes, 'b'));
+        shop.staff.post(path).expect(200, R"({"undone": false})");
+        shop.run_until([&] { return shop.staff.post(path).json("/undone") == true; });
+        shop.staff.post(path).expect(200, R"({"reverted": 30, "kept": 0})");
+        CHECK((shop.guest.get("/v1/books/14").text("/description") == former));
+    }
+}
+
+TEST_CASE("counted copies include those of open orders, and a match overrides the rules", "[api][import]") {
+    Shop shop({.settings = pay_later});
+    check_out(shop, cart(copies_of(1, 5))).expect(201);
+    const auto count = [&](int copies, bool counted) {
+        return shop.staff.post(
+            "/v1/book-batches",
+            filled(R"({"books": [{"id": 1, "stock": $}], "update_stock": true, "counted": $})", copies,
+                   counted));
+    };
+    count(5, true).expect(200, R"({"results": [{"result": "same"}], "import": null})");
+    count(7, true).expect(200, R"({"results": [{"stock": 2, "surprises": null}]})");
+    count(4, true).expect(200, R"({"results": [{"stock": 0, "surprises": ["held_copies"]}]})");
+    count(5, false).expect(200, R"({"results": [{"surprises": ["held_copies"]}]})");
+    const auto match = [&](int row, int item) {
+        return shop.staff.post(
+            "/v1/book-batches",
+            filled(R"({"books": [{"title": "T"}], "matches": [{"row": $, "item": $}]})", row, item));
+    };
+    match(0, 2).expect(200, R"({"results": [{"result": "differs", "item": 2}]})");
+    match(1, 2).expect(400);
+    match(0, 99).expect(404);
+}
+
+TEST_CASE("during an upgrade imports keep their former rules, and their keys", "[api][import]") {
+    Shop shop({.settings = "[consensus]\nfeature-level-max = 9"});
+    const auto import = [&] {
+        shop.staff.key("k")
+            .repeating()
+            .post("/v1/book-batches", R"({"books": [{"id": 1, "cost": 0}, {"title": "T"}], "update": true})")
+            .expect(
+                200,
+                R"({"results": [{"result": "updated", "surprises": null}, {"reason": null}], "import": null})");
+    };
+    import();
+    shop.staff.get("/v1/imports").expect(503);
+    shop.configure("");
+    shop.restart_all();
+    shop.run_until([&] { return shop.staff.get("/v1/imports").status() == 200; });
+    import();
+}
+
+} // namespace
+} // namespace bookstore::api::imports_test
