@@ -325,7 +325,7 @@ Tag all_tag() {
 }
 
 /// These decide which lists, searches and look-ups find a book.
-constexpr std::array placing_members{"title", "topic", "listed", "isbn", "variant", "authors"};
+constexpr std::array placing_members{"title", "topic", "listed", "isbn", "variant", "authors", "publisher"};
 
 struct AffectedTags::Visitor {
     AffectedTags& tags;
