@@ -116,5 +116,6 @@ export const english_imports = {
         'price-several': 'Several prices fit, and the first is taken.',
         'price-net': 'A price is given without tax. Check it.',
         'price-future': 'A price applies only from a later day.',
+        'price-abroad': 'A price is for another country.',
     },
 };

@@ -117,5 +117,6 @@ export const french_imports: typeof english_imports = {
         'price-several': 'Plusieurs prix conviennent : le premier est repris.',
         'price-net': 'Un prix est indiqué hors taxe. Vérifiez-le.',
         'price-future': 'Un prix ne s’applique qu’à une date ultérieure.',
+        'price-abroad': 'Un prix concerne un autre pays.',
     },
 };

@@ -117,5 +117,6 @@ export const german_imports: typeof english_imports = {
         'price-several': 'Mehrere Preise passen; der erste gilt.',
         'price-net': 'Ein Preis ist ohne Steuer angegeben. Prüfen Sie ihn.',
         'price-future': 'Ein Preis gilt erst ab einem späteren Tag.',
+        'price-abroad': 'Ein Preis gilt für ein anderes Land.',
     },
 };
