@@ -11,13 +11,22 @@
 namespace bookstore::shop::files {
 namespace {
 
-std::nullopt_t refuse_value(BookRow& row, Field field, const std::string& reason) {
-    row.problems.push_back({row.line, std::string(field), reason});
+std::nullopt_t refuse_value(std::string_view code, BookRow& row, Field field, const std::string& reason,
+                            std::string_view text = {}) {
+    row.problems.push_back({row.line, std::string(field), reason, std::string(code), excerpt(text)});
     return std::nullopt;
 }
 
-std::nullopt_t refuse_text(BookRow& row, Field field, std::string_view text, const std::string& reason) {
-    return refuse_value(row, field, std::string(field) + " " + shown(text) + reason);
+std::nullopt_t refuse_text(BookRow& row, Field field, std::string_view text, const std::string& reason,
+                           std::string_view code = "invalid") {
+    return refuse_value(code, row, field, std::string(field) + " " + shown(text) + reason, text);
+}
+
+/// Rounds a computed number to `decimals` if its sheet shows no more than those.
+std::string without_hidden_decimals(const Cell& cell, int decimals) {
+    const auto wanted = static_cast<std::size_t>(decimals);
+    return cell.decimals && *cell.decimals <= wanted ? rounded_to(cell.text, wanted)
+                                                     : std::string(unwrapped(cell.text));
 }
 
 /// Whether a whole number is written like a price. Only 1500.0 is not: pandas writes integers that way.
@@ -74,19 +83,22 @@ BookRow BookValues::row_of(const RawBook& raw) {
     BookRow row;
     row.line = raw.line;
     row.problems = raw.problems;
+    row.form = raw.form;
     if (!row.problems.empty()) return row;
     defaults_.apply_to(row.book);
     take_values(raw, row);
     require_values(raw, row);
     if (const auto problem = row.book.problem(); problem && row.problems.empty())
-        refuse_value(row, "", *problem);
+        refuse_value("unreadable-row", row, "", *problem);
     if (!row.problems.empty()) return row;
     if (looks_garbled(row.book.title) || std::ranges::any_of(row.book.authors, looks_garbled))
-        notes_.count(row.line, "letters look damaged by an earlier conversion of the file", row.book.title);
+        notes_.count("garbled", row.line, "letters look damaged by an earlier conversion of the file",
+                     row.book.title);
     if (std::ranges::any_of(std::array{"</", "&amp;", "&nbsp;", "&#"}, [&](const char* markup) {
             return row.book.title.find(markup) != std::string::npos;
         }))
-        notes_.count(row.line, "the title has HTML in it, which the shop shows as it is", row.book.title);
+        notes_.count("html-title", row.line, "the title has HTML in it, which the shop shows as it is",
+                     row.book.title);
     if (std::string key = folded(row.book.topic);
         topics_.size() < topics_compared_max || topics_.contains(key)) {
         auto& spellings = topics_[std::move(key)];
@@ -113,7 +125,7 @@ std::optional<typename F::Type> BookValues::value_of(const RawBook& raw, BookRow
         const auto value =
             F::name == "cost" && raw.has("price") ? price_of(raw, row) : whole_number_of(raw, F::name, row);
         if (F::name == "id" && value.value_or(1) < 1)
-            return refuse_value(row, "id", "id must be a positive number");
+            return refuse_value("invalid", row, "id", "id must be a positive number", raw.text("id"));
         return value ? std::optional(static_cast<F::Type>(*value)) : std::nullopt;
     }
 }
@@ -125,7 +137,8 @@ void BookValues::take_values(const RawBook& raw, BookRow& row) {
         const bool is_price = F::name == "cost" && raw.has("price");
         if (const auto problem =
                 record::check(*value, is_price ? "price, in the smallest unit," : F::name, F::rules)) {
-            refuse_value(row, is_price ? "price" : F::name, *problem);
+            refuse_value("out-of-range", row, is_price ? "price" : F::name, *problem,
+                         raw.text(is_price ? "price" : F::name));
             return;
         }
         F::of(row.book) = std::move(*value);
@@ -136,24 +149,34 @@ void BookValues::take_values(const RawBook& raw, BookRow& row) {
 void BookValues::require_values(const RawBook& raw, BookRow& row) {
     const bool has_price = raw.has("price") || raw.has("cost");
     if (!has_price && !raw.why_no_price.empty())
-        notes_.count(row.line, "no price is taken: " + raw.why_no_price);
+        notes_.count("no-price", row.line, "no price is taken: " + raw.why_no_price);
     if (options_.partial) {
         if (row.problems.empty() && !raw.has("id") && !raw.has("title") && row.book.isbn.empty())
-            refuse_value(row, "", "has no id, ISBN or title, so it names no book");
+            refuse_value("no-identity", row, "", "has no id, ISBN or title, so it names no book");
         return;
     }
     const auto lacks = [&](const std::string& field, const std::string& reason) {
-        refuse_value(row, field, reason);
-        notes_.count(row.line,
-                     "there is no " + field + "; " + defaults_option({field}) + " gives such books one");
+        refuse_value("missing", row, field, reason);
+        notes_.count("default-needed", row.line,
+                     "there is no " + field + "; " + defaults_option({field}) + " gives such books one",
+                     field);
     };
     if (!has_price && !defaults_.has("cost"))
         lacks("price", join({"price is missing", raw.why_no_price}, ": "));
     if (!raw.has("topic") && !defaults_.has("topic")) lacks("topic", "topic must not be blank");
-    if (!raw.has("title")) refuse_value(row, "title", "title must not be blank");
+    if (!raw.has("title")) refuse_value("missing", row, "title", "title must not be blank");
     std::ranges::stable_sort(row.problems, {}, [](const RowProblem& problem) {
         return problem.field == "title" ? 0 : problem.field == "topic" ? 1 : 2;
     });
+}
+
+void BookValues::observe_date(const RawBook& raw) {
+    const DateCell cell = parse_date_cell(unwrapped(raw.text("published")));
+    if (cell.order != DateOrder::unknown && !cell.date.empty()) date_orders_.insert(cell.order);
+}
+
+bool BookValues::lacks_date_order(const RawBook& raw) const {
+    return date_orders_.empty() && parse_date_cell(unwrapped(raw.text("published"))).ambiguous;
 }
 
 char BookValues::decimal_sign() const {
@@ -162,17 +185,18 @@ char BookValues::decimal_sign() const {
 
 std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& row) {
     const Cell& cell = raw.cells.at("price");
-    const auto [digits, mark] = split_quantity(unwrapped(cell.text));
-    const auto refuse = [&](const std::string& reason) {
-        return refuse_text(row, "price", cell.text, reason);
+    const auto [digits, mark] = split_quantity(without_hidden_decimals(cell, options_.decimals));
+    const auto refuse = [&](const std::string& reason, std::string_view code = "invalid") {
+        return refuse_text(row, "price", cell.text, reason, code);
     };
     if (!mark.empty() && !is_currency_mark(mark))
         return refuse(": allowed is " + allowed_price(options_.decimals));
     if (!mark.empty() && options_.currency.empty())
-        return refuse(" has a currency, and the shop's is not known");
+        return refuse(" has a currency, and the shop's is not known", "currency");
     for (const std::string& named : {mark, cell.currency, raw.currency})
         if (!named.empty() && !options_.currency.empty() && !marks_currency(named, options_.currency))
-            return refuse(" is in " + shown(named) + ", but the shop's currency is " + options_.currency);
+            return refuse(" is in " + shown(named) + ", but the shop's currency is " + options_.currency,
+                          "currency");
     char sign = cell.kind == Cell::Kind::number ? '.' : decimal_sign();
     if (cell.kind == Cell::Kind::text && options_.decimals == 0 && sign == 0) // 1,000 yen are not 1 yen
         sign = digits.find(',') == std::string::npos ? ',' : '.';
@@ -181,7 +205,8 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& ro
         const bool is_ambiguous =
             sign == 0 && parse_grouped(digits, 0, digits.find(',') == std::string::npos ? ',' : '.');
         return refuse(std::string(is_ambiguous ? " may have thousands or a fraction" : "") + ": allowed is " +
-                      allowed_price(options_.decimals));
+                          allowed_price(options_.decimals),
+                      is_ambiguous ? "ambiguous-number" : "invalid");
     }
     if (cell.kind == Cell::Kind::text) {
         has_decimal_points_ = has_decimal_points_ || decimal_sign_of(digits) == '.';
@@ -193,7 +218,7 @@ std::optional<std::int64_t> BookValues::price_of(const RawBook& raw, BookRow& ro
 std::optional<std::int64_t> BookValues::whole_number_of(const RawBook& raw, Field field, BookRow& row) const {
     if (!raw.has(field)) return std::nullopt;
     const Cell& cell = raw.cells.at(field);
-    const std::string_view written = unwrapped(cell.text);
+    const std::string written = without_hidden_decimals(cell, 0);
     const bool may_be_price = field == "cost" && options_.decimals > 0;
     const auto value = field == "stock" && cell.kind == Cell::Kind::text
                            ? parse_count(written, decimal_sign())
@@ -211,7 +236,8 @@ std::optional<std::int64_t> BookValues::whole_number_of(const RawBook& raw, Fiel
 /// the ISBN can show that the id is another system's.
 std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row) {
     std::string problem;
-    std::string_view other;
+    std::string_view other, wrong;
+    bool is_destroyed = false;
     for (const auto& [kind, text] : raw.codes) {
         auto [isbn, destroyed] = parse_isbn_cell(text, kind == "isbn");
         // A spreadsheet that opens 9.78123E+12 shows and saves 9781230000000, whose check digit may be right.
@@ -220,24 +246,31 @@ std::optional<std::string> BookValues::isbn_of(const RawBook& raw, BookRow& row)
                                  text.starts_with("9.7") || text.starts_with("9,7");
         if (isbn && !destroyed && (kind != "sku" || (is_bookland && text.size() >= 13))) {
             if (text.size() < 10)
-                notes_.count(row.line, "the ISBN has lost its leading zeros, which are put back", text);
+                notes_.count("isbn-padded", row.line,
+                             "the ISBN has lost its leading zeros, which are put back", text);
             return isbn;
         }
         if (kind == "isbn" && is_among(lower_ascii(text), "- n/a na none nan null keine 0")) continue;
         if (kind == "sku" || !problem.empty()) continue;
-        if (kind == "barcode" && !is_bookland)
+        if (kind == "barcode" && !is_bookland) {
             other = text;
-        else
-            problem = "isbn " + shown(text) +
-                      (destroyed ? " was destroyed by a spreadsheet, which took it for a number; format the "
-                                   "column as text "
-                                   "and enter the ISBN again"
-                                 : " is no ISBN: its length or its check digit is wrong");
+            continue;
+        }
+        wrong = text;
+        is_destroyed = destroyed;
+        problem = "isbn " + shown(text) +
+                  (destroyed ? " was destroyed by a spreadsheet, which took it for a number; format the "
+                               "column as text "
+                               "and enter the ISBN again"
+                             : " is no ISBN: its length or its check digit is wrong");
     }
-    if (!problem.empty() && (options_.partial || !raw.has("id"))) return refuse_value(row, "isbn", problem);
+    if (!problem.empty() && (options_.partial || !raw.has("id")))
+        return refuse_value(is_destroyed ? "isbn-destroyed" : "isbn-wrong", row, "isbn", problem, wrong);
     if (!problem.empty())
-        notes_.count(row.line, "the ISBN is wrong or destroyed, and is left out", raw.codes.front().second);
-    if (!other.empty()) notes_.count(row.line, "the barcode is no ISBN and is left out", other);
+        notes_.count("isbn-left-out", row.line, "the ISBN is wrong or destroyed, and is left out",
+                     raw.codes.front().second);
+    if (!other.empty())
+        notes_.count("isbn-left-out", row.line, "the barcode is no ISBN and is left out", other);
     return std::nullopt;
 }
 
@@ -246,21 +279,25 @@ std::optional<std::string> BookValues::text_of(const RawBook& raw, Field field, 
     if (!raw.has(field)) return std::nullopt;
     std::string text(raw.text(field));
     const auto leave_out = [&](const std::string& why) {
-        notes_.count(raw.line, why + " and is left out", raw.text(field));
+        notes_.count(field == "cover" ? "cover-left-out" : "date-left-out", raw.line,
+                     why + " and is left out", raw.text(field));
         return std::nullopt;
     };
     if (field == "published") {
-        const auto [date, ambiguous] = parse_date_cell(unwrapped(text));
+        const auto [date, ambiguous, order] = parse_date_cell(
+            unwrapped(text), date_orders_.size() == 1 ? *date_orders_.begin() : DateOrder::unknown);
         if (date.empty()) return leave_out("the date of publication is not like 1988, 1988-04 or 1988-04-30");
         if (ambiguous)
-            notes_.count(raw.line, "day and month cannot be told apart, so only the year is taken", text);
+            notes_.count("date-year-only", raw.line,
+                         "day and month cannot be told apart, so only the year is taken", text);
         return date;
     }
     if (field == "cover" && (text.size() > bytes_max || problem_with_detail(&Book::cover, text)))
         return leave_out("the cover is no http or https address of at most " + std::to_string(bytes_max) +
                          " bytes");
     if (field == "description" && text.size() > bytes_max) {
-        notes_.count(raw.line, "the description is cut to " + std::to_string(bytes_max) + " bytes");
+        notes_.count("description-cut", raw.line,
+                     "the description is cut to " + std::to_string(bytes_max) + " bytes");
         while ((text[bytes_max] & 0xc0) == 0x80) // within a character
             --bytes_max;
         return std::string(trimmed(std::string_view(text).substr(0, bytes_max)));
@@ -281,15 +318,17 @@ std::string BookValues::defaults_option(const std::vector<std::string>& fields) 
     return option.find(' ') == std::string::npos ? option : '"' + option + '"';
 }
 
-std::vector<std::string> BookValues::topic_warnings() const {
+std::vector<FileNote> BookValues::topic_warnings() const {
     constexpr std::size_t warnings_max = 20;
-    std::vector<std::string> warnings;
+    std::vector<FileNote> warnings;
     for (const auto& [key, spellings] : topics_) {
         if (spellings.size() < 2 || warnings.size() == warnings_max) continue;
         std::vector<std::string> names;
         std::ranges::transform(spellings, std::back_inserter(names), shown);
-        warnings.push_back(std::to_string(names.size()) + " topics differ only in case: " +
-                           join(names, ", ") + ". The shop keeps them apart.");
+        warnings.push_back({"topic-case",
+                            std::to_string(names.size()) + " topics differ only in case: " +
+                                join(names, ", ") + ". The shop keeps them apart.",
+                            join(names, ", ")});
     }
     return warnings;
 }

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "import/cells.hpp"
 #include "import/raw_book.hpp"
 
 namespace bookstore::shop::files {
@@ -18,12 +19,16 @@ public:
 
     /// Sets all of the row but its number. The id is 0 unless the file gives one.
     BookRow row_of(const RawBook& raw);
+    /// Learns the file's order of day and month, also from rows that are read ahead.
+    void observe_date(const RawBook& raw);
+    /// Whether the row's date needs an order that no row has shown yet.
+    bool lacks_date_order(const RawBook& raw) const;
 
     const record::Patch<Book>& defaults() const { return defaults_; }
     /// "--defaults=topic=books,price=9.90": the present defaults, and examples for `fields`.
     std::string defaults_option(const std::vector<std::string>& fields) const;
     /// A sentence for each topic with spellings that differ only in case.
-    std::vector<std::string> topic_warnings() const;
+    std::vector<FileNote> topic_warnings() const;
 
 private:
     void take_values(const RawBook& raw, BookRow& row);
@@ -39,6 +44,7 @@ private:
     const CatalogFileOptions& options_;
     Notes& notes_;
     record::Patch<Book> defaults_;
+    std::set<DateOrder> date_orders_;
     bool has_decimal_points_ = false, has_decimal_commas_ = false; ///< in the prices so far
     std::map<std::string, std::set<std::string>> topics_;          ///< spellings, by the folded topic
 };

@@ -18,7 +18,7 @@
 namespace bookstore::shop {
 namespace {
 
-/// A file lacks a field if this many rows at its beginning do.
+/// A file lacks a field if this many rows at its beginning do. As many are read ahead for the order of dates.
 constexpr std::size_t rows_sampled_max = 100;
 
 CatalogFileOptions checked(CatalogFileOptions options) {
@@ -94,6 +94,10 @@ record::Patch<ImportedBook> to_patch(const BookRow& row) {
         patch.values.new_id = row.book.id;
         patch.members.insert(patch.members.begin(), "new_id");
     }
+    if (!row.form.empty()) {
+        patch.values.new_variant = row.form;
+        patch.members.emplace_back("new_variant");
+    }
     return patch;
 }
 
@@ -102,19 +106,26 @@ public:
     Reader(ByteSource source, CatalogFileOptions options);
 
     std::optional<BookRow> next();
-    std::vector<std::string> notes() const;
+    std::vector<FileNote> notes() const;
+    const files::Notes& findings() const { return notes_; }
     const record::Patch<Book>& defaults() const { return values_.defaults(); }
     const std::vector<std::string>& ignored_columns() const { return notes_.ignored_columns(); }
 
 private:
-    /// Calls `read`, and names the encoding of a text that is not UTF-8.
-    auto naming_encoding(auto read) {
+    /// Calls `read`, and adds the likely encoding or the columns to its errors.
+    auto explaining_errors(auto read) {
         try {
             return read();
         } catch (const files::NotUtf8& e) {
             throw files::not_utf8_error(e.what(), e.text, text_.sample());
+        } catch (CatalogFileError& e) {
+            e.columns = notes_.columns;
+            e.doubts = notes_.doubts;
+            throw;
         }
     }
+    /// Appends a row to sampled_. False at the end.
+    bool read_ahead();
     void require_topic_and_price();
     void give_id(const files::RawBook& raw, BookRow& row);
 
@@ -133,11 +144,20 @@ CatalogFile::Reader::Reader(ByteSource source, CatalogFileOptions options)
       values_(options_, notes_),
       text_(std::move(source), options_.encoding) {
     if (options_.first_id) highest_id_ = *options_.first_id - 1;
-    books_ = naming_encoding([&] { return read_any_format(text_, options_, notes_); });
+    books_ = explaining_errors([&] { return read_any_format(text_, options_, notes_); });
     if (text_.looks_like_utf8())
-        notes_.add("The file looks like UTF-8 but is read in the encoding that was named; check its accented "
+        notes_.add("looks-utf8",
+                   "The file looks like UTF-8 but is read in the encoding that was named; check its accented "
                    "letters.");
-    if (!options_.partial) require_topic_and_price();
+    if (!options_.partial) explaining_errors([&] { require_topic_and_price(); });
+}
+
+bool CatalogFile::Reader::read_ahead() {
+    auto raw = explaining_errors([&] { return books_(); });
+    if (!raw) return false;
+    values_.observe_date(*raw);
+    sampled_.push_back(std::move(*raw));
+    return true;
 }
 
 /// Asks once for a default that every row would need.
@@ -147,16 +167,14 @@ void CatalogFile::Reader::require_topic_and_price() {
     if (!defaults().has("cost")) missing.emplace_back("price");
     bool has_book = false;
     std::string why_no_price;
-    while (!missing.empty() && sampled_.size() < rows_sampled_max) {
-        auto raw = naming_encoding([&] { return books_(); });
-        if (!raw) break;
+    while (!missing.empty() && sampled_.size() < rows_sampled_max && read_ahead()) {
+        const files::RawBook* raw = &sampled_.back();
         has_book = has_book || (raw->problems.empty() && raw->has("title"));
         if (raw->has("topic")) std::erase(missing, "topic");
         if (raw->has("price") || raw->has("cost")) std::erase(missing, "price");
         for (const RowProblem& problem : raw->problems)
             std::erase(missing, problem.field);
         if (why_no_price.empty() && !raw->why_no_price.empty()) why_no_price = " (" + raw->why_no_price + ")";
-        sampled_.push_back(std::move(*raw));
     }
     if (missing.empty() || !has_book) return;
     std::string text = "has no " + files::join(missing, " and no ") +
@@ -164,46 +182,44 @@ void CatalogFile::Reader::require_topic_and_price() {
                        values_.defaults_option(missing) + " gives all its books the same";
     if (!ignored_columns().empty())
         text += ", and --columns=" + files::join(missing, "=NAME,") + "=NAME takes another column";
-    CatalogFileError error(text);
+    CatalogFileError error(text, "missing-values");
     error.missing = std::move(missing);
     throw CatalogFileError(std::move(error));
 }
 
 std::optional<BookRow> CatalogFile::Reader::next() {
-    std::optional<files::RawBook> raw;
-    if (sampled_.empty()) {
-        raw = naming_encoding([&] { return books_(); });
-    } else {
-        raw = std::move(sampled_.front());
-        sampled_.pop_front();
+    if (sampled_.empty() && !read_ahead()) return std::nullopt;
+    const files::RawBook raw = std::move(sampled_.front());
+    sampled_.pop_front();
+    while (values_.lacks_date_order(raw) && sampled_.size() < rows_sampled_max && read_ahead()) {
     }
-    if (!raw) return std::nullopt;
-    BookRow row = values_.row_of(*raw);
+    BookRow row = values_.row_of(raw);
     row.number = ++rows_;
-    give_id(*raw, row);
+    give_id(raw, row);
     return row;
 }
 
 /// Rows with problems also use up an id, so that later books keep theirs when the file is corrected.
 void CatalogFile::Reader::give_id(const files::RawBook& raw, BookRow& row) {
-    const auto refuse = [&](std::string reason) {
-        row.problems.push_back({row.line, "id", std::move(reason)});
+    const auto refuse = [&](const char* code, std::string reason) {
+        row.problems.push_back({row.line, "id", std::move(reason), code, files::excerpt(raw.text("id"))});
     };
     std::uint64_t given = number(row.book.id);
     if (given == 0) {
         if (raw.has("id") || !options_.first_id) return;
-        if (highest_id_ == item_number_max) return refuse("there is no id left for this book");
+        if (highest_id_ == item_number_max)
+            return refuse("out-of-range", "there is no id left for this book");
         given = highest_id_ + 1;
         row.book.id = ItemId{given};
     }
     if (boost::icl::contains(ids_, given))
-        return refuse("the id " + std::to_string(given) + " was used before");
+        return refuse("repeated-id", "the id " + std::to_string(given) + " was used before");
     ids_.insert(given);
     highest_id_ = std::max(highest_id_, given);
 }
 
-std::vector<std::string> CatalogFile::Reader::notes() const {
-    std::vector<std::string> all = notes_.sentences();
+std::vector<FileNote> CatalogFile::Reader::notes() const {
+    std::vector<FileNote> all = notes_.all();
     std::ranges::move(values_.topic_warnings(), std::back_inserter(all));
     return all;
 }
@@ -218,7 +234,25 @@ std::optional<BookRow> CatalogFile::next() {
 }
 
 std::vector<std::string> CatalogFile::notes() const {
+    std::vector<std::string> texts;
+    std::ranges::transform(coded_notes(), std::back_inserter(texts), &FileNote::text);
+    return texts;
+}
+
+std::vector<FileNote> CatalogFile::coded_notes() const {
     return reader_->notes();
+}
+
+const std::vector<FileColumn>& CatalogFile::columns() const {
+    return reader_->findings().columns;
+}
+
+const std::vector<ColumnDoubt>& CatalogFile::doubts() const {
+    return reader_->findings().doubts;
+}
+
+bool CatalogFile::counts_shelf() const {
+    return reader_->findings().counts_shelf;
 }
 
 const record::Patch<Book>& CatalogFile::defaults() const {

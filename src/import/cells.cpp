@@ -4,6 +4,8 @@
 #include <array>
 #include <chrono>
 
+#include <unicode/locid.h>
+
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/shop/book.hpp>
@@ -111,11 +113,12 @@ std::string iso_date(int year, std::optional<int> month = {}, std::optional<int>
     return padded(year, 4) + (month ? "-" + padded(*month, 2) : "") + (day ? "-" + padded(*day, 2) : "");
 }
 
-/// A date of three parts with the year last. `month_first`: the first part is a month's name.
-DateCell date_before_year(int first, int second, int year, bool day_first, bool month_first) {
-    if (month_first || (!day_first && second > 12)) return {iso_date(year, first, second)};
-    if (day_first || first > 12 || first == second) return {iso_date(year, second, first)};
-    return {iso_date(year), true};
+/// A date of three parts with the year last. `order` decides unless the numbers do.
+DateCell date_before_year(int first, int second, int year, DateOrder order) {
+    if (second > 12) return {iso_date(year, first, second), false, DateOrder::month_first};
+    if (first > 12) return {iso_date(year, second, first), false, DateOrder::day_first};
+    if (order == DateOrder::unknown && first != second) return {iso_date(year), true};
+    return {order == DateOrder::day_first ? iso_date(year, second, first) : iso_date(year, first, second)};
 }
 
 /// Whether a part of a list of names has a first name and a surname.
@@ -167,16 +170,20 @@ bool is_among(std::string_view word, std::string_view words) {
 }
 
 std::string shown(std::string_view text) {
+    return "'" + excerpt(text) + "'";
+}
+
+std::string excerpt(std::string_view text) {
     constexpr std::size_t shown_bytes_max = 60;
-    std::string result = "'";
-    while (!text.empty() && result.size() <= shown_bytes_max) {
+    std::string result;
+    while (!text.empty() && result.size() < shown_bytes_max) {
         const std::string_view before = text;
         const char32_t c = base::take_code_point(text).value_or(0);
         if (text.size() == before.size()) text.remove_prefix(1);
         const bool is_control = c < 0x20 || (c >= 0x7f && c < 0xa0);
         result += is_control ? "?" : before.substr(0, before.size() - text.size());
     }
-    return result + (text.empty() ? "'" : "...'");
+    return result + (text.empty() ? "" : "...");
 }
 
 std::string_view unwrapped(std::string_view text) {
@@ -238,6 +245,26 @@ std::optional<std::int64_t> parse_grouped(std::string_view number, int decimals,
     return whole ? base::parse_amount(*whole + std::string(number.substr(point)), decimals) : std::nullopt;
 }
 
+std::string rounded_to(std::string_view number, std::size_t decimals) {
+    if (number.starts_with('-')) return "-" + rounded_to(number.substr(1), decimals);
+    const std::size_t point = std::min(number.find('.'), number.size());
+    std::string digits = replaced(number, ".", "");
+    digits.resize(point + decimals + 1, '0');
+    bool carries = digits.back() >= '5';
+    digits.pop_back();
+    for (auto digit = digits.rbegin(); carries && digit != digits.rend(); ++digit) {
+        carries = *digit == '9';
+        *digit = carries ? '0' : static_cast<char>(*digit + 1);
+    }
+    if (decimals > 0) digits.insert(point, 1, '.');
+    return carries ? "1" + digits : digits;
+}
+
+std::string country_of(std::string_view locale, std::string_view currency) {
+    if (locale == "en-US" && currency != "USD") return {};
+    return icu::Locale(std::string(locale).c_str()).getCountry();
+}
+
 std::optional<std::int64_t> parse_count(std::string_view text, char decimal_sign) {
     constexpr std::string_view units = "x pc pcs piece pieces copy copies unit units ea each st stk stck "
                                        "stück ex expl exemplar exemplare";
@@ -272,7 +299,9 @@ IsbnCell parse_isbn_cell(std::string_view text, bool pad) {
     return {parse_isbn(code)};
 }
 
-DateCell parse_date_cell(std::string_view text) {
+DateCell parse_date_cell(std::string_view text, DateOrder order) {
+    // Calibre and .NET write "no date" as a time in these years.
+    if (text.size() > 10 && is_among(text.substr(0, 5), "0001- 0100- 0101-")) return {};
     if (text.size() > 10 && is_digit(text[9]) && text.find(':') == 13) text = text.substr(0, 10); // the time
     if (text.ends_with(".0")) text.remove_suffix(2);
     const auto value = [](std::string_view digits) { return std::stoi(std::string(digits)); };
@@ -293,12 +322,19 @@ DateCell parse_date_cell(std::string_view text) {
         return {iso_date(parts[0], parts[1], parts.size() == 3 ? std::optional(parts[2]) : std::nullopt)};
     if (!is_year(words.back())) return {};
     if (parts.size() == 2) return {iso_date(parts[1], parts[0])};
-    const bool day_first = text.find('.') != std::string_view::npos || !all_digits(words[1]);
-    return date_before_year(parts[0], parts[1], parts[2], day_first, !all_digits(words[0]));
+    if (!all_digits(words[0])) return {iso_date(parts[2], parts[0], parts[1])};
+    if (text.find('.') != std::string_view::npos || !all_digits(words[1]))
+        return {iso_date(parts[2], parts[1], parts[0])};
+    return date_before_year(parts[0], parts[1], parts[2], order);
 }
 
 std::vector<std::string> split_authors(std::string_view text, bool commas) {
     const bool has_others = text.find_first_of(";|\n") != std::string_view::npos;
+    if (!has_others && text.find('/') != std::string_view::npos) {
+        const auto parts = split(text, "/");
+        if (2 * std::ranges::count_if(parts, is_full_name, trimmed) >= std::ssize(parts))
+            return split_authors(replaced(text, "/", ";"), false);
+    }
     if (!has_others && !commas) return {std::string(text)};
     std::vector<std::string> names;
     std::size_t full_names = 0;

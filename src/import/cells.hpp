@@ -29,7 +29,9 @@ using base::lower_ascii;
 std::string replaced(std::string_view text, std::string_view from, std::string_view to);
 /// Whether `word` is one of the blank-separated `words`.
 bool is_among(std::string_view word, std::string_view words);
-/// The beginning of `text` in quotes, for a message: valid UTF-8 without control characters.
+/// The beginning of `text`, for a message: valid UTF-8 without control characters.
+std::string excerpt(std::string_view text);
+/// The excerpt() in quotes.
 std::string shown(std::string_view text);
 
 /// Removes ="..." and the apostrophe, with which programs keep a spreadsheet from converting a number.
@@ -59,6 +61,12 @@ char decimal_sign_of(std::string_view number);
 /// `decimal_sign` is the other one, or it cannot be a fraction.
 std::optional<std::int64_t> parse_grouped(std::string_view number, int decimals, char decimal_sign);
 
+/// `number`, which may have a decimal point, with that many decimals. Halves are rounded away from zero.
+std::string rounded_to(std::string_view number, std::size_t decimals);
+
+/// "de-AT" -> "AT". Empty if the locale names no country, and for the default en-US without dollars.
+std::string country_of(std::string_view locale, std::string_view currency);
+
 /// A number of copies, such as "5", "5.0", "1,250" or "5 pcs".
 std::optional<std::int64_t> parse_count(std::string_view text, char decimal_sign);
 
@@ -72,14 +80,17 @@ struct IsbnCell {
 /// `pad`: the cell is meant to be an ISBN, so zeros that a spreadsheet dropped are put back.
 IsbnCell parse_isbn_cell(std::string_view text, bool pad);
 
-struct DateCell {
-    std::string date;       ///< YYYY, YYYY-MM or YYYY-MM-DD; empty if the text is no date
-    bool ambiguous = false; ///< day and month cannot be told apart, so `date` is the year
-};
-DateCell parse_date_cell(std::string_view text);
+enum class DateOrder { unknown, day_first, month_first };
 
-/// Splits at semicolons, bars and line ends. With `commas`, also at commas, unless the text looks like
-/// "Le Guin, Ursula K.".
+struct DateCell {
+    std::string date;                     ///< YYYY, YYYY-MM or YYYY-MM-DD; empty if the text is no date
+    bool ambiguous = false;               ///< day and month cannot be told apart, so `date` is the year
+    DateOrder order = DateOrder::unknown; ///< the order that the numbers prove
+};
+DateCell parse_date_cell(std::string_view text, DateOrder order = DateOrder::unknown);
+
+/// Splits at semicolons, bars, line ends, and slashes between full names. With `commas`, also at commas,
+/// unless the text looks like "Le Guin, Ursula K.".
 std::vector<std::string> split_authors(std::string_view text, bool commas);
 
 /// The form of exports: "; " between names, and a backslash before a semicolon or backslash in a name.

@@ -18,6 +18,7 @@ struct Names {
     System system;
     Field field;           ///< empty: the column does not have its usual meaning
     std::string_view keys; ///< as key_of() writes them, best first
+    int weight = 0;        ///< Column::weight
 };
 
 /// The keys of a system are without digits: "Option1 Value" and "Option2 Value" are "optionvalue".
@@ -34,13 +35,15 @@ constexpr auto column_names = std::to_array<Names>({
     {System::shopify, "cover", "variantimage variantimageurl imagesrc productimageurl"},
     {System::shopify, "status", "status published publishedononlinestore"},
 
-    {System::woocommerce, "", "cost instock? vorraetig?"},
+    {System::woocommerce, "", "cost"},
+    {System::woocommerce, "available", "instock? vorraetig?"},
     {System::woocommerce, "key", "id"},
     {System::woocommerce, "type", "type typ"},
     {System::woocommerce, "parent", "parent uebergeordnetesprodukt"},
     {System::woocommerce, "price", "regularprice regulaererpreis"},
     {System::woocommerce, "sale", "saleprice angebotspreis"},
-    {System::woocommerce, "status", "published veroeffentlicht"},
+    {System::woocommerce, "status",
+     "published veroeffentlicht visibilityincatalog visibilityincatalogue sichtbarkeitimkatalog"},
     {System::woocommerce, "barcode", "gtinupceanorisbn gtinupceanoderisbn"},
     {System::woocommerce, "attribute", "attributename attributname"},
     {System::woocommerce, "option", "attributevalue attributwert"},
@@ -54,33 +57,41 @@ constexpr auto column_names = std::to_array<Names>({
     {System::goodreads, "", "id cost"},
     {System::goodreads, "coauthors", "additionalauthors"},
 
+    {System::amazon, "barcode", "productid"},
+
     {System::unknown, "title",
      "title titel booktitle buchtitel titre titulo titolo itemname productname producttitle name "
      "artikelname produktname bezeichnung artikelbezeichnung book buch"},
     {System::unknown, "topic",
      "topic thema category kategorie categories kategorien genre subject sachgebiet "
-     "warengruppe rubrik section department categorie categoria productcategory"},
+     "warengruppe rubrik section department categorie categoria productcategory rayon wg materia"},
     {System::unknown, "price",
-     "price preis sellingprice salesprice retailprice verkaufspreis ladenpreis vk vkpreis "
-     "bruttopreis regularprice listprice listenpreis rrp uvp msrp unitprice einzelpreis prix "
-     "precio prezzo prijs"},
+     "sellingprice salesprice retailprice retail ourprice shopprice verkaufspreis ladenpreis vk vkpreis "
+     "vkbrutto bruttopreis preisbrutto preisinklmwst grossprice priceinclvat priceincvat priceincltax "
+     "prixttc prixpublic prixpublicttc prixdevente pvp",
+     1},
+    {System::unknown, "price",
+     "price preis regularprice listprice listenpreis rrp srp ussrp uvp msrp coverprice unitprice einzelpreis "
+     "prix precio prezzo prijs"},
     {System::unknown, "stock",
      "stock bestand lagerbestand quantity qty instock onhand quantityonhand qtyonhand "
      "stockquantity inventory copies menge anzahl stueckzahl stueck exemplare lager quantite "
-     "cantidad"},
-    {System::unknown, "isbn", "isbn13 isbn isbnean eanisbn isbnnr isbnnummer isbnnumber isbn10"},
+     "cantidad qte quantita aantal voorraad"},
+    {System::unknown, "isbn", "isbn13 isbn isbnean eanisbn isbnnr isbnnummer isbnnumber isbnno isbn10"},
     {System::unknown, "barcode", "ean ean13 gtin gtin13 barcode strichcode"},
-    {System::unknown, "sku", "sku artikelnummer"},
+    {System::unknown, "sku", "sku artikelnummer sellersku"},
     {System::unknown, "authors",
-     "authors autoren author autor autorin authorname primaryauthor verfasser writer auteur autore"},
+     "authors autoren author autor autorin authorname primaryauthor verfasser writer auteur auteurs autore "
+     "autores autori autorinnen contributor contributors contributor1"},
     {System::unknown, "variant", "variant variante variation"},
     {System::unknown, "publisher", "publisher verlag imprint editeur"},
     {System::unknown, "published",
      "published publicationdate pubdate datepublished publisheddate releasedate "
      "erscheinungsdatum erscheinungstermin erschienen yearpublished publicationyear "
-     "erscheinungsjahr year jahr originalpublicationyear"},
+     "dateparution datedeparution parution erscheinungsjahr year jahr originalpublicationyear"},
     {System::unknown, "description",
-     "description beschreibung synopsis summary blurb klappentext shortdescription kurzbeschreibung"},
+     "description beschreibung synopsis summary blurb klappentext shortdescription kurzbeschreibung "
+     "itemdescription resume"},
     {System::unknown, "cover",
      "cover coverurl coverimage imageurl image images bild bilder bildurl titelbild"},
     {System::unknown, "tax_class", "taxclass steuerklasse"},
@@ -93,7 +104,8 @@ constexpr std::string_view quantity_keys =
     "quantityshipped qtycounted qtydelivered qtyreceived qtyshipped countedquantity deliveredquantity "
     "receivedquantity countedqty deliveredqty receivedqty newstock gezaehlt geliefert erhalten zaehlung "
     "zaehlmenge liefermenge istmenge istbestand zaehlbestand inventurmenge inventurbestand gezaehltemenge "
-    "geliefertemenge mengegezaehlt mengegeliefert zugang wareneingang";
+    "geliefertemenge mengegezaehlt mengegeliefert zugang wareneingang supplied qtysupplied quantitysupplied "
+    "suppliedqty dispatched despatched qtelivree quantitelivree";
 
 /// Lower-case letters, digits and question marks: "In stock?" is no number of copies.
 std::string key_of(std::string_view name) {
@@ -131,6 +143,7 @@ struct ColumnName {
 struct Meaning {
     Field field;
     std::size_t rank = 0;
+    int weight = 0;
 };
 
 std::optional<Meaning> listed_meaning(System system, const std::string& key) {
@@ -139,13 +152,34 @@ std::optional<Meaning> listed_meaning(System system, const std::string& key) {
         std::size_t rank = 0;
         for (const Names& names : column_names)
             for (const std::string_view its_key : split(names.keys, " "))
-                table[names.system].emplace(its_key, Meaning{names.field, ++rank});
+                table[names.system].emplace(its_key, Meaning{names.field, ++rank, names.weight});
         return table;
     }();
     const auto of_system = meanings.find(system);
     if (of_system == meanings.end()) return std::nullopt;
     const auto found = of_system->second.find(key);
     return found == of_system->second.end() ? std::nullopt : std::optional(found->second);
+}
+
+/// The country in "Preis (D)" or "Price (UK)"; else empty.
+std::string_view country_marked(std::string_view remark) {
+    if (remark == "D") return "DE";
+    if (remark == "A") return "AT";
+    if (remark == "UK") return "GB";
+    return is_among(remark, "DE AT CH FR BE NL LU IT ES IE GB US CA AU NZ") ? remark : "";
+}
+
+bool has_any_part(std::string_view key, std::string_view parts) {
+    return std::ranges::any_of(
+        split(parts, " "), [&](std::string_view part) { return key.find(part) != std::string_view::npos; });
+}
+
+/// "price" or "stock" for an unknown name such as "Web price" or "Qty in shop"; else empty.
+Field resembled_field(const std::string& key) {
+    if (has_any_part(key, "cost purchase trade wholesale net excl einkauf total order min date type code"))
+        return "";
+    if (has_any_part(key, "price preis prix retail")) return "price";
+    return has_any_part(key, "qty quantit copies available menge bestand") ? "stock" : "";
 }
 
 Meaning meaning_of(System system, const ColumnName& name, std::string_view whole_name) {
@@ -157,12 +191,16 @@ Meaning meaning_of(System system, const ColumnName& name, std::string_view whole
     }
     auto usual = listed_meaning(System::unknown, name.key);
     if (!usual) return {field_named(folded(whole_name))}; // id and cost are never guessed
+    const bool is_numbering = has_any_part(whole_name, "# № °") || is_among(key_of(name.remark), "no nr id");
+    if (is_numbering && is_among(name.key, "stock inventory lager book title")) return {}; // "Stock #"
     if (name.remark.empty()) return *usual;
     // "Price (net)" and "Price (cents)" are not the selling price.
     const std::string remark = key_of(name.remark);
+    const bool is_gross = is_among(remark, "gross brutto retail inclvat incvat incltax inklmwst inklust ttc");
     const bool is_harmless = name.of_location || remark.empty() || is_currency_mark(name.remark) ||
-                             is_among(remark, "gross brutto retail inclvat incvat incltax inklmwst");
-    if (usual->field == "price" && !is_harmless) return {};
+                             !country_marked(name.remark).empty();
+    if (usual->field == "price" && !is_gross && !is_harmless) return {};
+    if (usual->field == "price" && is_gross) ++usual->weight;
     usual->rank += remark_penalty;
     return *usual;
 }
@@ -176,6 +214,7 @@ System system_of(const std::vector<ColumnName>& names) {
     if (has("name") && has("regularprice regulaererpreis") && !has("title")) return System::woocommerce;
     if (has("itemname") && has("token variationname")) return System::square;
     if (has("bookid") && has("exclusiveshelf myrating") && !has("id")) return System::goodreads;
+    if (has("sellersku") && has("productidtype")) return System::amazon;
     return has("listed") || (has("taxclass") && has("topic")) ? System::own : System::unknown;
 }
 
@@ -191,18 +230,20 @@ bool takes_several(System system, Field field) {
            is_among(field, "topic description cover published");
 }
 
-Column column_of(System system, const ColumnName& name, const std::string& text,
+Column column_of(System system, const ColumnName& name, const std::string& text, bool has_backorders,
                  const CatalogFileOptions& options) {
-    constexpr std::size_t foreign_rank = 10'000, cost_rank = 20'000, quantity_rank = 30'000;
+    constexpr std::size_t quantity_rank = 30'000;
+    constexpr int country_weight = 3, currency_weight = 10, cost_weight = -20;
     Meaning meaning = meaning_of(system, name, text);
-    if (meaning.field == "cost") meaning.rank = cost_rank;
+    if (meaning.field == "cost") meaning.weight = cost_weight;
     if (options.lists_quantities) {
+        // Beside a backorder, the plain quantity is the ordered one.
         if (is_among(name.key, quantity_keys) || name.key.starts_with("newquantity"))
-            meaning = {"stock", quantity_rank};
-        if (meaning.field == "location" && options.columns.contains("stock")) meaning = {};
+            meaning = {"stock", quantity_rank, has_backorders ? 1 : 0};
+        if (is_among(meaning.field, "price cost topic description cover tax_class listed")) meaning = {};
     }
     for (const auto& given : options.columns)
-        if (group_of(field_named(given.first)) == group_of(meaning.field)) meaning = {};
+        if (group_of(field_named(given.first)) == group_of(option_field(meaning.field))) meaning = {};
     for (const auto& [given, theirs] : options.columns)
         if (!theirs.empty() && folded(theirs) == folded(text)) meaning = {field_named(given)};
     Column column{0,
@@ -210,12 +251,30 @@ Column column_of(System system, const ColumnName& name, const std::string& text,
                   meaning.field,
                   meaning.rank,
                   "",
-                  is_among(name.key, "authors autoren") || name.remark == "s"};
+                  is_among(name.key, "authors autoren autorinnen auteurs autores autori contributors") ||
+                      name.remark == "s",
+                  meaning.weight};
+    if (const auto country = country_marked(name.remark); column.field == "price" && !country.empty())
+        column.weight +=
+            country == country_of(options.locale, options.currency) ? country_weight : -country_weight;
     if (column.field == "price" && is_currency_mark(name.remark)) {
         column.currency = name.remark;
-        if (!marks_currency(name.remark, options.currency)) column.rank += foreign_rank;
+        if (!marks_currency(name.remark, options.currency)) column.weight -= currency_weight;
     }
     return column;
+}
+
+/// Notes `other`, which is not taken, if it could give the price or the stock.
+void add_rival(Columns& columns, const Column& other, const CatalogFileOptions& options) {
+    const Field field = other.field.empty() ? resembled_field(key_of(other.name)) : other.field;
+    if (!is_among(field, "price stock")) return;
+    const auto taken = std::ranges::find(
+        columns.taken, field, [](const Column& column) { return group_of(option_field(column.field)); });
+    if (taken == columns.taken.end() || options.columns.contains(std::string(taken->field))) return;
+    const bool is_export = columns.system != System::unknown && columns.system != System::own;
+    if (is_export && other.field.empty()) return;
+    const bool is_equal = other.field.empty() ? taken->field == "cost" : taken->weight == other.weight;
+    columns.rivals.push_back({field, taken->index, other.index, is_equal});
 }
 
 } // namespace
@@ -229,6 +288,13 @@ std::string folded(std::string_view text) {
     return result;
 }
 
+Field option_field(Field field) {
+    if (field == "location") return "stock";
+    if (field == "status" || field == "archived") return "listed";
+    if (field == "coauthors") return "authors";
+    return field == "barcode" || field == "sku" ? "isbn" : field_named(field);
+}
+
 Field usual_field(std::string_view name) {
     return meaning_of(System::unknown, ColumnName(name), name).field;
 }
@@ -240,26 +306,36 @@ Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& 
         parsed.emplace_back(name.text);
     Columns columns;
     columns.system = system_of(parsed);
+    const bool has_backorders = std::ranges::any_of(parsed, [](const ColumnName& name) {
+        return has_any_part(name.key, "backorder outstanding rueckstand nachlieferung reliquat");
+    });
     std::vector<Column> candidates;
     for (std::size_t i = 0; i < names.size(); ++i) {
-        candidates.push_back(column_of(columns.system, parsed[i], names[i].text, options));
+        candidates.push_back(column_of(columns.system, parsed[i], names[i].text, has_backorders, options));
         candidates.back().index = i;
     }
-    std::ranges::stable_sort(candidates, {}, &Column::rank);
+    std::ranges::stable_sort(candidates, {},
+                             [](const Column& column) { return std::pair(-column.weight, column.rank); });
     std::vector<bool> is_taken(names.size());
-    for (Column& column : candidates) {
+    for (const Column& column : candidates) {
         if (column.field.empty()) continue;
         const auto rival = std::ranges::find(columns.taken, group_of(column.field),
                                              [](const Column& other) { return group_of(other.field); });
-        if (column.field == "stock" && (rival != columns.taken.end() || columns.find("location") != nullptr))
-            columns.other_quantity = column.name;
+        if (column.field == "stock" && columns.find("location") != nullptr) continue;
         if (rival == columns.taken.end() || takes_several(columns.system, column.field)) {
             is_taken[column.index] = true;
-            columns.taken.push_back(std::move(column));
-        } else if (rival->rank == column.rank) {
+            columns.taken.push_back(column);
+        } else if (is_among(column.field, "price stock")
+                       ? folded(rival->name) == folded(column.name)
+                       : rival->rank == column.rank && rival->field == column.field) {
             columns.duplicate = column.name;
         }
     }
+    for (const Column& column : candidates)
+        if (!is_taken[column.index]) add_rival(columns, column, options);
+    if (const Column* stock = columns.find("stock"))
+        columns.counts_shelf = parsed[stock->index].key != "stock" &&
+                               !has_any_part(key_of(stock->name), "available verfuegbar disponible");
     for (std::size_t i = 0; i < names.size(); ++i) {
         const std::string name = folded(names[i].text);
         const bool is_read_only = is_among(name, "version reserved"); // in responses of this shop

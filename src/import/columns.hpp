@@ -10,7 +10,7 @@
 namespace bookstore::shop::files {
 
 /// `own` is book_csv_header().
-enum class System { unknown, own, shopify, woocommerce, square, goodreads };
+enum class System { unknown, own, shopify, woocommerce, square, goodreads, amazon };
 
 struct Column {
     std::size_t index = 0;
@@ -19,6 +19,14 @@ struct Column {
     std::size_t rank = 0;   ///< among the columns of one field, lower is better
     std::string currency;   ///< in the name of a price: "Price (EUR)"
     bool is_plural = false; ///< "Authors", whose commas may separate names
+    int weight = 0;         ///< of a price or stock: how clearly the name says so. It counts before the rank.
+};
+
+/// A column that could give the price or the stock instead of the one that is taken.
+struct Rival {
+    Field field;                      ///< "price" or "stock"
+    std::size_t taken = 0, other = 0; ///< indexes
+    bool is_equal = false;            ///< the names do not decide
 };
 
 struct Columns {
@@ -26,7 +34,8 @@ struct Columns {
     std::vector<Column> taken;        ///< by rank; some fields have several
     std::vector<std::string> ignored; ///< names
     std::string duplicate;            ///< a name that leaves open which of two columns to take
-    std::string other_quantity;       ///< the name of a column of copies beside the one that is taken
+    std::vector<Rival> rivals;
+    bool counts_shelf = false; ///< CatalogFile::counts_shelf()
 
     /// The best column of a field, or null.
     const Column* find(Field field) const;
@@ -40,6 +49,9 @@ struct Columns {
 
 /// CatalogFileOptions::columns takes precedence over the usual names. Accepts names that are not UTF-8.
 Columns columns_named(const std::vector<Cell>& names, const CatalogFileOptions& options);
+
+/// The key of CatalogFileOptions::columns for a column with this field or role; else empty.
+Field option_field(Field field);
 
 /// The field for which `name` is a usual name in any system; else empty.
 Field usual_field(std::string_view name);

@@ -58,11 +58,17 @@ void RowMapper::take_cell(const Column& column, Cell cell, RawBook& book) const 
     const std::string name(field);
     if (cell.text.empty()) return;
     if (cell.kind == Cell::Kind::error)
-        return book.refuse(field, name + " is " + shown(cell.text) + ", a formula without a result");
+        return book.refuse("formula", field,
+                           name + " is " + shown(cell.text) + ", a formula without a result",
+                           excerpt(cell.text));
     if (cell.kind == Cell::Kind::date && field != "published")
-        return book.refuse(field, name + " is the date " + cell.text +
-                                      "; the spreadsheet has converted it. " +
-                                      "Format the cell as text and type it again");
+        return book.refuse("became-date", field,
+                           name + " is the date " + cell.text + "; the spreadsheet has converted it. " +
+                               "Format the cell as text and type it again",
+                           excerpt(cell.text));
+    // A time or a percentage is no price or stock.
+    const bool is_number = is_among(field, "id price cost stock location isbn barcode sku published listed");
+    if (!cell.display.empty() && (!is_number || !cell.decimals)) cell = {cell.display};
     const bool is_own = columns_.system == System::own;
     const bool has_apostrophes = is_own || columns_.system == System::woocommerce;
     if (has_apostrophes && cell.text.starts_with('\'') &&
@@ -92,7 +98,8 @@ void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
     set_cell(book, "description", html_to_text(description));
     if (book.has("status")) {
         const bool hidden = std::ranges::any_of(texts_of(row, "status"), [](const std::string& status) {
-            return is_among(lower_ascii(unwrapped(status)), "draft archived unlisted false falsch 0 -1 2");
+            return is_among(lower_ascii(unwrapped(status)),
+                            "draft hidden archived unlisted false falsch 0 -1 2");
         });
         book.put("listed", {hidden ? "false" : "true"});
     }
@@ -107,7 +114,8 @@ void RowMapper::take_shop_values(const TextRecord& row, RawBook& book) {
     }
     if (book.has("location")) book.put("stock", {std::to_string(copies)});
     if (parse_count(book.text("stock"), 0).value_or(0) < 0) {
-        notes_.count(book.line, "the stock is below zero and is taken as 0", book.text("stock"));
+        notes_.count("negative-stock", book.line, "the stock is below zero and is taken as 0",
+                     book.text("stock"));
         set_cell(book, "stock", "0");
     }
 }
@@ -119,7 +127,7 @@ bool RowMapper::complete_shopify(const TextRecord& row, RawBook& book) {
     if (book.has("title")) {
         latest_product_ = book;
     } else if (variant.empty() && !book.has("price") && !book.has("stock") && book.problems.empty()) {
-        notes_.count(book.line, "a row with only a further picture is skipped");
+        notes_.count("skipped-row", book.line, "a row with only a further picture is skipped");
         return false;
     } else if (book.text("handle") == latest_product_.text("handle")) {
         inherit(book, latest_product_);
@@ -151,12 +159,19 @@ bool RowMapper::complete_woocommerce(const TextRecord& row, RawBook& book) {
     if (is_among(type, "variable grouped external")) {
         if (type == "variable")
             keep_product(book, {"id:" + std::string(book.text("key")), join(texts_of(row, "sku"), "")});
-        notes_.count(book.line, type == "variable"
-                                    ? "a product with variations is no book itself; each variation is one"
-                                    : "a group of products or a product of another shop is skipped");
+        notes_.count("skipped-row", book.line,
+                     type == "variable" ? "a product with variations is no book itself; each variation is one"
+                                        : "a group of products or a product of another shop is skipped");
         return false;
     }
-    if (book.has("sale")) notes_.count(book.line, "the regular price is taken, not the sale price");
+    if (!book.has("stock") && book.text("available") == "1")
+        notes_.count("stock-unknown", book.line,
+                     "the product is in stock, but the file has no number of copies; a new book is sold out "
+                     "unless --defaults=stock=1 gives it one");
+    if (book.text("type").find("downloadable") != std::string_view::npos)
+        notes_.count("digital", book.line, "the product is digital, and the shop delivers no files");
+    if (book.has("sale"))
+        notes_.count("sale-price", book.line, "the regular price is taken, not the sale price");
     if (type != "variation") return true;
     book.put("variant", {join(options, " / ")});
     if (const auto product = products_.find(std::string(book.text("parent"))); product != products_.end()) {
@@ -178,7 +193,8 @@ void RowMapper::keep_product(const RawBook& product, const std::vector<std::stri
     if (products_bytes_ > products_bytes_max)
         throw CatalogFileError(
             "line " + std::to_string(product.line) + ": the products with variations take more than " +
-            std::to_string(products_bytes_max >> 20) + " MiB; export one category at a time");
+                std::to_string(products_bytes_max >> 20) + " MiB; export one category at a time",
+            "too-large");
     for (const std::string& key : keys)
         if (!key.empty()) products_[key] = kept;
 }
@@ -188,7 +204,8 @@ void RowMapper::complete_square(const TextRecord& row, RawBook& book) {
     if (!is_among(variant, "Regular Normal")) book.put("variant", {variant}); // an item without variations
     if (const auto archived = parse_truth(book.text("archived")))
         book.put("listed", {*archived ? "false" : "true"});
-    if (texts_of(row, "location").size() > 1) notes_.add("The stock is the sum of all locations.");
+    if (texts_of(row, "location").size() > 1)
+        notes_.add("stock-summed", "The stock is the sum of all locations.");
 }
 
 } // namespace bookstore::shop::files

@@ -13,7 +13,8 @@
 namespace bookstore::shop::files {
 namespace {
 
-/// The entities of HTML 4. A number is the code point of the name after it; further names count on.
+/// The entities of HTML 4, then further letters and signs of ISO 8879, which ONIX 2.1 uses.
+/// A number is the code point of the name after it; further names count on.
 constexpr std::string_view entity_names =
     "34 quot 38 amp apos 60 lt 62 gt 160 nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo "
     "not shy reg macr deg plusmn sup2 sup3 acute micro para middot cedil sup1 ordm raquo frac14 frac12 "
@@ -32,7 +33,25 @@ constexpr std::string_view entity_names =
     "ni 8719 prod 8721 sum minus 8727 lowast 8730 radic 8733 prop infin 8736 ang 8743 and or cap cup int "
     "8756 there4 8764 sim 8773 cong 8776 asymp 8800 ne equiv 8804 le ge 8834 sub sup nsub 8838 sube supe "
     "8853 oplus 8855 otimes 8869 perp 8901 sdot 8968 lceil rceil lfloor rfloor 9001 lang rang 9674 loz 9824 "
-    "spades 9827 clubs 9829 hearts diams";
+    "spades 9827 clubs 9829 hearts diams "
+    "33 excl 35 num dollar percnt 40 lpar rpar ast plus comma 46 period sol 58 colon semi 61 equals 63 "
+    "quest commat 91 lsqb bsol rsqb 95 lowbar grave 123 lcub verbar rcub 189 half 256 Amacr amacr Abreve "
+    "abreve Aogon aogon Cacute cacute Ccirc ccirc Cdot cdot Ccaron ccaron Dcaron dcaron Dstrok dstrok "
+    "Emacr emacr 278 Edot edot Eogon eogon Ecaron ecaron Gcirc gcirc Gbreve gbreve Gdot gdot Gcedil 292 "
+    "Hcirc hcirc Hstrok hstrok Itilde itilde Imacr imacr 302 Iogon iogon Idot imath 305 inodot IJlig "
+    "ijlig Jcirc jcirc Kcedil kcedil kgreen Lacute lacute Lcedil lcedil Lcaron lcaron Lmidot lmidot "
+    "Lstrok lstrok Nacute nacute Ncedil ncedil Ncaron ncaron napos ENG eng Omacr omacr 336 Odblac odblac "
+    "340 Racute racute Rcedil rcedil Rcaron rcaron Sacute sacute Scirc scirc Scedil scedil 354 Tcedil "
+    "tcedil Tcaron tcaron Tstrok tstrok Utilde utilde Umacr umacr Ubreve ubreve Uring uring Udblac udblac "
+    "Uogon uogon Wcirc wcirc Ycirc ycirc 377 Zacute zacute Zdot zdot Zcaron zcaron 711 caron 728 breve "
+    "dot ring ogon 733 dblac 1025 IOcy DJcy GJcy Jukcy DScy Iukcy YIcy Jsercy LJcy NJcy TSHcy KJcy 1038 "
+    "Ubrcy DZcy Acy Bcy Vcy Gcy Dcy IEcy ZHcy Zcy Icy Jcy Kcy Lcy Mcy Ncy Ocy Pcy Rcy Scy Tcy Ucy Fcy "
+    "KHcy TScy CHcy SHcy SHCHcy HARDcy Ycy SOFTcy Ecy YUcy YAcy acy bcy vcy gcy dcy iecy zhcy zcy icy jcy "
+    "kcy lcy mcy ncy ocy pcy rcy scy tcy ucy fcy khcy tscy chcy shcy shchcy hardcy ycy softcy ecy yucy "
+    "yacy 1105 iocy djcy gjcy jukcy dscy iukcy yicy jsercy ljcy njcy tshcy kjcy 1118 ubrcy dzcy 8199 "
+    "numsp puncsp 8202 hairsp 8208 dash 8208 hyphen 8213 horbar 8218 lsquor 8222 ldquor 8229 nldr mldr "
+    "8470 numero copysr 8531 frac13 frac23 8539 frac18 frac38 frac58 frac78 9733 starf star 9837 flat "
+    "natur sharp 10003 check 64256 fflig filig fllig ffilig ffllig";
 
 const std::unordered_map<std::string_view, UChar32>& entity_code_points() {
     static const auto table = [] {

@@ -1,7 +1,7 @@
 // Reads ONIX for Books 2.1, 3.0 and 3.1. Numbers in quotes are codes of EDItEUR's code lists. Only whole
 // paths are matched: series and related products have titles and ISBNs, too.
 #include <algorithm>
-#include <set>
+#include <deque>
 #include <unordered_map>
 
 #include <bookstore/base/limits.hpp>
@@ -10,7 +10,7 @@
 #include "import/cells.hpp"
 #include "import/formats.hpp"
 #include "import/html_text.hpp"
-#include "import/xml_reader.hpp"
+#include "import/onix_supply.hpp"
 
 namespace bookstore::shop::files {
 namespace {
@@ -30,9 +30,11 @@ constexpr std::string_view short_tags =
     "j162=priceeffectiveuntil j260=dateformat j261=pricequalifier j263=minimumorderquantity "
     "m185=defaultpricetypecode m186=defaultcurrencycode x310=defaultpricetype x409=titleelementlevel "
     "x410=partnumber x425=mainsubject x426=texttype x435=resourcelink x436=resourcecontenttype "
-    "x448=publishingdaterole x462=pricetype x476=pricedaterole";
-
-using Elements = std::vector<const XmlElement*>;
+    "x448=publishingdaterole x462=pricetype x476=pricedaterole b012=productform b018=titleofseries "
+    "b019=numberwithinseries b041=namesafterkey b251=countrycode b394=publishingstatus j138=supplytocountry "
+    "j140=supplytocountryexcluded j141=availabilitycode j303=territory j304=countryexcluded "
+    "j396=productavailability j397=supplytoterritory x427=contentaudience x449=countriesincluded "
+    "x450=regionsincluded x451=countriesexcluded x463=priceconditiontype";
 
 /// Gives all elements their reference names, in lower case.
 void use_reference_names(XmlElement& element) {
@@ -46,20 +48,6 @@ void use_reference_names(XmlElement& element) {
     element.name = found == names.end() ? lower_ascii(element.name) : std::string(found->second);
     for (XmlElement& child : element.children)
         use_reference_names(child);
-}
-
-/// The first element whose child `key` has the earliest of the `codes`; else an empty element.
-const XmlElement& with_code(const Elements& elements, std::string_view key, std::string_view codes) {
-    static const XmlElement none;
-    for (const std::string_view code : split(codes, " "))
-        for (const XmlElement* element : elements)
-            if (element->value(key) == code) return *element;
-    return none;
-}
-
-std::string_view first_of(std::initializer_list<std::string_view> texts) {
-    const auto* found = std::ranges::find_if(texts, [](std::string_view text) { return !text.empty(); });
-    return found == texts.end() ? std::string_view() : *found;
 }
 
 /// Joins words with single blanks: XML is often indented within a text.
@@ -94,32 +82,77 @@ std::string plain_text(const XmlElement& element) {
     return html_to_text(element.children.empty() ? element.text : inner_html(element));
 }
 
+/// With its part number and its subtitle.
 std::string title_text(const XmlElement& title) {
     const std::string_view prefix = title.value("titleprefix"), rest = title.value("titlewithoutprefix");
     const bool is_elided = prefix.ends_with('\'') || prefix.ends_with("\u2019"); // L'Étranger
     const std::string joined = std::string(prefix) + (is_elided ? "" : " ") + std::string(rest);
-    const std::string main =
+    std::string main =
         as_words({first_of({title.value("titletext"), title.value("distinctivetitle"), joined})});
+    const std::string part = as_words({title.value("partnumber")});
+    if (!main.ends_with(" " + part)) main = join({main, part}, " ");
     std::string whole = join({main, as_words({title.value("subtitle")})}, ": ");
     return main.empty() || whole.size() > base::limits::title_bytes_max ? main : whole;
 }
 
+const XmlElement& title_at(const XmlElement& parent, std::string_view level) {
+    return with_code(with_code(parent.all("titledetail"), "titletype", "01 00").all("titleelement"),
+                     "titleelementlevel", level);
+}
+
+/// A collection within the product's title belongs to it. One outside only completes a bare part number.
 std::string title_of(const XmlElement& detail) {
-    const Elements parts = with_code(detail.all("titledetail"), "titletype", "01 00").all("titleelement");
-    const XmlElement& own = with_code(parts, "titleelementlevel", "01");
-    const std::string collection = title_text(with_code(parts, "titleelementlevel", "02"));
+    const XmlElement& element = title_at(detail, "01");
+    std::string own = title_text(element);
+    const bool is_number = element.value("titletext").empty() && element.value("titlewithoutprefix").empty();
+    std::string collection =
+        join({title_text(title_at(detail, "02")), title_text(title_at(detail, "03"))}, ": ");
+    if (collection.empty() && is_number) collection = title_text(title_at(detail.child("collection"), "02"));
+    const std::string whole = join({collection, own}, is_number ? " " : ": ");
+    if (own.find(collection) == std::string::npos && whole.size() <= base::limits::title_bytes_max)
+        own = whole;
+    const XmlElement& series = detail.child("series");
     return std::string(
-        first_of({title_text(own), as_words({collection, own.value("partnumber")}),
-                  title_text(with_code(detail.all("title"), "titletype", "01 00")), title_text(detail)}));
+        first_of({own, title_text(with_code(detail.all("title"), "titletype", "01 00")), title_text(detail),
+                  as_words({series.value("titleofseries"), series.value("numberwithinseries")})}));
+}
+
+constexpr std::string_view ebook_forms = "EA EB EC ED DG DH", audio_file_forms = "AJ AN AO";
+
+/// Empty for an unspecified book, and for rare forms.
+std::string_view form_name(std::string_view code, std::string_view locale) {
+    struct Form {
+        std::string_view codes, english, german, french;
+    };
+    static constexpr Form forms[] = {{"BB", "Hardback", "Gebunden", "Relié"},
+                                     {"BC", "Paperback", "Kartoniert", "Broché"},
+                                     {"BE", "Spiral bound", "Spiralbindung", "Spirale"},
+                                     {"BG", "Fine binding", "Ledereinband", "Reliure de luxe"},
+                                     {"BH", "Board book", "Pappbilderbuch", "Tout-carton"},
+                                     {"AC AE", "Audio disc", "Audio-CD", "CD audio"},
+                                     {"AA AB", "Audio", "Audio", "Audio"},
+                                     {"CA CB CC CD", "Map", "Karte", "Carte"},
+                                     {"PC", "Calendar", "Kalender", "Calendrier"},
+                                     {ebook_forms, "E-book", "E-Book", "Livre numérique"},
+                                     {audio_file_forms, "Audio file", "Audiodatei", "Fichier audio"}};
+    for (const Form& form : forms)
+        if (is_among(code, form.codes))
+            return locale.starts_with("de")   ? form.german
+                   : locale.starts_with("fr") ? form.french
+                                              : form.english;
+    return {};
 }
 
 std::string name_of(const XmlElement& person) {
-    const std::string parts = as_words({person.value("namesbeforekey"), person.value("prefixtokey"),
-                                        person.value("keynames"), person.value("suffixtokey")});
+    const std::string parts =
+        as_words({person.value("namesbeforekey"), person.value("prefixtokey"), person.value("keynames"),
+                  person.value("namesafterkey"), person.value("suffixtokey")});
     const std::string_view inverted = person.value("personnameinverted");
     const auto halves = split(inverted, ",");
     return as_words({first_of({person.value("personname"),
-                               person.value("namesbeforekey").empty() ? std::string_view() : parts,
+                               person.value("namesbeforekey").empty() && person.value("namesafterkey").empty()
+                                   ? std::string_view()
+                                   : parts,
                                halves.size() == 2 ? as_words({halves[1], halves[0]}) : std::string(inverted),
                                parts, person.value("corporatename")})});
 }
@@ -169,15 +202,30 @@ void take_identifiers(const XmlElement& product, RawBook& book) {
     book.put("barcode", {std::string(product.value("ean13"))});
 }
 
+/// Leaves out texts and pictures that are restricted, or only for the trade, the press or teachers.
+Elements for_customers(Elements contents) {
+    std::erase_if(contents, [](const XmlElement* content) {
+        const Elements audiences = content->all("contentaudience");
+        const auto has = [&](std::string_view codes) {
+            return std::ranges::any_of(audiences, [&](const XmlElement* audience) {
+                return is_among(trimmed(audience->text), codes);
+            });
+        };
+        return !audiences.empty() && (has("01") || !has("00 03"));
+    });
+    return contents;
+}
+
 void take_collateral(const XmlElement& product, RawBook& book) {
     const XmlElement& collateral = product.child("collateraldetail");
     for (const XmlElement* text :
-         {&with_code(collateral.all("textcontent"), "texttype", "03 02").child("text"),
+         {&with_code(for_customers(collateral.all("textcontent")), "texttype", "03 02").child("text"),
           &product.child("maindescription"),
           &with_code(product.all("othertext"), "texttypecode", "01 03 02").child("text"),
           &product.child("annotation")})
         if (!book.has("description")) book.put("description", {plain_text(*text)});
-    const XmlElement& front = with_code(collateral.all("supportingresource"), "resourcecontenttype", "01");
+    const XmlElement& front =
+        with_code(for_customers(collateral.all("supportingresource")), "resourcecontenttype", "01");
     book.put("cover", {std::string(front.child("resourceversion").value("resourcelink"))});
     const XmlElement& file = with_code(product.all("mediafile"), "mediafiletypecode", "04 06 07");
     if (file.value("mediafilelinktypecode") == "01")
@@ -200,31 +248,22 @@ void take_publishing(const XmlElement& detail, RawBook& book) {
     book.put("published", {date});
 }
 
-/// The digits of YYYY, YYYYMM or YYYYMMDD with which a date begins.
-std::string day_digits(std::string_view date) {
-    const std::string text = replaced(date, "-", "");
-    return text.substr(0, std::min<std::size_t>(text.find_first_not_of(decimal_digits), 8));
+/// An estimate.
+std::size_t memory_of(const RawBook& book) {
+    constexpr std::size_t overhead_bytes = 150; // of each text
+    std::size_t bytes = sizeof(RawBook);
+    for (const auto& entry : book.cells)
+        bytes += overhead_bytes + entry.second.text.size();
+    for (const auto& code : book.codes)
+        bytes += overhead_bytes + code.second.size();
+    for (const std::string& author : book.authors)
+        bytes += overhead_bytes + author.size();
+    return bytes;
 }
 
-/// Whether the price has begun and not ended on `day`, which is YYYYMMDD. Its last day counts.
-bool is_valid_on(const XmlElement& price, const std::string& day) {
-    const auto includes_day = [&](std::string_view from, std::string_view until) {
-        const std::string first = day_digits(from), last = day_digits(until);
-        return first <= day.substr(0, first.size()) && day.substr(0, last.size()) <= last;
-    };
-    return includes_day(price.value("priceeffectivefrom"), price.value("priceeffectiveuntil")) &&
-           std::ranges::all_of(price.all("pricedate"), [&](const XmlElement* dated) {
-               const std::string_view role = dated->value("pricedaterole"), date = dated->value("date");
-               const std::string_view format =
-                   first_of({dated->child("date").attribute("dateformat"), dated->value("dateformat")});
-               // Of a week, quarter or season only the year is compared.
-               const std::size_t size = is_among(format, "02 03 04 08 09 10") ? 4 : date.size();
-               if (role == "14") return includes_day(date.substr(0, size), "");
-               if (role == "15") return includes_day("", date.substr(0, size));
-               const std::size_t half = date.size() / 2;
-               return role != "24" ||
-                      includes_day(date.substr(0, std::min(half, size)), date.substr(half, size));
-           });
+/// Empty if the book has none.
+std::string first_isbn(const RawBook& book) {
+    return book.codes.empty() ? "" : parse_isbn(book.codes.front().second).value_or("");
 }
 
 class OnixReader {
@@ -234,39 +273,70 @@ public:
                "Header header Product product"),
           options_(options),
           notes_(notes),
-          today_(day_digits(options.today)) {
+          supply_(options, notes) {
         if (!is_among(lower_ascii(xml_.root().name), "onixmessage product"))
             throw CatalogFileError("is XML or HTML that begins with " + shown(xml_.root().name) +
-                                   ", and no ONIX message; save a spreadsheet as xlsx or \"CSV UTF-8\"");
+                                       ", and no ONIX message; save a spreadsheet as xlsx or \"CSV UTF-8\"",
+                                   "format");
         const std::string_view release = xml_.root().attribute("release");
-        notes_.add("The file is ONIX" + (is_among(release, "2.1 3.0 3.1") ? " " + std::string(release) : "") +
-                   ". Its stock figures are the supplier's and are not taken.");
+        notes_.add("format",
+                   "The file is ONIX" + (is_among(release, "2.1 3.0 3.1") ? " " + std::string(release) : "") +
+                       ". Its stock figures are the supplier's and are not taken.",
+                   "ONIX");
     }
 
     std::optional<RawBook> next() {
-        while (auto element = xml_.next()) {
+        while (waiting_bytes_ <= options_.waiting_bytes_max) {
+            auto element = xml_.next();
+            if (!element) break;
             use_reference_names(*element);
-            const std::string_view notification = element->value("notificationtype");
-            if (element->name == "header") {
-                default_currency_ = element->value("defaultcurrencycode");
-                if (options_.today.empty())
-                    today_ =
-                        day_digits(first_of({element->value("sentdatetime"), element->value("sentdate")}));
-                default_type_ =
-                    first_of({element->value("defaultpricetype"), element->value("defaultpricetypecode")});
-            } else if (notification == "05") {
-                notes_.count(element->line,
-                             "the sender withdraws a record, which changes nothing in the shop");
-            } else if (is_among(notification, "08 09 88 89")) {
-                notes_.count(element->line, "a test record or a notice about rights is skipped");
-            } else {
-                return book_of(*element);
-            }
+            take_record(*element);
         }
-        return std::nullopt;
+        if (waiting_.empty()) return std::nullopt;
+        RawBook book = std::move(waiting_.front());
+        waiting_.pop_front();
+        waiting_bytes_ -= memory_of(book);
+        by_isbn_.erase(first_isbn(book));
+        return book;
     }
 
 private:
+    void take_record(const XmlElement& element) {
+        const std::string_view notification = element.value("notificationtype");
+        if (element.name == "header")
+            supply_.take_header(element);
+        else if (notification == "05")
+            notes_.count("skipped-row", element.line,
+                         "the sender withdraws a record, which changes nothing in the shop");
+        else if (is_among(notification, "08 09 88 89"))
+            notes_.count("skipped-row", element.line, "a test record or a notice about rights is skipped");
+        else
+            add_waiting(book_of(element), notification == "04");
+    }
+
+    /// A later record replaces an earlier one, so that the shop gets one row for the book.
+    void add_waiting(RawBook book, bool is_block_update) {
+        const std::string isbn = first_isbn(book);
+        const auto earlier = by_isbn_.find(isbn);
+        RawBook& place = earlier == by_isbn_.end() ? waiting_.emplace_back() : *earlier->second;
+        if (earlier != by_isbn_.end()) {
+            notes_.count("later-record", book.line, "the record updates an earlier one of the file", isbn);
+            waiting_bytes_ -= memory_of(place);
+        }
+        if (is_block_update) {
+            if (book.authors.empty()) book.authors = place.authors;
+            if (book.form.empty()) book.form = place.form;
+            book.cells.merge(place.cells);
+            if (!book.has("title") && !options_.partial)
+                book.refuse(
+                    "needs-update", "",
+                    "updates only some blocks of a record; --update applies it to a book of the shop");
+        }
+        place = std::move(book);
+        waiting_bytes_ += memory_of(place);
+        if (!isbn.empty()) by_isbn_[isbn] = &place;
+    }
+
     RawBook book_of(const XmlElement& product) {
         // ONIX 2.1 has the same elements without the blocks around them.
         const auto block = [&](std::string_view name) -> const XmlElement& {
@@ -280,91 +350,24 @@ private:
         take_authors(block("descriptivedetail"), book);
         take_collateral(product, book);
         take_publishing(block("publishingdetail"), book);
-        take_price(product, book);
-        if (product.value("notificationtype") == "04" && !book.has("title") && !options_.partial)
-            book.refuse("",
-                        "updates only some blocks of a record; --update applies it to a book of the shop");
+        const std::string_view form = block("descriptivedetail").value("productform");
+        book.form = form_name(form, options_.locale);
+        if (is_among(form, ebook_forms) || is_among(form, audio_file_forms))
+            notes_.count("digital", book.line,
+                         "the product is an e-book or audio file, and the shop delivers no files",
+                         book.text("title"));
+        supply_.take_price(product, book);
+        supply_.take_availability(product, block("publishingdetail").value("publishingstatus"), book);
         return book;
     }
-
-    static Elements prices_of(const XmlElement& product) {
-        Elements supplies = product.all("productsupply"), prices;
-        supplies.push_back(&product);
-        for (const XmlElement* supply : supplies)
-            for (const XmlElement* detail : supply->all("supplydetail"))
-                std::ranges::copy(detail->all("price"), std::back_inserter(prices));
-        return prices;
-    }
-
-    /// Lower is better: fixed, recommended and agency prices with tax, then without; in each, prices that do
-    /// not end. Nothing for a price that is not for a consumer who buys one copy.
-    std::optional<std::size_t> rank_of(const XmlElement& price) const {
-        constexpr std::string_view types = "04 02 42 03 01 41";
-        const std::string_view type =
-            first_of({price.value("pricetype"), price.value("pricetypecode"), default_type_, "01"});
-        if (!is_among(type, types) || price.value("priceamount").empty() ||
-            !is_among(first_of({price.value("pricequalifier"), "00"}), "00 05") ||
-            first_of({price.value("minimumorderquantity"), "1"}) != "1")
-            return std::nullopt;
-        const bool ends = !price.value("priceeffectiveuntil").empty() ||
-                          !with_code(price.all("pricedate"), "pricedaterole", "15 24").name.empty();
-        return types.find(type) / 3 * 2 + (ends ? 1 : 0);
-    }
-
-    void take_price(const XmlElement& product, RawBook& book) {
-        const XmlElement* best = nullptr;
-        std::size_t best_rank = 0;
-        std::set<std::string> others, amounts;
-        std::string why_none;
-        const auto currency_of = [&](const XmlElement& price) {
-            return first_of({price.value("currencycode"), default_currency_});
-        };
-        for (const XmlElement* price : prices_of(product)) {
-            const auto rank = rank_of(*price);
-            const std::string_view currency = currency_of(*price);
-            if (!rank) continue;
-            if (!currency.empty() && currency != options_.currency) {
-                if (others.size() < 5) others.insert(shown(currency));
-                continue;
-            }
-            if (!today_.empty() && !is_valid_on(*price, today_)) {
-                why_none = "the prices have ended or not yet begun on " + parse_date_cell(today_).date;
-                continue;
-            }
-            if (best == nullptr || *rank < best_rank) {
-                if (*rank / 2 != best_rank / 2) amounts.clear();
-                best = price;
-                best_rank = *rank;
-            }
-            if (*rank / 2 == best_rank / 2) amounts.emplace(price->value("priceamount"));
-        }
-        if (best == nullptr) {
-            book.why_no_price = why_none;
-            if (others.empty() || !why_none.empty()) return;
-            book.why_no_price = "the prices are in " + join({others.begin(), others.end()}, " and ") +
-                                ", and the shop's currency is " +
-                                std::string(first_of({options_.currency, "not known"}));
-            return;
-        }
-        std::string amount(best->value("priceamount"));
-        if (amount.size() > 4 && amount[amount.size() - 4] == '.')
-            amount += '0'; // the point is a decimal point
-        book.put("price", {amount, Cell::Kind::number});
-        if (currency_of(*best).empty())
-            notes_.count(book.line, "the price names no currency and is taken as the shop's");
-        if (amounts.size() > 1)
-            notes_.count(book.line,
-                         "there are several prices for different countries or periods; one is taken", amount);
-        if (best_rank >= without_tax_rank) notes_.count(book.line, "the price does not include tax");
-    }
-
-    static constexpr std::size_t without_tax_rank = 6;
 
     XmlReader xml_;
     const CatalogFileOptions& options_;
     Notes& notes_;
-    std::string today_; ///< YYYYMMDD; empty if neither the options nor the message have a date
-    std::string default_currency_, default_type_;
+    OnixSupply supply_;
+    std::deque<RawBook> waiting_;
+    std::unordered_map<std::string, RawBook*> by_isbn_; ///< in waiting_
+    std::size_t waiting_bytes_ = 0;
 };
 
 } // namespace

@@ -35,9 +35,11 @@ void RawBook::put(Field field, const Cell& cell) {
     if (cell.text.empty() || has(field)) return;
     std::string value = normalised_cell(line, field, cell.text);
     if (field == "isbn" || field == "barcode" || field == "sku") {
+        if (value.starts_with('[') && value.ends_with(']')) // LibraryThing
+            value = value.substr(1, value.size() - 2);
         if (const std::string_view code = unwrapped(value); !code.empty()) codes.emplace_back(field, code);
     } else if (!value.empty()) {
-        cells.emplace(field, Cell{std::move(value), cell.kind, cell.currency});
+        cells.emplace(field, Cell{std::move(value), cell.kind, cell.currency, {}, cell.decimals});
     }
 }
 
@@ -51,20 +53,21 @@ std::string_view RawBook::text(Field field) const {
     return found == cells.end() ? std::string_view() : found->second.text;
 }
 
-Notes::Note* Notes::find_or_add(const std::string& what) {
-    const auto found = std::ranges::find(notes_, what, &Note::what);
+FileNote* Notes::find_or_add(std::string_view code, const std::string& text, std::string_view value) {
+    const auto found = std::ranges::find(notes_, text, &FileNote::text);
     if (found != notes_.end()) return &*found;
-    return notes_.size() < notes_max ? &notes_.emplace_back(Note{what, ""}) : nullptr;
+    if (notes_.size() == notes_max) return nullptr;
+    return &notes_.emplace_back(FileNote{std::string(code), text, excerpt(value)});
 }
 
-void Notes::add(const std::string& sentence) {
-    find_or_add(sentence);
+void Notes::add(std::string_view code, const std::string& sentence, std::string_view value) {
+    find_or_add(code, sentence, value);
 }
 
-void Notes::count(std::uint64_t line, const std::string& what, std::string_view example) {
-    Note* note = find_or_add(what);
-    if (note != nullptr && note->rows++ == 0)
-        note->first = "Line " + std::to_string(line) + (example.empty() ? "" : " (" + shown(example) + ")");
+void Notes::count(std::string_view code, std::uint64_t line, const std::string& what,
+                  std::string_view example) {
+    FileNote* note = find_or_add(code, what, example);
+    if (note != nullptr && note->rows++ == 0) note->line = line;
 }
 
 void Notes::ignore_column(const std::string& name) {
@@ -73,14 +76,16 @@ void Notes::ignore_column(const std::string& name) {
         ignored_.push_back(name);
 }
 
-std::vector<std::string> Notes::sentences() const {
-    std::vector<std::string> all;
-    all.reserve(notes_.size());
-    for (const auto& [what, first, rows] : notes_) {
-        const std::string more = rows > 1 ? " and " + std::to_string(rows - 1) + " more" : "";
-        all.push_back(rows == 0 ? what : join({first + more, what + "."}, ": "));
+std::vector<FileNote> Notes::all() const {
+    std::vector<FileNote> notes = notes_;
+    for (FileNote& note : notes) {
+        if (note.rows == 0) continue;
+        std::string rows = "Line " + std::to_string(note.line);
+        if (!note.value.empty() && note.code != "default-needed") rows += " ('" + note.value + "')";
+        if (note.rows > 1) rows += " and " + std::to_string(note.rows - 1) + " more";
+        note.text = join({rows, note.text + "."}, ": ");
     }
-    return all;
+    return notes;
 }
 
 } // namespace bookstore::shop::files

@@ -45,13 +45,15 @@ struct RawBook {
     std::vector<RowProblem> problems; ///< with any, the values are not examined
     std::string currency;             ///< the price's, if the file names it outside the cell
     std::string why_no_price;
+    std::string form; ///< BookRow::form
     bool from_spreadsheet = false;
 
     /// Keeps an earlier value of the field. Ignores a blank one. Throws NotUtf8.
     void put(Field field, const Cell& cell);
     void add_author(std::string_view name);
-    void refuse(Field field, std::string reason) {
-        problems.push_back({line, std::string(field), std::move(reason)});
+    void refuse(std::string_view code, Field field, std::string reason, std::string value = {}) {
+        problems.push_back(
+            {line, std::string(field), std::move(reason), std::string(code), std::move(value)});
     }
 
     bool has(Field field) const { return cells.contains(field); }
@@ -62,28 +64,29 @@ struct RawBook {
 /// Returns nothing at the end. Throws CatalogFileError and NotUtf8.
 using RawBooks = std::function<std::optional<RawBook>()>;
 
-/// CatalogFile::notes() and ::ignored_columns(). Memory does not grow with the number of rows.
+/// The findings about a file beside its books. Memory does not grow with the number of rows.
 class Notes {
 public:
     static constexpr std::size_t notes_max = 100;
 
     /// Ignores a repetition.
-    void add(const std::string& sentence);
+    void add(std::string_view code, const std::string& sentence, std::string_view value = {});
     /// Counts the rows to which `what` applies: "line 3 ('a.jpg') and 11 more: what."
-    void count(std::uint64_t line, const std::string& what, std::string_view example = {});
+    void count(std::string_view code, std::uint64_t line, const std::string& what,
+               std::string_view example = {});
     void ignore_column(const std::string& name);
 
-    std::vector<std::string> sentences() const;
+    std::vector<FileNote> all() const;
     const std::vector<std::string>& ignored_columns() const { return ignored_; }
 
-private:
-    struct Note {
-        std::string what, first;
-        std::uint64_t rows = 0;
-    };
-    Note* find_or_add(const std::string& what);
+    std::vector<FileColumn> columns;
+    std::vector<ColumnDoubt> doubts;
+    bool counts_shelf = false;
 
-    std::vector<Note> notes_;
+private:
+    FileNote* find_or_add(std::string_view code, const std::string& text, std::string_view value);
+
+    std::vector<FileNote> notes_; ///< their texts do not name the rows yet
     std::vector<std::string> ignored_;
 };
 

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <bookstore/base/text.hpp>
 
@@ -52,24 +53,107 @@ std::vector<Cell> merged_names(const TextRecord& upper, const TextRecord& lower)
     return names;
 }
 
+std::string printable_name(const std::string& name) {
+    return base::normalise(name) && name.size() <= 200 ? name : shown(name);
+}
+
 void note_columns(const Columns& columns, Notes& notes) {
+    notes.counts_shelf = notes.counts_shelf || columns.counts_shelf;
     if (const std::string renamed = columns.renamed(); !renamed.empty())
-        notes.add("Columns: " + renamed + ".");
+        notes.add("columns", "Columns: " + renamed + ".");
     for (const std::string& name : columns.ignored) {
-        notes.ignore_column(base::normalise(name) && name.size() <= 200 ? name : shown(name));
+        notes.ignore_column(printable_name(name));
         const Column* price = columns.find("price");
         if (price != nullptr && folded(name) == "cost")
-            notes.add("The selling price is taken from " + shown(price->name) + ", not from " + shown(name) +
-                      ".");
+            notes.add("chosen-column",
+                      "The selling price is taken from " + shown(price->name) + ", not from " + shown(name) +
+                          ".",
+                      price->name);
     }
 }
 
-/// "Stock" beside "Counted" is the old stock, but beside "Quantity" either can be meant.
-void require_one_quantity(const Columns& columns, const CatalogFileOptions& options) {
-    if (!options.lists_quantities || columns.other_quantity.empty()) return;
-    const Column* first = columns.find(columns.find("location") == nullptr ? "stock" : "location");
-    throw CatalogFileError("both " + shown(first->name) + " and " + shown(columns.other_quantity) +
-                           " are quantities; choose one with --columns=stock=NAME");
+/// The first rows below a header.
+using Sample = std::vector<const TextRecord*>;
+
+/// Adds the columns and their first values to Notes::columns.
+void describe_columns(const Columns& columns, const std::vector<Cell>& names, const Sample& rows,
+                      Notes& notes) {
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        const std::string name = printable_name(names[i].text);
+        auto described = std::ranges::find(notes.columns, name, &FileColumn::name);
+        if (described == notes.columns.end()) {
+            if (trimmed(name).empty() || notes.columns.size() == columns_max) continue;
+            described = notes.columns.insert(described, {name, "", {}});
+        }
+        const auto taken = std::ranges::find(columns.taken, i, &Column::index);
+        if (taken != columns.taken.end()) described->field = option_field(taken->field);
+        for (const TextRecord* row : rows) {
+            if (text_at(*row, i).empty() || described->values.size() == FileColumn::values_max) continue;
+            const Cell& cell = row->cells[i];
+            described->values.push_back(excerpt(cell.display.empty() ? cell.text : cell.display));
+        }
+    }
+}
+
+/// "Cost" may be the purchase price if a column of any name has amounts such as 12.50.
+std::vector<Rival> rivals_of_cost(const Columns& columns, std::size_t count, const Sample& rows) {
+    std::vector<Rival> rivals;
+    const Column* cost = columns.find("cost");
+    for (std::size_t i = 0; cost != nullptr && !rows.empty() && i < count; ++i) {
+        const auto has_amount = [i](const TextRecord* row) {
+            const std::string number = split_quantity(text_at(*row, i)).number;
+            return number.size() > 3 && begins_with_digit(number) &&
+                   number.find_first_of(".,") == number.size() - 3;
+        };
+        if (std::ranges::count(columns.taken, i, &Column::index) == 0 &&
+            std::ranges::all_of(rows, has_amount))
+            rivals.push_back({"price", cost->index, i, true});
+    }
+    return rivals;
+}
+
+/// Notes all doubts about the price and the stock. Throws if the names leave one open and the values differ.
+void report_doubts(const Columns& columns, const std::vector<Cell>& names, const Sample& rows,
+                   const CatalogFileOptions& options, Notes& notes) {
+    std::vector<Rival> rivals = columns.rivals;
+    if (!options.columns.contains("cost"))
+        std::ranges::copy(rivals_of_cost(columns, names.size(), rows), std::back_inserter(rivals));
+    std::vector<std::string> questions;
+    for (const Rival& rival : rivals) {
+        const std::string field(rival.field), taken = printable_name(names[rival.taken].text),
+                                              other = printable_name(names[rival.other].text);
+        auto doubt = std::ranges::find(notes.doubts, field, &ColumnDoubt::field);
+        if (doubt == notes.doubts.end()) doubt = notes.doubts.insert(doubt, {field, {taken}});
+        if (doubt->columns.size() < columns_max && std::ranges::count(doubt->columns, other) == 0)
+            doubt->columns.push_back(other);
+        const bool differs = std::ranges::any_of(rows, [&](const TextRecord* row) {
+            return !text_at(*row, rival.other).empty() &&
+                   text_at(*row, rival.other) != text_at(*row, rival.taken);
+        });
+        const std::string option = join({"--columns", field, "NAME"}, "=");
+        if (rival.is_equal && (differs || options.lists_quantities))
+            questions.push_back(join({"both", shown(taken), "and", shown(other),
+                                      field == "stock" ? "are quantities;" : "could be the price;",
+                                      "choose one with", option},
+                                     " "));
+        notes.add("chosen-column",
+                  join({"The", field, "is taken from", shown(taken) + ", not from", shown(other) + ";",
+                        option, "chooses another column."},
+                       " "),
+                  taken);
+    }
+    if (!questions.empty()) throw CatalogFileError(questions.front(), "ambiguous-columns");
+}
+
+/// "Subtotal" or "Summe"; outside the column of titles also "Novels total".
+bool is_label_of_totals(std::string_view text, bool is_title) {
+    constexpr std::string_view labels =
+        "total totals subtotal grandtotal summe zwischensumme gesamt gesamtsumme ergebnis gesamtergebnis "
+        "soustotal totalgénéral totale totaal";
+    const std::string label = lower_ascii(text);
+    if (is_among(replaced(replaced(label, " ", ""), "-", ""), labels)) return true;
+    const auto words = split(label, " ");
+    return !is_title && (is_among(words.front(), labels) || is_among(words.back(), labels));
 }
 
 class TableReader {
@@ -91,36 +175,54 @@ public:
     /// Throws CatalogFileError if the header is unusable. `format` is e.g. "CSV".
     void start(const std::string& format) {
         if (ahead_.empty()) return;
+        Sample sample;
+        for (std::size_t i = header_end_; i < ahead_.size(); ++i)
+            sample.push_back(&ahead_[i]);
+        describe_columns(columns_, names_, sample, notes_);
         check_header(ahead_[header_first_]);
         constexpr std::array origins{"",
                                      "",
                                      ", exported by Shopify",
                                      ", exported by WooCommerce",
                                      ", exported by Square",
-                                     ", exported by Goodreads"};
-        notes_.add("The file is " + format + origins.at(static_cast<std::size_t>(columns_.system)) + ".");
+                                     ", exported by Goodreads",
+                                     ", exported by Amazon"};
+        notes_.add("format",
+                   "The file is " + format + origins.at(static_cast<std::size_t>(columns_.system)) + ".",
+                   separator_ == 0 ? "xlsx" : "CSV");
         if (header_first_ > 0)
-            notes_.add("The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
-                       "; the lines above it are skipped.");
-        if (header_end_ - header_first_ > 1) notes_.add("The header has two rows.");
+            notes_.add("header-line",
+                       "The names of the columns are in line " + std::to_string(ahead_[header_first_].line) +
+                           "; the lines above it are skipped.",
+                       std::to_string(ahead_[header_first_].line));
+        if (header_end_ - header_first_ > 1) notes_.add("header-rows", "The header has two rows.");
         note_columns(columns_, notes_);
+        report_doubts(columns_, names_, sample, options_, notes_);
         ahead_.erase(ahead_.begin(), ahead_.begin() + static_cast<std::ptrdiff_t>(header_end_));
     }
 
     std::optional<RawBook> next() {
         while (!ahead_.empty() || read_ahead()) {
-            const TextRecord row = std::move(ahead_.front());
+            TextRecord row = std::move(ahead_.front());
             ahead_.pop_front();
+            after_totals_ =
+                row.problem.empty() && (looks_like_totals(row) || (after_totals_ && is_remark(row)));
+            if (after_totals_) {
+                notes_.count("skipped-row", row.line, "a row of totals, or a remark below it, is skipped",
+                             text_at(row, 0));
+                continue;
+            }
             std::string problem = row.problem.empty() && separator_ != 0 ? misplaced_cells(row) : row.problem;
             if (!problem.empty()) {
                 RawBook refused;
                 refused.line = row.line;
-                refused.refuse("", std::move(problem));
+                refused.refuse(row.problem.empty() ? (row.last_line > row.line ? "quote" : "cell-count")
+                                                   : row.code,
+                               "", std::move(problem));
                 return refused;
             }
-            if (looks_like_totals(row) && ahead_.empty() && !read_ahead()) {
-                notes_.count(row.line, "the row of totals is skipped");
-            } else if (auto book = mapper_.book_of(row)) {
+            fill_merged_cells(row);
+            if (auto book = mapper_.book_of(row)) {
                 book->from_spreadsheet = true;
                 return book;
             }
@@ -133,6 +235,23 @@ private:
         auto row = rows_();
         if (row) ahead_.push_back(std::move(*row));
         return row.has_value();
+    }
+
+    /// A merged cell holds for each of its rows, but its copies exist only once.
+    void fill_merged_cells(TextRecord& row) const {
+        for (const Column& column : columns_.taken) {
+            const auto merged = row.merged.find(column.index);
+            if (merged == row.merged.end() || option_field(column.field) == "stock") continue;
+            row.cells.resize(std::max(row.cells.size(), column.index + 1));
+            row.cells[column.index] = merged->second;
+        }
+    }
+
+    /// One cell in a table of several columns, such as "Printed on Monday".
+    bool is_remark(const TextRecord& row) const {
+        return names_.size() > 1 && std::ranges::count_if(row.cells, [](const Cell& cell) {
+                                        return !trimmed(cell.text).empty();
+                                    }) == 1;
     }
 
     /// The header is the first row, or pair of rows, with the most known names.
@@ -176,10 +295,10 @@ private:
                 throw NotUtf8(line_of(header) + "the name of a column", name.text);
             if (names.size() < 30) names.push_back(shown(name.text));
         }
-        require_one_quantity(columns_, options_);
         if (!columns_.duplicate.empty())
             throw CatalogFileError(line_of(header) + "two columns are named " + shown(columns_.duplicate) +
-                                   ", or alike; rename one, or choose with --columns=FIELD=NAME");
+                                       ", or alike; rename one, or choose with --columns=FIELD=NAME",
+                                   "duplicate-column");
         for (const auto& [field, theirs] : options_.columns)
             if (!theirs.empty() && columns_.find(field) == nullptr) missing.push_back(theirs);
         const bool is_enough =
@@ -188,17 +307,19 @@ private:
             missing.emplace_back(options_.partial ? "id, isbn or title" : "title");
         if (!missing.empty())
             throw CatalogFileError(line_of(header) + "no column is named " + join(missing, ", ") +
-                                   "; it names " + join(names, ", ") +
-                                   ". `bookstorectl import --columns=title=NAME,...` takes other names");
+                                       "; it names " + join(names, ", ") +
+                                       ". `bookstorectl import --columns=title=NAME,...` takes other names",
+                                   "no-column");
         // A workbook stores 12.00 as 12, so its cells do not tell an amount from the smallest unit.
         const Column* cost = columns_.find("cost");
         if (cost != nullptr && separator_ == 0 && options_.decimals > 0 && !options_.lists_quantities &&
             !options_.columns.contains("cost"))
             throw CatalogFileError(
                 line_of(header) + "the column " + shown(cost->name) +
-                " may have amounts or the smallest unit of the currency; name it Price if it "
-                "has the selling prices; --columns=price=NAME takes it as amounts, and "
-                "--columns=cost=NAME as the smallest unit");
+                    " may have amounts or the smallest unit of the currency; name it Price if it "
+                    "has the selling prices; --columns=price=NAME takes it as amounts, and "
+                    "--columns=cost=NAME as the smallest unit",
+                "cost-unit");
     }
 
     /// The sign that a separator or a quote of CSV is missing or one too many; else empty.
@@ -248,11 +369,11 @@ private:
             if (text.ends_with(':')) text.remove_suffix(1);
             const auto column = std::ranges::find(columns_.taken, i, &Column::index);
             const Field field = column == columns_.taken.end() ? "" : column->field;
-            const bool is_amount = !is_among(field, is_title ? "topic isbn barcode" : "title topic");
+            const bool is_amount =
+                !is_among(field, is_title ? "topic isbn barcode" : "title topic") && !parse_isbn(text);
             is_title = is_title || field == "title";
             if (labelled ? !is_amount || !begins_with_digit(split_quantity(text).number)
-                         : !is_among(replaced(lower_ascii(text), " ", ""),
-                                     "total totals grandtotal summe gesamt gesamtsumme"))
+                         : !is_label_of_totals(text, is_title))
                 return false;
             labelled = true;
         }
@@ -268,6 +389,7 @@ private:
     std::vector<Cell> names_;
     Columns columns_;
     RowMapper mapper_;
+    bool after_totals_ = false;
 };
 
 /// The number of a member as the JSON text has it, if it has a fraction and no exponent. The parsed value
@@ -303,7 +425,7 @@ class ObjectReader {
 public:
     ObjectReader(TextReader& text, const CatalogFileOptions& options, Notes& notes)
         : objects_(text), options_(options), notes_(notes) {
-        notes_.add("The file is JSON.");
+        notes_.add("format", "The file is JSON.", "JSON");
     }
 
     std::optional<RawBook> next() {
@@ -314,7 +436,7 @@ public:
         if (object->problem.empty())
             take_members(object->json, book);
         else
-            book.refuse("", object->problem);
+            book.refuse("unreadable-row", "", object->problem);
         return book;
     }
 
@@ -325,9 +447,10 @@ private:
         lenient.allow_trailing_commas = true;
         boost::system::error_code failure;
         const auto parsed = boost::json::parse(json, failure, {}, lenient);
-        if (failure) return book.refuse("", "is not JSON: " + failure.message());
+        if (failure) return book.refuse("unreadable-row", "", "is not JSON: " + failure.message());
         if (parsed.get_object().size() > columns_max)
-            return book.refuse("", "has more than " + std::to_string(columns_max) + " members");
+            return book.refuse("unreadable-row", "",
+                               "has more than " + std::to_string(columns_max) + " members");
         std::vector<Cell> names;
         std::vector<const boost::json::value*> values;
         for (const auto& member : parsed.get_object()) {
@@ -336,9 +459,9 @@ private:
             names.push_back({std::string(member.key())});
             values.push_back(&member.value());
         }
-        const Columns& columns = columns_of(names);
+        const Columns& columns = columns_of(names, values);
         if (!columns.duplicate.empty())
-            return book.refuse("", "two members are named " + shown(columns.duplicate));
+            return book.refuse("unreadable-row", "", "two members are named " + shown(columns.duplicate));
         for (const Column& column : columns.taken)
             take_member(column, *values[column.index], json, book);
         if (book.currency.empty()) book.currency = book.text("currency");
@@ -353,9 +476,10 @@ private:
             for (const auto& name : value.get_array())
                 book.add_author(name.get_string());
         } else if (!cell && is_among(folded(column.name), "id title topic cost price stock isbn")) {
-            book.refuse(field, folded(column.name) + " must be a text or a number");
+            book.refuse("invalid", field, folded(column.name) + " must be a text or a number");
         } else if (!cell) {
-            notes_.count(book.line, "a member that is a list or an object is left out", column.name);
+            notes_.count("member-left-out", book.line, "a member that is a list or an object is left out",
+                         column.name);
         } else if (field == "authors") {
             for (const std::string& name : split_authors(cell->text, column.is_plural))
                 book.add_author(name);
@@ -367,19 +491,25 @@ private:
         }
     }
 
-    const Columns& columns_of(const std::vector<Cell>& names) {
+    const Columns& columns_of(const std::vector<Cell>& names,
+                              const std::vector<const boost::json::value*>& values) {
         constexpr std::size_t known_bytes_max = 256u << 10;
         std::string key;
         for (const Cell& name : names)
             (key += std::to_string(name.text.size()) + ':') += name.text;
-        if (const auto found = known_.find(key); found != known_.end()) return found->second;
+        if (const auto found = known_.find(key); ++objects_read_ > header_rows_max && found != known_.end())
+            return found->second;
         known_bytes_ += key.size();
         if (known_bytes_ > known_bytes_max) {
             known_.clear();
             known_bytes_ = key.size();
         }
         const Columns& columns = known_.emplace(std::move(key), columns_named(names, options_)).first->second;
-        require_one_quantity(columns, options_);
+        TextRecord row;
+        for (const auto* value : values)
+            row.cells.push_back(json_cell(*value).value_or(Cell{boost::json::serialize(*value)}));
+        describe_columns(columns, names, {&row}, notes_);
+        report_doubts(columns, names, {&row}, options_, notes_);
         note_columns(columns, notes_);
         return columns;
     }
@@ -388,7 +518,7 @@ private:
     const CatalogFileOptions& options_;
     Notes& notes_;
     std::unordered_map<std::string, Columns> known_; ///< by the names of an object's members
-    std::size_t known_bytes_ = 0;
+    std::size_t known_bytes_ = 0, objects_read_ = 0;
 };
 
 } // namespace
@@ -417,7 +547,10 @@ RawBooks read_xlsx(TextReader& bytes, const CatalogFileOptions& options, Notes& 
     if (sheet == sheets.size()) table = open(sheet = 0);
     table->start("an xlsx workbook");
     if (sheets.size() > 1)
-        notes.add("Of its " + std::to_string(sheets.size()) + " sheets only " + sheets[sheet] + " is read.");
+        notes.add("one-sheet",
+                  "Of its " + std::to_string(sheets.size()) + " sheets only " + shown(sheets[sheet]) +
+                      " is read.",
+                  sheets[sheet]);
     return [table] { return table->next(); };
 }
 

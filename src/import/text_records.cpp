@@ -59,7 +59,8 @@ bool is_blank(int c) {
 void limit_skipping(std::size_t bytes, std::uint64_t line) {
     if (bytes > skipped_bytes_max)
         throw CatalogFileError("line " + std::to_string(line) + ": the row does not end within " +
-                               std::to_string(skipped_bytes_max >> 20) + " MiB; this is no file of books");
+                                   std::to_string(skipped_bytes_max >> 20) + " MiB; this is no file of books",
+                               "format");
 }
 
 /// The encoding in <?xml ... ?>. Empty for UTF-8, and for UTF-16, which text with such bytes cannot be.
@@ -125,6 +126,19 @@ void add_cell(TextRecord& record, std::string text) {
         record.problem = "has more than " + std::to_string(columns_max) + " columns";
 }
 
+/// Whether the beginning of an object, which ends with a bracket, opens a list of books: {"count":2,"books":[
+bool opens_list_of_books(std::string_view object) {
+    constexpr std::size_t frame_bytes_max = 4'096;
+    if (object.size() > frame_bytes_max) return false;
+    const std::string text = lower_ascii(object);
+    const auto parts = split(text, "\"");
+    if (parts.size() < 3) return false;
+    const std::string_view name = parts[parts.size() - 2];
+    const auto names_book = [](std::string_view part) { return is_among(part, "id title name isbn price"); };
+    return name == "books" || (is_among(name, "items products data results records rows") &&
+                               std::ranges::none_of(parts, names_book));
+}
+
 } // namespace
 
 CatalogFileError not_utf8_error(const std::string& subject, std::string_view text, std::string_view sample) {
@@ -133,7 +147,8 @@ CatalogFileError not_utf8_error(const std::string& subject, std::string_view tex
     const auto utf8_words = std::ranges::count_if(
         all, [](std::string_view word) { return !word.empty() && base::normalise(word).has_value(); });
     if (3 * utf8_words >= std::ssize(all) - 1)
-        return CatalogFileError(subject + " is not UTF-8, but other lines are; type its text again");
+        return CatalogFileError(subject + " is not UTF-8, but other lines are; type its text again",
+                                "encoding");
     const std::string encoding = likely_encoding(words);
     std::string advice = "name its encoding, e.g. --encoding=windows-1251, gb18030, shift_jis or euc-kr";
     if (!encoding.empty()) {
@@ -142,7 +157,7 @@ CatalogFileError not_utf8_error(const std::string& subject, std::string_view tex
             .toUTF8String(read);
         advice = "use --encoding=" + encoding + " if " + shown(read) + " is the right text";
     }
-    CatalogFileError error(subject + " is not UTF-8; save the file as UTF-8, or " + advice);
+    CatalogFileError error(subject + " is not UTF-8; save the file as UTF-8, or " + advice, "encoding");
     error.encoding = encoding;
     return error;
 }
@@ -154,6 +169,13 @@ TextReader::TextReader(ByteSource source, const std::string& encoding) : source_
 void TextReader::skip_line(std::size_t seen) {
     for (int c = get(); c != '\n' && c != end; c = get())
         limit_skipping(++seen, line_);
+}
+
+void TextReader::unread(const std::string& text, std::uint64_t line) {
+    text_.replace(0, at_, text);
+    at_ = 0;
+    line_ = line;
+    after_return_ = false;
 }
 
 std::size_t TextReader::read(char* buffer, std::size_t size) {
@@ -194,7 +216,8 @@ std::string_view TextReader::without_mark(std::string_view bytes) {
     }
     if (const Signature* other = find_signature(binary_formats, bytes))
         throw CatalogFileError("is not text but " + std::string(other->meaning) +
-                               "; save it as xlsx or \"CSV UTF-8\" (or unpack it) first");
+                                   "; save it as xlsx or \"CSV UTF-8\" (or unpack it) first",
+                               "format");
     if (const Signature* mark = find_signature(byte_order_marks, bytes)) {
         converter_.adoptInstead(*mark->meaning == '\0' ? nullptr : open_converter(mark->meaning));
         return bytes.substr(mark->bytes.size());
@@ -207,7 +230,8 @@ std::string_view TextReader::without_mark(std::string_view bytes) {
             converter_.adoptInstead(open_converter(declared));
         } catch (const std::invalid_argument&) {
             throw CatalogFileError("line 1: the encoding " + shown(declared) +
-                                   " is unknown; save the file as UTF-8");
+                                       " is unknown; save the file as UTF-8",
+                                   "encoding");
         }
     }
     const std::string_view whole_lines = bytes.substr(0, ended_ ? bytes.size() : bytes.rfind('\n'));
@@ -226,8 +250,9 @@ void TextReader::decode(std::string_view bytes) {
         UErrorCode ignored = U_ZERO_ERROR;
         const auto before = std::count(units.data(), out, u'\n');
         throw CatalogFileError("line " + std::to_string(line_ + static_cast<std::uint64_t>(before)) +
-                               ": is not " + ucnv_getName(converter_.getAlias(), &ignored) +
-                               "; save the file as UTF-8");
+                                   ": is not " + ucnv_getName(converter_.getAlias(), &ignored) +
+                                   "; save the file as UTF-8",
+                               "encoding");
     }
     icu::UnicodeString(false, units.data(), static_cast<std::int32_t>(out - units.data()))
         .toUTF8String(text_);
@@ -263,7 +288,7 @@ CsvReader::CsvReader(TextReader& text,
 
 std::optional<TextRecord> CsvReader::next() {
     const auto blank = [](const Cell& cell) { return std::ranges::all_of(cell.text, is_blank); };
-    while (!quote_unclosed_ && text_.peek() != TextReader::end) {
+    while (text_.peek() != TextReader::end) {
         TextRecord record = read();
         if (!record.problem.empty() || !std::ranges::all_of(record.cells, blank)) return record;
     }
@@ -274,7 +299,8 @@ TextRecord CsvReader::read() {
     enum { before, plain, quoted, closed } place = before; // in the cell
     TextRecord record;
     record.line = text_.line();
-    std::string cell;
+    std::string cell, blanks; // the blanks follow a closing quote
+    std::uint64_t quote_line = 0;
     std::size_t bytes = 0;
     int c = text_.get();
     for (; c != TextReader::end && bytes <= record_bytes_max;
@@ -295,20 +321,35 @@ TextRecord CsvReader::read() {
             place = before;
         } else if (c == '"' && place == before) {
             cell.clear();
+            blanks.clear();
+            quote_line = text_.line();
             place = quoted;
         } else if (place != closed) {
             cell += static_cast<char>(c);
             if (!is_blank(c)) place = plain;
-        } else if (!is_blank(c)) {
+        } else if (is_blank(c)) {
+            blanks += static_cast<char>(c);
+        } else if (separator_ == '\t' && cell.find_first_of("\t\r\n") == std::string::npos) {
+            cell.insert(0, 1, '"').append(1, '"').append(blanks) +=
+                static_cast<char>(c); // TSV has no quoting
+            place = plain;
+        } else {
+            record.code = "quote";
             record.problem = "text follows a closing quote; within quotes, a quote is written twice";
         }
     }
+    if (place == quoted) {
+        std::string rest = replaced(cell, "\"", "\"\"");
+        if (c != TextReader::end) rest += static_cast<char>(c);
+        text_.unread(rest, quote_line);
+        text_.skip_line(0);
+        record.code = "quote";
+        record.problem = "a quote is opened and not closed";
+        return record;
+    }
     add_cell(record, std::move(cell));
     record.last_line = text_.line() - (c == '\n' ? 1 : 0);
-    if (place == quoted) {
-        quote_unclosed_ = true;
-        record.problem = "a quote is opened and not closed; nothing from here on was read";
-    } else if (bytes > record_bytes_max) {
+    if (bytes > record_bytes_max) {
         record.problem = "is longer than " + std::to_string(record_bytes_max) + " bytes";
         if (c != '\n') text_.skip_line(bytes + 1);
     } else if (!record.problem.empty() && record.last_line > record.line) {
@@ -355,22 +396,18 @@ void JsonReader::skip_rest_of_response() {
 
 /// Returns the problem, or nothing. `object` is then empty if only the frame {"books":[ was read.
 std::string JsonReader::read_object(std::string& object) {
-    constexpr std::string_view frame = "{\"books\":[";
-    bool in_string = false, escaped = false, framed = !in_response_;
-    std::size_t depth = 0, seen = 0;
+    bool in_string = false, escaped = false;
+    std::size_t depth = 0;
     while (object.size() < record_bytes_max) {
         const int c = text_.get();
         if (c == TextReader::end) return "the object is not complete";
         if (c == '\n' && in_string) return "a string is not closed";
         if (c == '\n' && text_.peek() == '{') return "the object is not closed";
         object += static_cast<char>(c);
-        if (framed && !is_blank(c) && c != '\n') {
-            framed = frame[seen++] == c;
-            if (framed && seen == frame.size()) {
-                in_response_ = true;
-                object.clear();
-                return {};
-            }
+        if (c == '[' && depth == 1 && !in_string && !in_response_ && opens_list_of_books(object)) {
+            in_response_ = true;
+            object.clear();
+            return {};
         }
         if (in_string) {
             in_string = escaped || c != '"';

@@ -4,6 +4,7 @@
 /// byte order mark. One thread at a time. Memory: one buffer and the current record.
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -69,6 +70,8 @@ public:
 
     /// `seen`: the bytes of the record so far. Throws CatalogFileError beyond skipped_bytes_max.
     void skip_line(std::size_t seen);
+    /// Puts `text` before the next byte. It begins the line with that number.
+    void unread(const std::string& text, std::uint64_t line);
     /// Copies at most `size` bytes and returns their number; 0 at the end. Does not count lines.
     std::size_t read(char* buffer, std::size_t size);
 
@@ -96,20 +99,25 @@ private:
 
 struct Cell {
     /// Only workbooks and JSON have other kinds than text. A number has a decimal point and no thousands
-    /// separator; a date is YYYY-MM or YYYY-MM-DD.
+    /// separator; a date is YYYY, YYYY-MM or YYYY-MM-DD.
     enum class Kind { text, number, date, error };
 
     std::string text;
     Kind kind = Kind::text;
-    std::string currency{}; ///< the sign or code with which a workbook shows the number
+    std::string currency{};                ///< the sign or code with which a workbook shows the number
+    std::string display{};                 ///< the number as a workbook shows it; empty: as `text`
+    std::optional<std::size_t> decimals{}; ///< in `display`, if that is a plain amount
 };
 
 struct TextRecord {
-    std::uint64_t line = 0;      ///< first line
-    std::uint64_t last_line = 0; ///< for CSV
-    std::vector<Cell> cells;     ///< for CSV and workbooks
-    std::string json;            ///< for JSON: one object
-    std::string problem;         ///< why the record is unreadable; empty if it is not
+    std::uint64_t line = 0;                   ///< first line
+    std::uint64_t last_line = 0;              ///< for CSV
+    std::vector<Cell> cells;                  ///< for CSV and workbooks
+    std::string json;                         ///< for JSON: one object
+    std::string problem;                      ///< why the record is unreadable; empty if it is not
+    std::string_view code = "unreadable-row"; ///< of the problem
+    /// For workbooks: the merged cells that begin in an earlier row, by column.
+    std::map<std::size_t, Cell> merged;
 };
 
 /// RFC 4180 with the extensions of spreadsheets: the separator is a comma, semicolon, tab or vertical bar,
@@ -121,7 +129,7 @@ public:
 
     char separator() const { return separator_; }
 
-    /// Returns nothing at the end, and after an unclosed quote: what follows it is ambiguous.
+    /// Returns nothing at the end. After an unclosed quote it continues in the next line.
     std::optional<TextRecord> next();
 
 private:
@@ -129,11 +137,10 @@ private:
 
     TextReader& text_;
     char separator_ = ',';
-    bool quote_unclosed_ = false;
 };
 
-/// JSON objects on one or several lines, concatenated, in an array, or in the "books" of a response of this
-/// shop. After an invalid object it continues at the next line that begins with one.
+/// JSON objects on one or several lines, concatenated, in an array, or in a member such as "books" of a
+/// response. After an invalid object it continues at the next line that begins with one.
 class JsonReader {
 public:
     explicit JsonReader(TextReader& text) : text_(text) {}

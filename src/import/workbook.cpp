@@ -21,7 +21,8 @@ namespace {
 
 [[noreturn]] void refuse_large(const std::string& detail) {
     throw CatalogFileError("is a workbook " + detail +
-                           "; save its sheet as \"CSV UTF-8\", which has no such limit");
+                               "; save its sheet as \"CSV UTF-8\", which has no such limit",
+                           "too-large");
 }
 
 [[noreturn]] void refuse_expansion() {
@@ -60,54 +61,15 @@ std::optional<std::size_t> column_index(std::string_view reference) {
     return column == 0 ? std::nullopt : std::optional(column - 1);
 }
 
-/// The letters of a number format that are neither quoted, escaped nor in brackets.
-std::string format_letters(std::string_view code) {
-    std::string letters;
-    for (std::size_t i = 0; i < code.size(); ++i) {
-        if (code[i] == '"' || code[i] == '[')
-            i = std::min(code.find(code[i] == '[' ? ']' : '"', i + 1), code.size());
-        else if (code[i] == '\\' || code[i] == '_' || code[i] == '*')
-            ++i;
-        else
-            letters += code[i];
-    }
-    return lower_ascii(letters);
-}
-
-/// The currency that a number format shows beside a positive number: [$£-809], "kr", \$ or €. Else empty.
-std::string format_currency(std::string_view code) {
-    std::string literal;
-    for (std::size_t i = 0; i < code.size() && code[i] != ';'; ++i) {
-        const char c = code[i];
-        if (c == '"' || c == '[') {
-            const std::size_t end = std::min(code.find(c == '[' ? ']' : '"', i + 1), code.size());
-            const std::string_view inside = code.substr(i + 1, end - i - 1);
-            if (c == '"') literal += inside;
-            if (c == '[' && inside.starts_with('$')) literal += inside.substr(0, inside.find('-')).substr(1);
-            i = end;
-        } else if (c == '_' || c == '*') { // the next character only gives a width, or fills the cell
-            ++i;
-            while (i + 1 < code.size() && (code[i + 1] & 0xc0) == 0x80)
-                ++i;
-        } else if (c == '\\') {
-            literal += code.substr(++i, 1);
-        } else if (c == '$' || (c & 0x80) != 0) {
-            literal += c;
-        }
-    }
-    for (const std::string_view filler : {" ", "\u00a0", ",-", ".-", "-"})
-        literal = replaced(literal, filler, "");
-    return is_currency_mark(literal) ? literal : "";
-}
-
 } // namespace
 
 Workbook::Workbook(const ByteSource& source) : archive_(nullptr, zip_discard) {
     open_archive(source);
-    if (zip_name_locate(archive_.get(), "xl/workbook.xml", ZIP_FL_NOCASE) < 0)
+    if (stored_name("xl/workbook.xml").empty())
         throw CatalogFileError(
             "is a zip archive but no xlsx workbook; unpack it, or, if it is a spreadsheet of "
-            "another kind (ods, xlsb, Numbers), save it as xlsx or \"CSV UTF-8\"");
+            "another kind (ods, xlsb, Numbers), save it as xlsx or \"CSV UTF-8\"",
+            "format");
     read_directory();
 }
 
@@ -120,7 +82,8 @@ void Workbook::open_archive(const ByteSource& source) {
             refuse_large("of more than " + std::to_string(file_bytes_max >> 20) + " MiB");
         file_.append(buffer, 0, bytes);
     }
-    bytes_left_ = std::min(unpacked_bytes_max, (16u << 20) + expansion_max * file_.size());
+    merge_bytes_left_ = bytes_left_ =
+        std::min(unpacked_bytes_max, (16u << 20) + expansion_max * file_.size());
     zip_source_t* bytes = zip_source_buffer_create(file_.data(), file_.size(), 0, nullptr);
     archive_.reset(zip_open_from_source(bytes, ZIP_RDONLY, nullptr));
     if (archive_) return;
@@ -128,9 +91,16 @@ void Workbook::open_archive(const ByteSource& source) {
     refuse_damaged("its zip directory cannot be read");
 }
 
+/// Some Windows programs write backslashes.
+std::string Workbook::stored_name(const std::string& name) const {
+    for (const std::string& spelling : {name, replaced(name, "/", "\\"), replaced(name, "\\", "/")})
+        if (zip_name_locate(archive_.get(), spelling.c_str(), ZIP_FL_NOCASE) >= 0) return spelling;
+    return {};
+}
+
 ByteSource Workbook::part(const std::string& name) {
     zip_stat_t about{};
-    if (zip_stat(archive_.get(), name.c_str(), ZIP_FL_NOCASE, &about) != 0)
+    if (zip_stat(archive_.get(), stored_name(name).c_str(), ZIP_FL_NOCASE, &about) != 0)
         refuse_damaged(shown(name) + " is missing");
     if (about.size > bytes_left_) refuse_expansion();
     zip_file_t* opened = zip_fopen_index(archive_.get(), about.index, 0);
@@ -168,7 +138,7 @@ void Workbook::read_directory() {
         if (target == targets.end() || is_among(element->attribute("state"), "hidden veryHidden")) continue;
         if (names_.size() == sheets_max)
             refuse_large("of more than " + std::to_string(sheets_max) + " sheets");
-        names_.push_back(shown(element->attribute("name")));
+        names_.push_back(excerpt(element->attribute("name")));
         parts_.push_back(target->second.substr(0, 1'000));
     }
     if (names_.empty()) throw CatalogFileError("is a workbook without a visible sheet");
@@ -181,7 +151,7 @@ void Workbook::read_texts(const std::string& name) {
     const auto refuse = [] {
         refuse_large("with more than " + std::to_string(texts_bytes_max >> 20) + " MiB of texts");
     };
-    if (zip_stat(archive_.get(), name.c_str(), ZIP_FL_NOCASE, &about) != 0) return;
+    if (zip_stat(archive_.get(), stored_name(name).c_str(), ZIP_FL_NOCASE, &about) != 0) return;
     if (about.size > texts_bytes_max) refuse();
     XmlReader items(part(name), "si");
     while (const auto item = items.next()) {
@@ -191,35 +161,58 @@ void Workbook::read_texts(const std::string& name) {
     }
 }
 
-/// A date is a number with the format of a date.
 void Workbook::read_styles(const std::string& name) {
-    std::map<int, Format> formats;
-    formats[17].style = Style::month;
-    for (const int built_in : {14, 15, 16, 22, 27, 28, 29, 30, 31, 36, 50, 51, 54, 57, 58})
-        formats[built_in].style = Style::day;
-    const auto id_of = [](const XmlElement& element) {
-        return stored_number<int>(element.attribute("numFmtId")).value_or(0);
-    };
-    XmlReader lists(part(name), "numFmts cellXfs");
-    while (const auto styles = lists.next()) {
-        for (const XmlElement* format : styles->all("numFmt")) {
-            const std::string letters = format_letters(format->attribute("formatCode"));
-            const auto has = [&](const char* any) { return letters.find_first_of(any) != std::string::npos; };
-            Format& known = formats[id_of(*format)];
-            known.currency = format_currency(format->attribute("formatCode"));
-            known.style = has("#0")   ? Style::number
-                          : has("d")  ? Style::day
-                          : has("ym") ? Style::month
-                                      : Style::number;
-        }
-        if (styles->name != "cellXfs") continue;
-        for (const XmlElement* style : styles->all("xf"))
-            styles_.push_back(formats.contains(id_of(*style)) ? formats[id_of(*style)] : Format());
-        return;
+    XmlReader styles(part(name), "numFmt xf", "numFmts cellXfs");
+    while (const auto element = styles.next()) {
+        if (styles_.size() + formats_.size() > styles_max)
+            refuse_large("of more than " + std::to_string(styles_max) + " cell formats");
+        const int id = stored_number<int>(element->attribute("numFmtId")).value_or(0);
+        if (element->name == "numFmt")
+            formats_.insert_or_assign(id, NumberFormat(element->attribute("formatCode")));
+        else
+            styles_.push_back(&formats_.try_emplace(id, NumberFormat::built_in(id)).first->second);
     }
 }
 
+/// A sheet lists its merged cells after its rows, so it is read twice.
+void Workbook::read_merges(const std::string& name) {
+    const auto row_of = [](std::string_view cell) {
+        cell.remove_prefix(std::min(cell.find_first_of(decimal_digits), cell.size()));
+        return stored_number<std::uint64_t>(cell).value_or(0);
+    };
+    merges_.clear();
+    open_merges_.clear();
+    std::swap(bytes_left_, merge_bytes_left_);
+    XmlReader ranges(part(name), "mergeCell");
+    while (const auto range = ranges.next()) {
+        const auto corners = split(range->attribute("ref"), ":");
+        const Merge merge{row_of(corners.front()), row_of(corners.back()),
+                          column_index(corners.front()).value_or(0)};
+        if (merge.last_row > merge.first_row) merges_.push_back(merge);
+        if (merges_.size() > merges_max)
+            refuse_large("of more than " + std::to_string(merges_max) + " merged cells");
+    }
+    std::swap(bytes_left_, merge_bytes_left_);
+    std::ranges::sort(merges_, std::greater(), &Merge::first_row);
+}
+
+void Workbook::continue_merges(TextRecord& record) {
+    std::erase_if(open_merges_, [&](const auto& open) { return open.second.first < row_; });
+    std::size_t bytes = 0;
+    for (const auto& [column, open] : open_merges_) {
+        bytes += sizeof(Cell) + open.second.text.size();
+        record.merged.emplace(column, open.second);
+    }
+    charge(bytes);
+    if (bytes > record_bytes_max) refuse_large("with more than 1 MiB of merged cells in a row");
+    for (; !merges_.empty() && merges_.back().first_row <= row_; merges_.pop_back())
+        if (const Merge& merge = merges_.back();
+            merge.first_row == row_ && merge.column < record.cells.size())
+            open_merges_[merge.column] = {merge.last_row, record.cells[merge.column]};
+}
+
 void Workbook::open_sheet(std::size_t index) {
+    read_merges(parts_.at(index));
     rows_.emplace(part(parts_.at(index)), "row");
     row_ = 0;
 }
@@ -245,7 +238,9 @@ std::optional<TextRecord> Workbook::next() {
             record.cells.resize(std::max(record.cells.size(), next_column));
             record.cells[column] = std::move(cell);
         }
-        if (!record.cells.empty()) return record;
+        if (record.cells.empty()) continue;
+        continue_merges(record);
+        return record;
     }
     return std::nullopt;
 }
@@ -261,10 +256,8 @@ Cell Workbook::cell_of(const XmlElement& cell) {
     if (type == "d") return {std::string(value.substr(0, 10)), Cell::Kind::date};
     if (type != "s") {
         const std::size_t style = stored_number<std::size_t>(cell.attribute("s")).value_or(0);
-        if (style >= styles_.size()) return number_of(value, Style::number);
-        Cell result = number_of(value, styles_[style].style);
-        result.currency = styles_[style].currency;
-        return result;
+        static const NumberFormat general("");
+        return number_of(value, style < styles_.size() ? *styles_[style] : general);
     }
     const std::size_t index = stored_number<std::size_t>(value).value_or(text_ends_.size());
     if (index >= text_ends_.size())
@@ -274,11 +267,11 @@ Cell Workbook::cell_of(const XmlElement& cell) {
     return {texts_.substr(first, text_ends_[index] - first)};
 }
 
-Cell Workbook::number_of(std::string_view text, Style style) const {
+Cell Workbook::number_of(std::string_view text, const NumberFormat& format) const {
     const auto stored = stored_number<double>(text);
     if (!stored || !std::isfinite(*stored)) return {std::string(text), Cell::Kind::error};
     constexpr double last_day = 2'958'465; // 9999-12-31
-    if (style != Style::number && *stored >= 1 && *stored <= last_day) {
+    if (format.date_size() > 0 && *stored >= 1 && *stored <= last_day) {
         using namespace std::chrono;
         const int serial = static_cast<int>(*stored); // Excel counts a 29 February 1900
         const sys_days zero = from_1904_ ? year(1904) / 1 / 1 : year(1899) / 12 / (serial < 60 ? 31 : 30);
@@ -286,14 +279,14 @@ Cell Workbook::number_of(std::string_view text, Style style) const {
         const std::string digits = std::to_string(static_cast<int>(date.year())) + "-" +
                                    std::to_string(static_cast<unsigned>(date.month())) + "-" +
                                    std::to_string(static_cast<unsigned>(date.day()));
-        return {parse_date_cell(digits).date.substr(0, style == Style::month ? 7 : 10), Cell::Kind::date};
+        return {parse_date_cell(digits).date.substr(0, format.date_size()), Cell::Kind::date};
     }
     // Spreadsheets show 15 digits, and store 12.99 as 12.989999999999998.
     std::array<char, 400> digits{};
     char* end = std::to_chars(digits.begin(), digits.end(), *stored, std::chars_format::general, 15).ptr;
     const double rounded = stored_number<double>({digits.data(), end}).value_or(*stored);
     end = std::to_chars(digits.begin(), digits.end(), rounded, std::chars_format::fixed).ptr;
-    return {std::string(digits.data(), end), Cell::Kind::number};
+    return format.cell_of(rounded, std::string(digits.data(), end));
 }
 
 } // namespace bookstore::shop::files

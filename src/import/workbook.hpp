@@ -3,11 +3,13 @@
 /// Reads the sheets of an xlsx workbook (ECMA-376) row by row. Memory: the packed file, whose directory is at
 /// its end, and the workbook's table of texts.
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "import/number_format.hpp"
 #include "import/text_records.hpp"
 #include "import/xml_reader.hpp"
 
@@ -24,25 +26,31 @@ public:
     static constexpr std::uint64_t expansion_max = 200;
     static constexpr std::size_t texts_bytes_max = 256u << 20;
     static constexpr std::size_t sheets_max = 1'000;
+    static constexpr std::size_t styles_max = 100'000;   ///< with the number formats
+    static constexpr std::size_t merges_max = 200'000; ///< of a sheet
 
     explicit Workbook(const ByteSource& source);
     ~Workbook();
     Workbook(const Workbook&) = delete;
     Workbook& operator=(const Workbook&) = delete;
 
-    /// The names of the visible sheets, in quotes; at least one.
+    /// The names of the visible sheets; at least one.
     const std::vector<std::string>& sheets() const { return names_; }
     void open_sheet(std::size_t index);
     /// The next row of the open sheet that is not empty. Its `line` is the row's number.
     std::optional<TextRecord> next();
 
 private:
-    enum class Style : char { number, month, day };
-    struct Format {
-        Style style = Style::number;
-        std::string currency{};
+    /// Cells of several rows that are shown as one.
+    struct Merge {
+        std::uint64_t first_row = 0, last_row = 0;
+        std::size_t column = 0;
     };
 
+    /// The name of a part in the archive; empty if it has none.
+    std::string stored_name(const std::string& name) const;
+    void read_merges(const std::string& name);
+    void continue_merges(TextRecord& record);
     void open_archive(const ByteSource& source);
     ByteSource part(const std::string& name);
     void charge(std::uint64_t bytes);
@@ -50,7 +58,7 @@ private:
     void read_texts(const std::string& name);
     void read_styles(const std::string& name);
     Cell cell_of(const XmlElement& cell);
-    Cell number_of(std::string_view text, Style style) const;
+    Cell number_of(std::string_view text, const NumberFormat& format) const;
 
     std::string file_;
     std::unique_ptr<zip, void (*)(zip*)> archive_;
@@ -58,7 +66,11 @@ private:
     std::vector<std::string> names_, parts_;
     std::string texts_;
     std::vector<std::uint32_t> text_ends_;
-    std::vector<Format> styles_;
+    std::map<int, NumberFormat> formats_; ///< by id
+    std::vector<const NumberFormat*> styles_;
+    std::uint64_t merge_bytes_left_ = 0; ///< as bytes_left_, for read_merges()
+    std::vector<Merge> merges_;          ///< those that have not begun, the next one last
+    std::map<std::size_t, std::pair<std::uint64_t, Cell>> open_merges_; ///< last row and value, by column
     bool from_1904_ = false;
     std::optional<XmlReader> rows_; ///< refers to archive_
     std::uint64_t row_ = 0;

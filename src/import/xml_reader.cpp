@@ -44,6 +44,19 @@ std::string_view XmlElement::value(std::string_view key) const {
     return trimmed(child(key).text);
 }
 
+const XmlElement& with_code(const Elements& elements, std::string_view key, std::string_view codes) {
+    static const XmlElement none;
+    for (const std::string_view code : split(codes, " "))
+        for (const XmlElement* element : elements)
+            if (element->value(key) == code) return *element;
+    return none;
+}
+
+std::string_view first_of(std::initializer_list<std::string_view> texts) {
+    const auto* found = std::ranges::find_if(texts, [](std::string_view text) { return !text.empty(); });
+    return found == texts.end() ? std::string_view() : *found;
+}
+
 struct XmlReader::Handlers {
     /// Exceptions must not pass through Expat.
     static void guarded(void* data, auto handle) {
@@ -93,8 +106,11 @@ struct XmlReader::Handlers {
     }
 };
 
-XmlReader::XmlReader(ByteSource source, std::string_view wanted)
-    : source_(std::move(source)), wanted_(wanted), parser_(XML_ParserCreate("UTF-8"), XML_ParserFree) {
+XmlReader::XmlReader(ByteSource source, std::string_view wanted, std::string_view sections)
+    : source_(std::move(source)),
+      wanted_(wanted),
+      sections_(sections),
+      parser_(XML_ParserCreate("UTF-8"), XML_ParserFree) {
     if (!parser_) throw std::bad_alloc();
     XML_SetUserData(parser_.get(), this);
     Handlers::install(parser_.get());
@@ -151,8 +167,9 @@ void XmlReader::start(const char* name, const char** attributes) {
         bytes += sizeof(added) + added.first.size() + added.second.size();
     }
     if (depth_ == 1) root_ = element;
+    if (depth_ == 2) in_section_ = sections_.empty() || is_among(element.name, sections_);
     if (open_.empty()) {
-        if (!is_among(element.name, wanted_)) return;
+        if (!in_section_ || !is_among(element.name, wanted_)) return;
         element.line = current_line(parser_.get());
         element_bytes_ = 0;
     } else {

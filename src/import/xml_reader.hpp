@@ -35,6 +35,13 @@ struct XmlElement {
     std::string_view value(std::string_view key) const;
 };
 
+using Elements = std::vector<const XmlElement*>;
+
+/// The first element whose child `key` has the earliest of the `codes`; else an empty element.
+const XmlElement& with_code(const Elements& elements, std::string_view key, std::string_view codes);
+/// The first text that is not empty.
+std::string_view first_of(std::initializer_list<std::string_view> texts);
+
 class XmlReader {
 public:
     static constexpr std::size_t depth_max = 64;
@@ -44,8 +51,8 @@ public:
 
     /// `source` gives UTF-8. `wanted` are names with blanks between them, in a literal. Reads up to the root
     /// element. This and next() throw CatalogFileError for XML that is malformed, exceeds a limit or declares
-    /// entities. The entities of HTML are known.
-    XmlReader(ByteSource source, std::string_view wanted);
+    /// entities. The entities of HTML are known. `sections` limits the search to these children of the root.
+    XmlReader(ByteSource source, std::string_view wanted, std::string_view sections = {});
     ~XmlReader();
     XmlReader(const XmlReader&) = delete;
     XmlReader& operator=(const XmlReader&) = delete;
@@ -67,7 +74,7 @@ private:
     std::string where() const;
 
     ByteSource source_;
-    std::string_view wanted_;
+    std::string_view wanted_, sections_;
     std::unique_ptr<XML_ParserStruct, void (*)(XML_ParserStruct*)> parser_;
     XmlElement root_;
     std::vector<XmlElement> open_; ///< a wanted element and its open descendants
@@ -77,7 +84,7 @@ private:
     std::exception_ptr failure_; ///< of a handler
     std::size_t depth_ = 0, element_bytes_ = 0, names_bytes_ = 0, bytes_since_event_ = 0;
     std::int64_t bytes_before_chunk_ = 0;
-    bool ended_ = false;
+    bool ended_ = false, in_section_ = true;
 };
 
 } // namespace bookstore::shop::files

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Reads files of books (CSV, JSON, xlsx and ONIX, recognised by their content), and writes CSV that reads
-/// back unchanged. docs/import.md describes the formats, columns and limits. One thread at a time.
+/// back unchanged. docs/file-formats.md describes the formats, columns and limits. One thread at a time.
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -18,10 +18,56 @@
 
 namespace bookstore::shop {
 
+/// A named column of a table, or a member of JSON objects.
+struct FileColumn {
+    static constexpr std::size_t values_max = 3;
+
+    std::string name;
+    std::string field;               ///< a key of CatalogFileOptions::columns; empty: none
+    std::vector<std::string> values; ///< the beginnings of its first values
+
+    static constexpr auto fields() {
+        return list(record::field("name", &FileColumn::name), record::field("field", &FileColumn::field),
+                    record::field("values", &FileColumn::values));
+    }
+};
+
+/// Several columns could give the price or the stock.
+struct ColumnDoubt {
+    std::string field;
+    std::vector<std::string> columns; ///< names, the likeliest first
+
+    static constexpr auto fields() {
+        return list(record::field("field", &ColumnDoubt::field),
+                    record::field("columns", &ColumnDoubt::columns));
+    }
+};
+
+/// A remark on a file. Pages translate it by its `code`.
+struct FileNote {
+    std::string code;
+    std::string text;       ///< a whole sentence in English
+    std::string value;      ///< the text in question, in the first such row
+    std::uint64_t line = 0; ///< of the first such row; 0 for the whole file
+    std::uint64_t rows = 0;
+
+    static constexpr auto fields() {
+        return list(field("code", &FileNote::code), field("text", &FileNote::text),
+                    field("value", &FileNote::value), field("line", &FileNote::line),
+                    field("rows", &FileNote::rows));
+    }
+};
+
 /// A file cannot be read, or not further. what() does not contain the file's name.
 class CatalogFileError : public std::runtime_error {
 public:
-    using std::runtime_error::runtime_error;
+    explicit CatalogFileError(const std::string& text, std::string_view kind = "damaged")
+        : runtime_error(text), code(kind) {}
+
+    std::string code; ///< the kind of error, for pages that translate it
+    /// Set if the header was read, so that the user can choose other columns.
+    std::vector<FileColumn> columns;
+    std::vector<ColumnDoubt> doubts;
 
     /// The fields that the file lacks and that a default can give: "topic", "price". what() names the option.
     std::vector<std::string> missing;
@@ -41,7 +87,8 @@ std::string allowed_columns();
 struct CatalogFileOptions {
     /// ICU's name for the encoding of a file without a byte order mark; empty: UTF-8.
     std::string encoding;
-    /// Maps a field to the file's name for it. The field's own name is then ignored.
+    /// Maps a field to the file's name for it. The field's own name is then ignored. An empty name
+    /// takes no column for the field.
     std::map<std::string, std::string> columns;
     /// Maps a field to the value of empty cells, written as in a cell. Not for id and title.
     std::map<std::string, std::string> defaults;
@@ -59,12 +106,19 @@ struct CatalogFileOptions {
     bool lists_quantities = false;
     /// YYYY-MM-DD. It selects among the prices of ONIX. Empty: the day on which the message was sent.
     std::string today;
+    /// The shop's, such as "de-AT". Its country selects among the prices of ONIX, and its language names the
+    /// forms.
+    std::string locale;
+    /// Books of ONIX wait for later records with their ISBN until they take this much memory.
+    std::size_t waiting_bytes_max = 32u << 20;
 };
 
 struct RowProblem {
     std::uint64_t line = 0; ///< first line of the row, from 1
     std::string field;      ///< empty for the whole row
     std::string reason;     ///< a sentence that names the field
+    std::string code{};     ///< the kind of reason, for pages that translate it
+    std::string value{};    ///< the beginning of the cell
 };
 
 /// "line 3: cost must be ..."
@@ -78,6 +132,9 @@ struct BookRow {
     /// The names of the fields of Book that the row itself gives ("cost" also for a price). Empty cells give
     /// nothing. Defaults and numbered ids are only in `book`.
     std::vector<std::string> members;
+    /// The product form of ONIX, such as "Paperback": the variant of a new book. It takes no part in
+    /// matching.
+    std::string form{};
 };
 
 /// The row for shop::ImportBooks: its `members`, and a numbered id as `new_id`.
@@ -97,6 +154,13 @@ public:
 
     /// Sentences for the user: the format, the columns taken, and warnings. Complete after the last row.
     std::vector<std::string> notes() const;
+    std::vector<FileNote> coded_notes() const;
+    /// In the file's order; none for ONIX. Those of JSON are complete after the last row.
+    const std::vector<FileColumn>& columns() const;
+    /// The doubts that the names of the columns have decided. Other doubts refuse the file.
+    const std::vector<ColumnDoubt>& doubts() const;
+    /// Whether the stock includes the copies in open orders: its column is not named "Stock" or "Available".
+    bool counts_shelf() const;
     /// CatalogFileOptions::defaults, for shop::ImportBooks.
     const record::Patch<Book>& defaults() const;
 

@@ -33,6 +33,7 @@ shop::CatalogFile open_rows(const std::filesystem::path& file, std::string_view 
     options.first_id = 1;
     options.decimals = base::decimals_of(currency);
     options.currency = currency;
+    options.waiting_bytes_max = 0; // a part must not take long to read
     try {
         return {shop::open_file(file), options};
     } catch (const shop::CatalogFileError& e) {

@@ -246,10 +246,10 @@ TEST_CASE("records have a maximum size", "[shop][catalog_file]") {
     const Contents longer = contents(header + "1," + std::string(2u << 20, 'x') + ",sea,1,1\n" + next);
     CHECK(longer.problems == std::vector<std::string>{"line 2: is longer than 1048576 bytes"});
     CHECK(longer.books.size() == 1);
-    // After an unclosed quote, text and rows cannot be told apart.
+    // After an unclosed quote, reading goes on in the next line.
     const Contents open = contents(header + "1,\"Sails,sea,1,1\n" + next);
     CHECK_THAT(open.problems.at(0), Contains("line 2: a quote is opened and not closed"));
-    CHECK(open.books.empty());
+    CHECK(open.books.size() == 1);
 }
 
 TEST_CASE("a row without an end refuses the file", "[shop][catalog_file]") {

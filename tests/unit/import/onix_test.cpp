@@ -142,7 +142,8 @@ TEST_CASE("a price of ONIX counts from its first day to its last", "[import][oni
         CHECK(contents(file, options).books.at(0).cost == cost);
     }
     options.today = "2030-05-31";
-    CHECK_THAT(error_of(file, options).what(), Contains("not yet begun on 2030-05-31"));
+    CHECK(contents(file, options).books.at(0).cost == 800);
+    CHECK_THAT(contents(file, options).notes, Contains("not yet begun"));
 }
 
 TEST_CASE("withdrawn records of ONIX change nothing, and updates only their blocks", "[import][onix]") {
@@ -197,6 +198,82 @@ TEST_CASE("XML that is malformed or beyond a limit is refused", "[import][onix]"
         {onix_titled(names), "too many different names"}};
     for (const auto& [file, message] : cases)
         CHECK_THROWS_WITH(contents(file, shop_in("GBP")), Contains(message));
+}
+
+TEST_CASE("only the retail price here and today updates a book", "[import][onix]") {
+    CatalogFileOptions options = shop_in("EUR");
+    options.locale = "fr-BE";
+    options.today = "2030-06-01";
+    options.partial = true;
+    const auto in = [](const char* countries) { return tag("territory", tag("x449", countries)); };
+    const auto wrong = [](const std::string& more) { return onix_price("04", "5", "EUR", more); };
+    const auto row_of = [&](const std::string& prices, const std::string& more = "") {
+        return CatalogFile(bytes(onix_titled("Emma", more, prices)), options).next().value();
+    };
+    for (const std::string& price :
+         {wrong(in("FR LU")), wrong(tag("b251", "FR")),
+          wrong(tag("territory", tag("x450", "WORLD") + tag("x451", "BE"))), wrong(tag("j161", "20300602")),
+          wrong(tag("j162", "20300531")), wrong(tag("pricecondition", tag("x463", "10"))),
+          onix_price("04", "0", "EUR"), onix_price("03", "5", "EUR")}) {
+        INFO(price);
+        CHECK(row_of(price).members == Texts{"title"});
+        CHECK(row_of(price + onix_price("24", "7", "EUR")).book.cost == 700);
+    }
+    CHECK(row_of(wrong("") + onix_price("02", "7", "EUR", in("NL BE"))).book.cost == 700);
+    CHECK(row_of(wrong(tag("j161", "2028")) + onix_price("04", "7", "EUR", tag("j161", "20290301")))
+              .book.cost == 700);
+    CHECK(
+        row_of("", tag("productsupply", tag("market", in("FR")) + tag("supplydetail", wrong("")))).members ==
+        Texts{"title"});
+    options.currency = "CAD";
+    CHECK(row_of(onix_price("01", "7", "CAD")).book.cost == 700);
+}
+
+TEST_CASE("a later record of ONIX updates an earlier one that still waits", "[import][onix]") {
+    const auto product = [](const std::string& more, const char* amount) {
+        return tag("product",
+                   tag("b004", "0141439580") + more + tag("supplydetail", onix_price("02", amount, "GBP")));
+    };
+    const std::string file =
+        tag("ONIXmessage", product(tag("b028", "Ema"), "5") + product(tag("b028", "Emma"), "6") +
+                               product(tag("a002", "04"), "7"));
+    CatalogFileOptions options = shop_in("GBP");
+    CHECK(contents(file, options).lines == Texts{",Emma,books,7.00,0,true,,978-0141439587,,,,,,"});
+    options.waiting_bytes_max = 100;
+    CHECK(contents(file, options).books.size() == 2);
+}
+
+TEST_CASE("volumes, names, audiences, forms and recalls follow the code lists", "[import][onix]") {
+    const auto row_of = [](const std::string& more) {
+        return CatalogFile(bytes(onix_titled("Emma", more)), shop_in("GBP")).next().value();
+    };
+    const auto level = [](const char* code, const std::string& inside) {
+        return tag("titleelement", tag("x409", code) + inside);
+    };
+    const auto title = [](const std::string& levels) {
+        return tag("titledetail", tag("b202", "01") + levels);
+    };
+    const std::string series = level("02", tag("b203", "Rome")), part = tag("x410", "II"),
+                      maps = tag("b203", "Maps");
+    for (const auto& [xml, wanted] :
+         {std::pair{title(level("01", part + maps)), "Maps II"},
+          {title(series + level("01", maps)), "Rome: Maps"},
+          {tag("collection", title(series)) + title(level("01", part)), "Rome II"},
+          {tag("collection", title(series)) + title(level("01", maps)), "Maps"},
+          {title(level("01", tag("b203", "&Lstrok;&oacute;d&zacute;"))), "Łódź"}})
+        CHECK(row_of(xml).book.title == wanted);
+    CHECK(row_of(tag("contributor", tag("b035", "A01") + tag("b040", "Lu") + tag("b041", "Xun")))
+              .book.authors == Texts{"Lu Xun"});
+    const auto text = [](const char* type, const char* audience) {
+        return tag("textcontent", tag("x426", type) + tag("x427", audience) + tag("d104", audience));
+    };
+    CHECK(row_of(tag("collateraldetail", text("03", "07") + text("02", "00"))).book.description == "00");
+    const auto ebook = to_patch(row_of(tag("b012", "DG")));
+    CHECK(ebook.values.new_variant == "E-book");
+    CHECK_FALSE(ebook.has("variant"));
+    CHECK_FALSE(row_of(tag("b394", "17")).book.listed);
+    CHECK_FALSE(row_of(tag("supplydetail", tag("j396", "46"))).book.listed);
+    CHECK(row_of(tag("b394", "07")).book.listed);
 }
 
 } // namespace

@@ -267,5 +267,113 @@ TEST_CASE("an export keeps a spreadsheet from converting texts", "[import]") {
     CHECK(contents("id,title,topic,cost,stock\n1,'48,t,1,1\n").books.at(0).title == "'48");
 }
 
+TEST_CASE("the selling price and the copies are found among similar columns", "[import]") {
+    CatalogFileOptions options = shop_in("EUR");
+    options.locale = "de-AT";
+    for (const char* file :
+         {"Title,Cost,Retail,Qty\nEmma,4,8.99,3", "Title,Price,Price inc VAT,Qty\nEmma,8.40,8.99,3",
+          "Titel;Preis;Preis (brutto);Menge\nEmma;8,40;8,99;3",
+          "Title,Price,Selling price,Copies\nEmma,5,8.99,3",
+          "Inventory #,Title,Price,On hand\n7731,Emma,8.99,3",
+          "Stock (No.),Book #,Name,SRP,Copies\n7731,2,Emma,8.99,3",
+          "Titel;Preis (D);Preis (A);Bestand\nEmma;8,70;8,99;3",
+          "Titre;Prix HT;Prix TTC;Qté\nEmma;8,52;8,99;3", "Title,US SRP,Stock,Qty\nEmma,8.99,3,3",
+          "Title\tISBN\tPrice\tQty\nEmma\t[]\t8.99\t3",
+          "Title,Price,Qty\nSub-total,0,0\nEmma,8.99,3\nGrand total:,8.99,3\nPage 1 of 1",
+          "Topic,Title,Price,Qty\nbooks,Emma,8.99,3\nbooks Total,,8.99,3",
+          R"({"page": {"n": 1}, "items": [{"title": "Emma", "price": 8.99, "qty": 3}], "more": false})",
+          R"({"title": "Emma", "items": [1], "price": 8.99, "qty": 3})"}) {
+        INFO(file);
+        const Contents read = contents(file, options);
+        CHECK(read.problems.empty());
+        CHECK(read.lines == Texts{",Emma,books,8.99,3,true,,,,,,,,"});
+    }
+    CHECK(contents("Title,Price\nTotal Recall,5\n", options).books.size() == 1);
+}
+
+TEST_CASE("the caller chooses between columns whose names do not decide", "[import]") {
+    const auto [file, field, other] = GENERATE(table<const char*, std::string, std::string>(
+        {{"Title,Price,RRP\nEmma,5,7.00", "price", "RRP"},
+         {"Title,Cost,Ticket\nEmma,5,7.00", "price", "Ticket"},
+         {"Title,Price,Stock,Qty\nEmma,1,5,7.00", "stock", "Qty"},
+         {R"({"title":"Emma","price":5,"msrp":"7.00"})", "price", "msrp"}}));
+    INFO(file);
+    CatalogFileOptions options = shop_in("EUR");
+    const CatalogFileError error = error_of(file, options);
+    CHECK(error.code == "ambiguous-columns");
+    CHECK(error.doubts.at(0).field == field);
+    CHECK(error.doubts.at(0).columns.at(1) == other);
+    CHECK(error.columns.back().values == Texts{"7.00"});
+    options.columns[field] = other;
+    CatalogFile rows(bytes(file), options);
+    const Book book = rows.next().value().book;
+    CHECK((field == "price" ? book.cost / 100 : book.stock) == 7);
+    CHECK(rows.doubts().empty());
+    CHECK(rows.columns().back().field == field);
+}
+
+TEST_CASE("columns, doubts, problems and notes are given as data", "[import]") {
+    CatalogFile rows(
+        bytes("Name,Price,Web price,On hand,Year\na,free,2,1,\nb,1,2,1,soon\nc,1,2,1,later\nd,1,2,1,\n"),
+        shop_in("EUR"));
+    CHECK(record::to_json(rows.columns().at(0)) ==
+          R"({"name":"Name","field":"title","values":["a","b","c"]})");
+    CHECK(rows.doubts().at(0).columns == Texts{"Price", "Web price"});
+    CHECK(rows.counts_shelf());
+    const RowProblem problem = rows.next().value().problems.at(0);
+    CHECK(Texts{problem.code, problem.field, problem.value} == Texts{"invalid", "price", "free"});
+    while (rows.next()) {
+    }
+    CHECK_THAT(record::to_json(rows.coded_notes().back()),
+               Contains("date-left-out") && Contains(R"("value":"soon","line":3,"rows":2)"));
+}
+
+TEST_CASE("a delivery books the supplied copies, whatever its prices are", "[import]") {
+    CatalogFileOptions options;
+    options.partial = options.lists_quantities = true;
+    for (const char* file :
+         {"Title,Quantity,Shipped,Back ordered\nEmma,9,2,7", "Titel;Menge;Geliefert;Rückstand\nEmma;9;2;7",
+          "Title,Price,RRP,Qty\nEmma,#REF!,5,2"})
+        CHECK(contents(file, options).books.at(0).stock == 2);
+    CHECK(error_of("Title,Qty,Supplied\nEmma,9,2", options).code == "ambiguous-columns");
+}
+
+TEST_CASE("other rows show the order of day and month", "[import]") {
+    const auto first_date = [](const std::string& rows) {
+        return with_cell("Published", "3/4/2001\n" + rows).books.at(0).published;
+    };
+    CHECK(first_date("b\t1\t25/4/2001") == "2001-04-03");
+    CHECK(first_date(times(99, "b\t1\t\n") + "b\t1\t4/25/2001") == "2001-03-04");
+    CHECK(first_date(times(100, "b\t1\t\n") + "b\t1\t4/25/2001") == "2001");
+    CHECK(with_cell("Published", "0100-12-31T23:00:00+00:00").books.at(0).published.empty());
+}
+
+TEST_CASE("an open quote costs one row, also in a long file", "[import]") {
+    const std::size_t count = GENERATE(1u, 1'200u);
+    const Contents read = contents("title,price,remark\r\n\"Emma,1\r\n" +
+                                       times(count, "Kim,2," + times(1'000, "x") + "\r\n") + "\"\",3\r\n",
+                                   shop_in("EUR"));
+    CHECK(read.books.size() == count);
+    CHECK(read.problems == Texts{"line 2: a quote is opened and not closed",
+                                 "line " + std::to_string(count + 3) + ": title must not be blank"});
+}
+
+TEST_CASE("the habits of marketplaces and wholesalers are read", "[import]") {
+    const Book listed =
+        contents(
+            "item-name\tseller-sku\tprice\tproduct-id-type\tproduct-id\n\"Emma\" Retold\tx\t5\t2\t0141439580",
+            shop_in("EUR"))
+            .books.at(0);
+    CHECK(Texts{listed.title, listed.isbn} == Texts{"\"Emma\" Retold", "9780141439587"});
+    CHECK(with_cell("ISBN", "[0141439580]").books.at(0).isbn == "9780141439587");
+    CHECK(with_cell("Contributor", "Karl Marx / Friedrich Engels").books.at(0).authors ==
+          Texts{"Karl Marx", "Friedrich Engels"});
+    CHECK(with_cell("Auteurs", "AC/DC").books.at(0).authors == Texts{"AC/DC"});
+    const Contents woo =
+        contents("Name,Regular price,In stock?,Visibility in catalog\nEmma,5,1,hidden", shop_in("EUR"));
+    CHECK_FALSE(woo.books.at(0).listed);
+    CHECK_THAT(woo.notes, Contains("no number of copies"));
+}
+
 } // namespace
 } // namespace bookstore::shop::tables_test

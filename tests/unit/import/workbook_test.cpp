@@ -176,5 +176,60 @@ TEST_CASE("workbooks beyond a limit are refused", "[import][xlsx]") {
     CHECK_THROWS_WITH(CatalogFile(endless, {}), Contains("more than 128 MiB"));
 }
 
+TEST_CASE("numbers are read as the sheet shows them", "[import][xlsx]") {
+    const auto read = [](const std::string& code, const std::string& cells) {
+        Parts parts = workbook_parts("<row>" + cells + "</row>");
+        parts["xl/styles.xml"] =
+            "<s><numFmts><numFmt numFmtId='170' formatCode='" + code +
+            "'/></numFmts><cellStyleXfs><xf numFmtId='14'/></cellStyleXfs><cellXfs><xf/><xf "
+            "numFmtId='170'/></cellXfs></s>";
+        return contents(zipped(parts), shop_in("USD"));
+    };
+    const auto styled = [](const std::string& value) { return "<c s='1'><v>" + value + "</v></c>"; };
+    for (const auto& [code, value, title] : {std::tuple{"h:mm", "0.131944444444", "3:10"},
+                                             {"hh:mm\\ AM/PM", "0.75", "06:00 PM"},
+                                             {"[h]:mm:ss", "1.5", "36:00:00"},
+                                             {"0%", "0.07", "7%"},
+                                             {"0000", "42", "0042"},
+                                             {"#,##0", "20000", "20,000"},
+                                             {"# ?/?", "8.5", "8 1/2"},
+                                             {"\"No. \"0.0#", "2", "No. 2.0"},
+                                             {"General", "1984", "1984"}})
+        CHECK(read(code, styled(value) + text_cell("5")).books.at(0).title == title);
+    for (const auto& [code, value, cost] :
+         {std::tuple{"0.00", "9.996", 1'000}, {"0.00", "1.0049999999999999", 101}, {"0", "12.99", 1'299}})
+        CHECK(read(code, text_cell("Kim") + styled(value)).books.at(0).cost == cost);
+    CHECK(read("0%", text_cell("Kim") + styled("0.4")).books.empty());
+    CHECK(read("yyyy", text_cell("Kim") + text_cell("5") + "<c/>" + styled("37747")).books.at(0).published ==
+          "2003");
+}
+
+TEST_CASE("a merged cell holds for its rows, but not its copies", "[import][xlsx]") {
+    const std::string kim = "<row>" + text_cell("Kim") + "</row>";
+    Parts parts = workbook_parts("<row>" + text_cell("Emma") + text_cell("5") + text_cell("2") + "</row>" +
+                                 kim + kim + "<mergeCell ref='B3:B4'/><mergeCell ref='C3:C4'/>");
+    std::string& sheet = parts["xl/3.xml"];
+    sheet.replace(sheet.find("ISBN"), 4, "Qty");
+    const Contents read = contents(zipped(parts), shop_in("USD"));
+    CHECK(read.lines == Texts{",Emma,books,5.00,2,true,,,,,,,,", ",Kim,books,5.00,0,true,,,,,,,,"});
+    CHECK(read.problems == Texts{"line 5: price is missing"});
+    CHECK(error_of(zipped(workbook_parts(times(200'001, "<mergeCell ref='A3:A4'/>")))).code == "too-large");
+}
+
+TEST_CASE("a workbook may have backslashes in its paths, and as many formats as Excel allows",
+          "[import][xlsx]") {
+    Parts parts;
+    for (const auto& [name, content] : workbook_parts(emma_row)) {
+        std::string path = name;
+        std::ranges::replace(path, '/', '\\');
+        parts[path] = content;
+    }
+    std::string& styles = parts["xl\\styles.xml"];
+    styles.insert(styles.find("</cellXfs>"), times(65'000, "<xf numFmtId='2'/>"));
+    CHECK(contents(zipped(parts), shop_in("USD")).books.at(0).published == "2003-05-06");
+    styles.insert(styles.find("</cellXfs>"), times(35'000, "<xf/>"));
+    CHECK(error_of(zipped(parts)).code == "too-large");
+}
+
 } // namespace
 } // namespace bookstore::shop::workbook_test

@@ -43,11 +43,14 @@ http::Response too_many_books(const std::string& excess) {
 }
 
 http::Response unreadable_file(const shop::CatalogFileError& error) {
-    std::string members;
-    if (!error.missing.empty()) members = R"("missing": )" + record::to_json(error.missing);
-    if (!error.encoding.empty())
-        members.append(members.empty() ? "" : ", ")
-            .append(R"("encoding": )" + record::to_json(error.encoding));
+    std::string members = R"("code": )" + record::to_json(error.code);
+    const auto add = [&](const char* name, const auto& value) {
+        if (!value.empty()) members.append(", \"").append(name).append("\": ").append(record::to_json(value));
+    };
+    add("missing", error.missing);
+    add("encoding", error.encoding);
+    add("columns", error.columns);
+    add("doubts", error.doubts);
     return http::problem(422, error.what(), "unreadable-file", members);
 }
 
@@ -55,9 +58,10 @@ http::Response unreadable_file(const shop::CatalogFileError& error) {
 struct FileSummary {
     struct Problem : shop::RowProblem {
         static constexpr auto fields() {
-            return record::list(record::field("line", &Problem::line),
-                                record::field("field", &Problem::field),
-                                record::field("reason", &Problem::reason));
+            return record::list(
+                record::field("line", &Problem::line), record::field("field", &Problem::field),
+                record::field("reason", &Problem::reason), record::field("code", &Problem::code),
+                record::field("value", &Problem::value));
         }
     };
 
@@ -66,13 +70,19 @@ struct FileSummary {
     std::uint64_t refused = 0;
     std::vector<std::string> notes;
     std::vector<std::string> ignored_columns;
+    std::vector<shop::FileNote> coded_notes;
+    std::vector<shop::FileColumn> columns;
+    std::vector<shop::ColumnDoubt> doubts;
+    bool counts_shelf = false;
 
     static constexpr auto fields() {
         using record::field;
         using S = FileSummary;
         return record::list(field("defaults", &S::defaults), field("problems", &S::problems),
                             field("refused", &S::refused), field("notes", &S::notes),
-                            field("ignored_columns", &S::ignored_columns));
+                            field("ignored_columns", &S::ignored_columns),
+                            field("coded_notes", &S::coded_notes), field("columns", &S::columns),
+                            field("doubts", &S::doubts), field("counts_shelf", &S::counts_shelf));
     }
 };
 
@@ -104,6 +114,10 @@ http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
     summary.defaults = file.defaults();
     summary.notes = file.notes();
     summary.ignored_columns = file.ignored_columns();
+    summary.coded_notes = file.coded_notes();
+    summary.columns = file.columns();
+    summary.doubts = file.doubts();
+    summary.counts_shelf = file.counts_shelf();
     body.append("],").append(record::to_members(summary)).append("}");
     return http::json_response(std::move(body));
 }
@@ -156,7 +170,7 @@ BookFileHandler::~BookFileHandler() {
         upload.cancelled = true;
 }
 
-void BookFileHandler::answer(http::Request& request, http::Responder responder) {
+void BookFileHandler::answer(http::Request& request, http::Responder responder, std::string locale) {
     auto options = parse_file_options(request, currency_);
     if (auto* refusal = std::get_if<http::Response>(&options))
         return std::move(responder).send(std::move(*refusal));
@@ -180,6 +194,7 @@ void BookFileHandler::answer(http::Request& request, http::Responder responder) 
     });
     upload.file = std::move(request.body);
     upload.options = std::get<shop::CatalogFileOptions>(std::move(options));
+    upload.options.locale = std::move(locale);
     upload.options.today = base::to_iso8601(scheduler_.wall_now()).substr(0, 10);
     const auto read = [this, &upload] {
         upload.response = read_book_file(upload.file, upload.options, limits_, upload.cancelled);

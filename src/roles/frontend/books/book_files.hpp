@@ -42,7 +42,8 @@ public:
     BookFileHandler(const BookFileHandler&) = delete;
     BookFileHandler& operator=(const BookFileHandler&) = delete;
 
-    void answer(http::Request& request, http::Responder responder);
+    /// `locale` is the shop's.
+    void answer(http::Request& request, http::Responder responder, std::string locale = {});
     /// Answers pending and later requests with 503.
     void stop();
 
