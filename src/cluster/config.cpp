@@ -87,6 +87,8 @@ std::vector<std::string> warnings_about(const Config& config, const InForce& in_
                            ": not a currency of ISO 4217, so prices have " +
                            std::to_string(base::decimals_of(config.currency)) + " decimals; write " +
                            std::string(currency_meant(config.currency)));
+    for (const auto& [key, setting] : in_force)
+        warnings.insert(warnings.end(), setting.warnings.begin(), setting.warnings.end());
     return warnings;
 }
 

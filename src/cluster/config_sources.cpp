@@ -77,6 +77,17 @@ void add(Settings& settings, const Key& key, const std::string& value, const std
     }
 }
 
+/// Whether the comment after a value may be meant as a part of it: "Account #12", "Flat # 4", "C# Books".
+bool comment_cuts_value(std::string_view text) {
+    const std::string_view value = before_comment(text), comment = text.substr(value.size());
+    if (comment.empty() || unquoted(value) != trimmed(value)) return false;
+    const bool ends_word = !value.empty() && value.back() != ' ' && value.back() != '\t';
+    const bool begins_word = comment.find_first_not_of("# \t\r") == 1;
+    const std::string_view remark = trimmed(comment.substr(1));
+    return ends_word || begins_word ||
+           (!remark.empty() && remark.find_first_not_of("0123456789 -") == std::string_view::npos);
+}
+
 std::string read_whole(const std::filesystem::path& file) {
     std::error_code failure;
     if (std::filesystem::is_directory(file, failure))
@@ -222,6 +233,11 @@ Settings settings_of_file(const std::filesystem::path& file) {
         if (key == nullptr) unknown_in_file(from, name);
         const std::string value = boost::trim_copy(std::string(before_comment(line.substr(equals + 1))));
         add(settings, *key, value, from, from + ": " + name + " = " + shown(*key, value));
+        if (comment_cuts_value(line.substr(equals + 1)))
+            std::ranges::find(settings, key, &Setting::key)
+                ->warnings.push_back(from + ": " + name + " = " + shown(*key, value) +
+                                     ": # begins a comment, so the rest of the line is ignored; put the "
+                                     "value in quotes, or blanks around the #");
     }
     return settings;
 }

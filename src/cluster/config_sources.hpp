@@ -14,6 +14,7 @@ struct Setting {
     std::vector<std::string> values; ///< one, unless the key is a list
     std::vector<std::string> from;   ///< of each value: "environment", "command line" or "FILE:LINE"
     std::string as_written;          ///< "--http.idle-ms=5", for messages
+    std::vector<std::string> warnings = {};
 };
 using Settings = std::vector<Setting>; ///< a key at most once
 

@@ -197,5 +197,13 @@ secret-file = )" + secret.name() +
     CHECK(config.http.idle_time == base::seconds(75));
 }
 
+TEST_CASE("a comment that may be a part of its value gives a warning", "[cluster][config]") {
+    for (const std::string name : {"Pier #9", "Pier # 9", "C# Books"})
+        CHECK_THAT(with_shop("name = " + name).warnings.at(0),
+                   Contains("shop.name") && Contains("in quotes"));
+    for (const std::string name : {"\"Pier #9\"", "\"Pier\" #ours", "Pier # ours", "Pier ## ours"})
+        CHECK(with_shop("name = " + name).warnings.empty());
+}
+
 } // namespace
 } // namespace bookstore::cluster::config_text_test
