@@ -38,6 +38,10 @@ constexpr std::size_t sample_ids_max = 3'000;
 constexpr std::size_t sample_texts_max = 300;
 constexpr std::size_t respacings_max = 3;
 
+constexpr std::size_t partial_texts_max = 100; ///< for one choice of terms
+/// The ids that FTS5 may have to read for all choices of several terms.
+constexpr std::size_t partial_ids_max = 300'000;
+
 constexpr auto id_max = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
 
 /// A part of an FTS5 query.
@@ -298,6 +302,48 @@ std::vector<TextIndex::Correction> TextIndex::corrections(const TextQuery& query
         if (!found.empty()) return found;
     }
     return impl_->fit(query, sample_clause(vocabulary, query, true), edits_per_query_max, text_of);
+}
+
+std::size_t TextIndex::count(const Term& term) const {
+    return term_clause(impl_->vocabulary, term).count;
+}
+
+std::vector<std::uint64_t>
+TextIndex::partial_matches(const TextQuery& query,
+                           const std::function<bool(std::uint64_t id)>& is_wanted) const {
+    std::vector<Clause> known;
+    for (const Term* term : required_terms(query))
+        if (Clause clause = term_clause(impl_->vocabulary, *term); clause.count > 0)
+            known.push_back(std::move(clause));
+    std::ranges::sort(known, is_rarer);
+    known.resize(std::min(known.size(), searched_terms_max));
+    std::vector<std::uint64_t> ids;
+    std::size_t ids_left = partial_ids_max;
+    const auto sample = [&](std::vector<Clause> clauses) {
+        std::size_t read = 0, seen = 0, taken = 0;
+        for (const Clause& clause : clauses)
+            read += clauses.size() > 1 ? clause.count : 0;
+        if (read > ids_left) return;
+        ids_left -= read;
+        Impl::find(impl_->rising, conjunction(std::move(clauses)), 0, [&](std::uint64_t id, bool) {
+            if (is_wanted(id)) {
+                ids.push_back(id);
+                ++taken;
+            }
+            return ++seen < sample_ids_max && taken < partial_texts_max;
+        });
+    };
+    sample(known);
+    for (auto left_out = std::ssize(known) - 1; left_out >= 0; --left_out) {
+        std::vector<Clause> others = known;
+        others.erase(others.begin() + left_out);
+        sample(std::move(others));
+    }
+    for (const Clause& clause : known)
+        sample({clause});
+    std::ranges::sort(ids);
+    ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+    return ids;
 }
 
 } // namespace bookstore::storage

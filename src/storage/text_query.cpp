@@ -2,7 +2,12 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <set>
+#include <stdexcept>
 #include <utility>
+
+#include <unicode/rbnf.h>
 
 #include <bookstore/base/text.hpp>
 
@@ -14,6 +19,9 @@ namespace {
 /// Separates words at the same place of a text: "known" and "wellknown" of "well-known". A blank separates
 /// places.
 constexpr char same_place = '\x01';
+
+/// Begins the word of a label. No other word does, and no correction makes three edits.
+constexpr std::string_view label_mark = "###";
 
 bool separates_words(char c) {
     return c == ' ' || c == same_place;
@@ -129,11 +137,26 @@ void each_compound(std::string_view text, Take take) {
     }
 }
 
+/// Korean joins nouns without a blank, so a word is also found from each of its syllables on.
+void append_korean_endings(std::string& out, std::string_view word) {
+    constexpr std::size_t ending_bytes_max = 60;
+    if (base::is_ascii(word)) return;
+    for (std::string_view rest = word; !rest.empty();) {
+        const std::string_view ending = rest;
+        const auto letter = base::take_code_point(rest);
+        if (!letter) return;
+        const bool is_syllable = *letter >= 0xac00 && *letter <= 0xd7a3;
+        if (is_syllable && ending.size() < word.size() && ending.size() <= ending_bytes_max)
+            (out += same_place).append(ending);
+    }
+}
+
 /// Appends the words that find a compound.
 void append_words(std::string& out, const Compound& compound, const Compound* variant) {
     for (const Compound::Part& part : compound.parts) {
         out.append(" ").append(part.word);
         if (!part.other.empty()) (out += same_place).append(part.other);
+        append_korean_endings(out, part.word);
     }
     for (const Compound* spelling : {&compound, variant}) {
         if (spelling == nullptr) continue;
@@ -157,6 +180,70 @@ void add_spellings(TextQuery::Term& term, const Compound& compound, bool is_last
     TextQuery::Spelling& phrase = term.spellings.emplace_back();
     for (const Compound::Part& part : compound.parts)
         phrase.words.emplace_back(part.word);
+}
+
+/// The other ways to write a number, by its letters: "21" has {"twenty", "one"}, and "twentyone" has {"21"}.
+using NumberSpellings = std::map<std::string, std::set<std::vector<std::string>>>;
+
+void add_number(NumberSpellings& table, const std::string& digits, const std::string& spelled) {
+    std::vector<std::string> words;
+    std::string letters;
+    each_compound(spelled, [&](const Compound& compound, const Compound*, bool) {
+        letters += compound.joined;
+        for (const Compound::Part& part : compound.parts)
+            words.emplace_back(part.word);
+    });
+    if (words.empty()) return;
+    table[digits].insert(std::move(words));
+    table[letters].insert({digits});
+}
+
+/// The numbers that titles usually have. A table, because ICU parses words slowly.
+NumberSpellings make_number_spellings() {
+    NumberSpellings table;
+    UErrorCode status = U_ZERO_ERROR;
+    const auto spell = [&](const icu::RuleBasedNumberFormat& format, int number, const char* rules) {
+        icu::UnicodeString text;
+        icu::FieldPosition position;
+        std::string utf8;
+        format.format(number, rules, text, position, status).toUTF8String(utf8);
+        return utf8;
+    };
+    const icu::RuleBasedNumberFormat english(icu::URBNF_SPELLOUT, "en", status),
+        german(icu::URBNF_SPELLOUT, "de", status), french(icu::URBNF_SPELLOUT, "fr", status),
+        ordinal(icu::URBNF_ORDINAL, "en", status);
+    if (U_FAILURE(status)) throw std::runtime_error(std::string("ICU: ") + u_errorName(status));
+    for (int n = 0; n <= 100'000; n += n <= 1'000 ? 1 : 1'000 - n % 1'000) {
+        for (const auto* language : {&english, &german, &french})
+            add_number(table, std::to_string(n), spell(*language, n, "%spellout-numbering"));
+        if (n <= 100)
+            add_number(table, spell(ordinal, n, "%digits-ordinal"), spell(english, n, "%spellout-ordinal"));
+        else
+            add_number(table, std::to_string(n), spell(english, n, "%spellout-numbering-verbose"));
+    }
+    for (int year = 1'900; year < 2'100; ++year)
+        add_number(table, std::to_string(year), spell(english, year, "%spellout-numbering-year"));
+    add_number(table, "100", "hundred");
+    add_number(table, "1000", "thousand");
+    return table;
+}
+
+/// Each term of "twenty thousand" gets the spelling "20000".
+void add_number_spellings(std::vector<TextQuery::Term>& terms) {
+    constexpr std::size_t number_terms_max = 5;
+    static const NumberSpellings table = make_number_spellings();
+    for (std::size_t first = 0; first < terms.size(); ++first) {
+        std::string letters;
+        for (std::size_t last = first; last < std::min(terms.size(), first + number_terms_max); ++last) {
+            if (terms[last].word.empty()) break;
+            const auto found = table.find(letters += terms[last].word);
+            if (found == table.end()) continue;
+            for (std::size_t i = first; i <= last; ++i)
+                for (const auto& words : found->second)
+                    terms[i].spellings.push_back({words});
+            if (is_digit(letters.front())) break;
+        }
+    }
 }
 
 } // namespace
@@ -185,11 +272,43 @@ TextQuery TextQuery::completed() const {
     return whole;
 }
 
+TextQuery TextQuery::widened() const {
+    TextQuery wide = *this;
+    for (std::size_t i = 0; i < terms.size(); ++i) {
+        for (Spelling label : terms[i].spellings) {
+            label.is_prefix = false;
+            for (std::string& word : label.words)
+                word.insert(0, label_mark);
+            wide.terms[i].spellings.push_back(std::move(label));
+        }
+    }
+    add_number_spellings(wide.terms);
+    return wide;
+}
+
+std::string TextQuery::text() const {
+    std::string all;
+    for (const Term& term : terms)
+        all.append(all.empty() ? "" : " ").append(term.text);
+    return all;
+}
+
 TextWords::TextWords(std::string_view text) {
-    line_.reserve(text.size() + 16);
-    each_compound(text, [&](const Compound& compound, const Compound* variant, bool) {
-        append_words(line_, compound, variant);
-    });
+    const auto append = [](std::string& out, std::string_view part) {
+        each_compound(part, [&](const Compound& compound, const Compound* variant, bool) {
+            append_words(out, compound, variant);
+        });
+    };
+    line_.reserve(text.size() + 32);
+    const std::size_t end = text.find(labels_follow);
+    append(line_, text.substr(0, end));
+    if (end == std::string_view::npos) return;
+    std::string labels;
+    append(labels, text.substr(end + 1));
+    for (const char c : labels) {
+        line_ += c;
+        if (separates_words(c)) line_ += label_mark;
+    }
 }
 
 std::vector<std::string_view> TextWords::all() const {

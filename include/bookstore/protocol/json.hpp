@@ -40,10 +40,12 @@ struct BookPage {
 struct SortedPage {
     std::vector<shop::Book> books;
     std::optional<std::string> next;
-    std::string corrected = {}; ///< the words that were searched instead of the given ones
+    std::string corrected = {};               ///< the words that were searched instead of the given ones
+    std::vector<std::string> words_used = {}; ///< empty unless other words were dropped
     static constexpr auto fields() {
         return list(field("books", &SortedPage::books), field("next", &SortedPage::next),
-                    field("corrected", &SortedPage::corrected, {.optional = true}));
+                    field("corrected", &SortedPage::corrected, {.optional = true}),
+                    field("words_used", &SortedPage::words_used, {.optional = true}));
     }
 };
 

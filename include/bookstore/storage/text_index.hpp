@@ -45,6 +45,12 @@ public:
     /// for each of its texts in a sample. Numbers are not corrected.
     std::vector<Correction> corrections(const TextQuery& query, const TextOf& text_of) const;
 
+    /// An estimate of the texts that have `term`; with 0, none has it.
+    std::size_t count(const TextQuery::Term& term) const;
+    /// For a query that finds nothing: a sample of the texts that have some of its rarest terms.
+    std::vector<std::uint64_t> partial_matches(const TextQuery& query,
+                                               const std::function<bool(std::uint64_t id)>& is_wanted) const;
+
 private:
     struct Impl;
     std::unique_ptr<Impl> impl_;

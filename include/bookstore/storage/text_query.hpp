@@ -10,6 +10,10 @@
 
 namespace bookstore::storage {
 
+/// In a text, the words after this character are labels, such as a book's topic. Only
+/// TextQuery::widened() finds them.
+inline constexpr char labels_follow = '\x1e';
+
 /// A text matches when it has every term. The last term may be the beginning of a word.
 struct TextQuery {
     /// One way to write a term: a word, or several in a row.
@@ -30,6 +34,10 @@ struct TextQuery {
     bool matches(std::string_view text) const;
     /// The same query with a complete last word.
     TextQuery completed() const;
+    /// Also finds whole words of labels, numbers by their English, German and French words, and the reverse.
+    TextQuery widened() const;
+    /// The texts of the terms, with blanks between them.
+    std::string text() const;
 
     std::vector<Term> terms;
 };

@@ -4,6 +4,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include <boost/algorithm/string/join.hpp>
+
 #include <bookstore/base/limits.hpp>
 
 #include "ctl/shop/books.hpp"
@@ -13,11 +15,13 @@ namespace {
 
 struct FoundBooks {
     std::vector<Book> books;
-    std::string corrected; ///< the words that the shop has used instead of the query
-    std::string next;      ///< value of ?after= for the next page; empty: there is none
+    std::string corrected;               ///< the words that the shop has used instead of the query
+    std::string next;                    ///< value of ?after= for the next page; empty: there is none
+    std::vector<std::string> words_used; ///< set if the shop has dropped others
     static constexpr auto fields() {
         return list(field("books", &FoundBooks::books),
-                    field("corrected", &FoundBooks::corrected, {.optional = true}));
+                    field("corrected", &FoundBooks::corrected, {.optional = true}),
+                    field("words_used", &FoundBooks::words_used, {.optional = true}));
     }
 };
 
@@ -63,7 +67,10 @@ boost::asio::awaitable<std::optional<FoundBooks>> find_books(Context& context, s
         require_success(response);
         auto page = parse<FoundBooks>(response);
         found.next = page.books.empty() ? "" : with_json(response, next_in); // so that this always ends
-        if (found.books.empty()) found.corrected = page.corrected;
+        if (found.books.empty()) {
+            found.corrected = page.corrected;
+            found.words_used = page.words_used;
+        }
         std::ranges::move(page.books, std::back_inserter(found.books));
     } while (!found.next.empty() && found.books.size() < limit);
     co_return found;
@@ -92,9 +99,10 @@ boost::asio::awaitable<int> search(Context& context) {
         context.out << record::to_json(found) << "\n";
     } else {
         const int decimals = co_await fetch_decimals(context.shop);
-        if (!found.corrected.empty())
-            context.out << "no book has these words; showing those for \"" << printable(found.corrected)
-                        << "\"\n";
+        const std::string used =
+            found.corrected.empty() ? boost::join(found.words_used, " ") : found.corrected;
+        if (!used.empty())
+            context.out << "no book has these words; showing those for \"" << printable(used) << "\"\n";
         context.out << show_books(found.books, decimals, context.style);
         if (!found.next.empty())
             context.out << context.style.dim("there are more; --limit=N shows them") << "\n";

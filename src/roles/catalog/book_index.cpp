@@ -97,10 +97,16 @@ std::string title_key(std::string_view title) {
 
 std::string searched_text(const shop::StoredBook& book) {
     std::string text = book.title;
-    if (book.details.empty()) return text;
+    if (book.details.empty()) return text + storage::labels_follow + book.topic;
     const shop::Book whole = book.book();
     for (const std::string& author : whole.authors)
         text.append(" ").append(author);
+    (text += storage::labels_follow)
+        .append(book.topic)
+        .append(" ")
+        .append(whole.publisher)
+        .append(" ")
+        .append(whole.variant);
     return text;
 }
 

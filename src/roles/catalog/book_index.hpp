@@ -20,7 +20,8 @@ namespace bookstore::roles::catalog {
 /// PagePosition::title_bytes_max.
 std::string title_key(std::string_view title);
 
-/// The text in which a search looks for a book: its title and authors.
+/// The text in which a search looks for a book: its title and authors, and as labels its topic, publisher
+/// and variant.
 std::string searched_text(const shop::StoredBook& book);
 
 /// The place of `book` in any order but relevance.
@@ -37,7 +38,7 @@ public:
     ~BookSet();
 
     void add(const shop::StoredBook& book, IndexPart part);
-    /// `book` has the title, authors and cost that this set knows.
+    /// `book` has the texts and the cost that this set knows.
     void remove(const shop::StoredBook& book, IndexPart part);
     void change_cost(const shop::StoredBook& book, std::int64_t former);
 

@@ -1,13 +1,14 @@
 #include "roles/catalog/book_search.hpp"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 #include <map>
 #include <string_view>
 #include <utility>
 
 #include <bookstore/base/text.hpp>
+
+#include "roles/catalog/relevance.hpp"
 
 namespace bookstore::roles::catalog {
 namespace {
@@ -17,85 +18,6 @@ using storage::TextIndex;
 using storage::TextQuery;
 using Sort = Query::Sort;
 
-/// People leave these out when they type a title.
-constexpr std::array<std::string_view, 10> articles{"the ", "a ",  "an ", "der ", "die ",
-                                                    "das ", "le ", "la ", "les ", "el "};
-
-std::string_view without_article(std::string_view key) {
-    for (const std::string_view article : articles)
-        if (key.starts_with(article)) return key.substr(article.size());
-    return key;
-}
-
-/// People differ about blanks: "Catch-22", "catch22".
-bool same_letters(std::string_view a, std::string_view b) {
-    const auto letters = [](std::string_view key) {
-        std::string joined(key);
-        std::erase(joined, ' ');
-        return joined;
-    };
-    return letters(a) == letters(b);
-}
-
-/// The authors are read only when the title is not enough.
-bool book_matches(const TextQuery& words, const StoredBook& book) {
-    return words.matches(book.title) || (!book.details.empty() && words.matches(searched_text(book)));
-}
-
-/// Ranks the books that match a query; a lower rank is better. Cached pages stay valid through the sales and
-/// prices of other books, so a rank depends only on title and authors.
-class Relevance {
-public:
-    static constexpr std::uint64_t unranked = std::numeric_limits<std::uint32_t>::max();
-
-    explicit Relevance(std::string_view typed)
-        : folded_(base::fold(typed, base::Umlauts::as_base_letter)),
-          key_(title_key(typed)),
-          whole_words_(TextQuery(typed).completed()) {}
-
-    const std::string& key() const { return key_; }
-
-    /// Among equal kinds of match, the shorter title wins.
-    std::uint64_t rank(const StoredBook& book) const {
-        const std::string key = title_key(book.title);
-        return static_cast<std::uint64_t>(match(book, key)) * ranks_per_kind + key.size();
-    }
-    static std::uint64_t kind_of(std::uint64_t rank) { return rank / ranks_per_kind; }
-
-private:
-    static constexpr std::uint64_t ranks_per_kind = PagePosition::title_bytes_max + 1;
-
-    enum class Match : std::uint8_t {
-        title,
-        title_but_for_signs,
-        main_title, ///< the title without subtitle and series
-        main_title_but_for_article,
-        first_words,
-        whole_words,
-        first_letters,
-        other,
-    };
-
-    Match match(const StoredBook& book, std::string_view key) const {
-        if (same_letters(key, key_))
-            return base::fold(book.title, base::Umlauts::as_base_letter) == folded_
-                       ? Match::title
-                       : Match::title_but_for_signs;
-        const std::string main =
-            title_key(std::string_view(book.title).substr(0, book.title.find_first_of(":;([")));
-        if (same_letters(main, key_)) return Match::main_title;
-        if (same_letters(without_article(main), key_)) return Match::main_title_but_for_article;
-        if (!key.starts_with(key_)) key = without_article(key);
-        const bool begins = key.starts_with(key_);
-        if (begins && key.substr(key_.size()).starts_with(' ')) return Match::first_words;
-        if (book_matches(whole_words_, book)) return Match::whole_words;
-        return begins ? Match::first_letters : Match::other;
-    }
-
-    std::string folded_, key_;
-    TextQuery whole_words_;
-};
-
 /// Of books that are not ranked.
 bool has_rising_ids(Sort sort) {
     return sort == Sort::id || sort == Sort::relevance;
@@ -104,6 +26,17 @@ bool has_rising_ids(Sort sort) {
 bool passes_filters(const Query& query, const StoredBook& book) {
     return book.unlisted == query.unlisted && (!query.topic || book.topic == *query.topic) &&
            (!query.in_stock || book.stock > 0) && (!query.stock_max || book.stock <= *query.stock_max);
+}
+
+/// "ISBN-13: 978-0-14-143958-7", or an ISBN among other words.
+std::optional<std::string> isbn_among(std::string_view words) {
+    for (std::size_t at = 0; at < words.size(); ++at) {
+        if (at > 0 && words[at - 1] >= '0' && words[at - 1] <= '9') continue;
+        const std::string_view rest = words.substr(at);
+        for (const std::string_view part : {rest, rest.substr(0, rest.find_first_not_of("0123456789-xX"))})
+            if (auto isbn = shop::parse_isbn(part)) return isbn;
+    }
+    return std::nullopt;
 }
 
 /// A book that may belong on a page.
@@ -218,7 +151,9 @@ private:
 
     Candidates books_with_isbn() const {
         Candidates found;
-        if (const auto isbn = query_.words ? shop::parse_isbn(*query_.words) : std::nullopt)
+        if (!query_.words) return found;
+        if (const auto isbn =
+                query_.sort == Sort::relevance ? isbn_among(*query_.words) : shop::parse_isbn(*query_.words))
             for (const StoredBook* book : state_.with_isbn(*isbn))
                 if (book->unlisted == query_.unlisted) found.push_back({book});
         return found;
@@ -287,15 +222,15 @@ private:
     }
 
     /// The matches with the lowest ids.
-    FoundPage first_matches() const {
-        PageFiller first(query_, &words_, books_ranked_max, std::numeric_limits<std::size_t>::max());
-        books_.text().find(words_, 0, TextIndex::Direction::rising, [&](std::uint64_t id, bool certain) {
+    FoundPage first_matches(const TextQuery& words) const {
+        PageFiller first(query_, &words, books_ranked_max, std::numeric_limits<std::size_t>::max());
+        books_.text().find(words, 0, TextIndex::Direction::rising, [&](std::uint64_t id, bool certain) {
             return first.offer({&books_.at(id), certain}, PageFiller::index_work);
         });
         return first.take();
     }
 
-    /// The rising ids above `after` of the first matches whose title begins with `key`, perhaps after an
+    /// The ids above `after` of the first matches whose title begins with `key`, perhaps after an
     /// article. Equal titles come first in the order of titles.
     std::vector<std::uint64_t> titles_beginning_with(const std::string& key, std::uint64_t after) const {
         std::vector<std::uint64_t> ids;
@@ -311,19 +246,33 @@ private:
         add(key, books_ranked_max / 2);
         for (const std::string_view article : articles)
             add(std::string(article) + key, books_ranked_max / 2 / articles.size());
+        return ids;
+    }
+
+    /// The rising ids above `after` that are ranked, too. A large topic must not hide titles with its name.
+    std::vector<std::uint64_t> further_ranked(const Relevance& relevance, const FoundPage& first,
+                                              std::uint64_t after) const {
+        std::vector<std::uint64_t> ids = titles_beginning_with(relevance.key(), after);
+        const auto is_literal = [&](const StoredBook* book) {
+            return book_matches(relevance.words(), *book);
+        };
+        if (!std::ranges::all_of(first.books, is_literal))
+            for (const StoredBook* book : first_matches(relevance.words()).books)
+                if (shop::number(book->id) > after && book_matches(words_, *book))
+                    ids.push_back(shop::number(book->id));
         std::ranges::sort(ids);
         ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
         return ids;
     }
 
     /// The correction with the best-ranked book; among equals the one with the most books. Empty: none.
-    std::string best_correction() const {
+    std::string best_correction(const TextQuery& typed) const {
         const auto text_of = [&](std::uint64_t id) {
             const StoredBook& book = books_.at(id);
             return passes_filters(query_, book) ? std::optional(searched_text(book)) : std::nullopt;
         };
         std::map<std::string, std::vector<std::uint64_t>> ids_by_words;
-        for (const TextIndex::Correction& correction : books_.text().corrections(words_, text_of))
+        for (const TextIndex::Correction& correction : books_.text().corrections(typed, text_of))
             ids_by_words[correction.words].push_back(correction.id);
         std::string best;
         std::pair<std::uint64_t, std::ptrdiff_t> best_score{Relevance::unranked, 0};
@@ -339,17 +288,65 @@ private:
         return best;
     }
 
+    /// Adds the first books whose title begins with the query but for its first or last words. Their words
+    /// may be too frequent for a sample of the text index.
+    void add_titles_within(const TextQuery& typed, std::vector<const StoredBook*>& sample) const {
+        constexpr std::ptrdiff_t dropped_max = 3;
+        constexpr std::size_t examined_max = 20;
+        for (std::ptrdiff_t dropped = 1; dropped <= dropped_max && dropped < std::ssize(typed.terms);
+             ++dropped) {
+            for (const std::ptrdiff_t before : {std::ptrdiff_t{0}, dropped}) {
+                TextQuery part("");
+                part.terms.assign(typed.terms.begin() + before, typed.terms.end() - (dropped - before));
+                const std::string key = title_key(part.text());
+                std::size_t examined = 0;
+                books_.walk(Sort::title, {0, key, 0}, [&](const StoredBook& book) {
+                    if (!title_key(book.title).starts_with(key)) return false;
+                    if (passes_filters(query_, book)) sample.push_back(&book);
+                    return ++examined < examined_max;
+                });
+            }
+        }
+    }
+
+    /// Changes words_, which find nothing: drops fillers, else corrects, else drops other words.
+    void forgive() {
+        const TextQuery typed = words_, telling = without_fillers(typed);
+        const bool has_fillers = telling.terms.size() < typed.terms.size();
+        std::vector<const StoredBook*> sample;
+        if (has_fillers) sample = first_matches(telling).books;
+        bool has_dropped = true;
+        if (sample.empty()) {
+            corrected_ = best_correction(typed);
+            has_dropped = corrected_.empty();
+            if (has_dropped && has_fillers) corrected_ = best_correction(telling);
+        }
+        if (corrected_.empty()) {
+            const auto is_wanted = [&](std::uint64_t id) { return passes_filters(query_, books_.at(id)); };
+            if (sample.empty())
+                for (const std::uint64_t id : books_.text().partial_matches(telling, is_wanted))
+                    sample.push_back(&books_.at(id));
+            add_titles_within(typed, sample);
+            words_ = most_telling_part(typed, sample, books_.text());
+        } else {
+            words_ = TextQuery(corrected_).widened();
+        }
+        if (has_dropped)
+            std::ranges::transform(words_.terms, std::back_inserter(words_used_), &TextQuery::Term::text);
+    }
+
     /// Each page ranks and corrects again, so its cursor needs only a rank and an id.
     FoundPage ranked_page() {
-        FoundPage first = first_matches();
-        const std::string corrected = first.books.empty() && !first.next ? best_correction() : std::string();
-        if (!corrected.empty()) {
-            words_ = TextQuery(corrected);
-            first = first_matches();
+        words_ = words_.widened();
+        FoundPage first = first_matches(words_);
+        const bool finds_nothing = first.books.empty() && !first.next;
+        if (finds_nothing) {
+            forgive();
+            first = first_matches(words_);
         }
-        const Relevance relevance(corrected.empty() ? query_.words.value_or("") : corrected);
+        const Relevance relevance(finds_nothing ? words_.text() : query_.words.value_or(""));
         std::vector<std::uint64_t> further;
-        if (first.next) further = titles_beginning_with(relevance.key(), first.next->id);
+        if (first.next) further = further_ranked(relevance, first, first.next->id);
         if (after_.number < Relevance::unranked) {
             for (const std::uint64_t id : further)
                 first.books.push_back(&books_.at(id));
@@ -361,7 +358,8 @@ private:
         if (first.next && !page_.has_ended())
             offer_matches(after_.number < Relevance::unranked ? first.next->id : after_.id, further);
         FoundPage page = page_.take();
-        page.corrected = corrected;
+        page.corrected = corrected_;
+        page.words_used = words_used_;
         return page;
     }
 
@@ -371,6 +369,8 @@ private:
     const BookSet& books_;
     TextQuery words_;
     PageFiller page_;
+    std::string corrected_;
+    std::vector<std::string> words_used_;
 };
 
 } // namespace

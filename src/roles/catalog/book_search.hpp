@@ -25,8 +25,9 @@ inline constexpr std::size_t books_ranked_max = 1'000;
 
 struct FoundPage {
     std::vector<const shop::StoredBook*> books;
-    std::optional<PagePosition> next; ///< a page that reached a limit has one, even without books
-    std::string corrected;            ///< the words that were searched instead of the given ones
+    std::optional<PagePosition> next;    ///< a page that reached a limit has one, even without books
+    std::string corrected;               ///< the words that were searched instead of the given ones
+    std::vector<std::string> words_used; ///< empty unless other words were dropped
 };
 
 /// Whether the parts of `index` that `query` needs are built. A list by id needs none.

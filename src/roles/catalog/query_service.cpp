@@ -80,7 +80,8 @@ std::string page_json(const FoundPage& page, Query::Sort sort) {
         return record::to_json(
             json::BookPage{std::move(books), page.next ? std::optional(page.next->id) : std::nullopt});
     auto next = page.next ? std::optional(page.next->cursor(sort)) : std::nullopt;
-    return record::to_json(json::SortedPage{std::move(books), std::move(next), page.corrected});
+    return record::to_json(
+        json::SortedPage{std::move(books), std::move(next), page.corrected, page.words_used});
 }
 
 /// The topic's tag is not enough: a write that was proposed while a book was being added names the book only,

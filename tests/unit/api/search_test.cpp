@@ -30,6 +30,12 @@ TEST_CASE("lists follow every change", "[api][search]") {
     CHECK(ids(guest, "q=austen&sort=relevance") == "[4]");
     CHECK(ids(guest, "q=0-14-143958-0") == "[4]");
 
+    guest.get("/v1/books?q=emma+by+austen&sort=relevance")
+        .expect(200, R"({"words_used": ["emma", "austen"]})");
+    CHECK(ids(guest, "q=murray&sort=relevance") == "[]");
+    shop.staff.patch("/v1/books/4", R"({"publisher": "John Murray"})").expect(200);
+    CHECK(ids(guest, "q=murray&sort=relevance") == "[4]");
+
     CHECK(ids(guest, "sort=price") == "[4,1,3,2]");
     shop.staff.patch("/v1/books/2", R"({"cost": 100})").expect(200);
     CHECK(ids(guest, "sort=price") == "[2,4,1,3]");

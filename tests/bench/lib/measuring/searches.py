@@ -33,6 +33,9 @@ class Searches:
         return {
             'a title': {'q': title},
             'an author': {'q': author},
+            'a title by its author': {'q': f'{title} by {author}'},
+            'a word too many': {'q': f"{title} {pick(pick(self.books)['title'].split())}"},
+            'a topic': {'q': book['topic']},
             'an ISBN': {'q': book['isbn']},
             'a beginning': {'q': title[:self.random.randint(1, 12)]},
             'frequent words': {'q': ' '.join(self.random.choices(self.frequent, k=self.random.randint(1, 4)))},

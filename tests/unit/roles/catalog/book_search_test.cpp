@@ -324,5 +324,56 @@ TEST_CASE("only a cursor of the same order is accepted", "[roles][search]") {
     }
 }
 
+TEST_CASE_METHOD(SearchTest, "relevance forgives further words and other spellings", "[roles][search]") {
+    add("Bleak House", {"Charles Dickens"}).isbn = "9780131103627";
+    add("The House by the Churchyard").topic = "Ghost stories";
+    add("Twenty Thousand Leagues").publisher = "Hetzel";
+    add("The 39 Steps");
+    add("Die drei Musketiere");
+    add("홍길동전");
+    open();
+    for (const auto& [words, id] : {std::pair{"bleak house by charles dickens", 1u},
+                                    {"the bleak house", 1u},
+                                    {"bleak house steps", 1u},
+                                    {"cheap bleak house", 1u},
+                                    {"bleak house by dikens paperback", 1u},
+                                    {"ISBN-10: 0-13-110362-8", 1u},
+                                    {"ghost", 2u},
+                                    {"hetzel", 3u},
+                                    {"20,000", 3u},
+                                    {"thirty nine", 4u},
+                                    {"thirty-nine", 4u},
+                                    {"3 die", 5u},
+                                    {"길동", 6u}}) {
+        INFO(words);
+        CHECK(all(page_query(Sort::relevance, words, 1)) == ItemNumbers{id});
+    }
+    CHECK(page(page_query(Sort::relevance, "The 39 Steps used")).words_used ==
+          std::vector<std::string>{"the", "39", "steps"});
+    CHECK(page(page_query(Sort::relevance, "3 musketiere")).words_used.empty());
+    CHECK(best("the submarine").empty());
+    CHECK(all(page_query(Sort::id, "the bleak house")).empty());
+}
+
+TEST_CASE_METHOD(SearchTest, "books by an author precede books about the author", "[roles][search]") {
+    add("Jane Austen: A Life", {"Emma Smith"});
+    add("Austen: Her World", {"Jane Smith"});
+    add("Emma: A Novel in Three Volumes", {"Jane Austen"});
+    open();
+    for (const char* words : {"jane austen", "austen, jane", "austen", "books by jane austen", "emma"})
+        CHECK(best(words).at(0) == 3);
+}
+
+TEST_CASE_METHOD(SearchTest, "large topics and frequent words hide no title", "[roles][search]") {
+    for (std::size_t i = 0; i < books_ranked_max + 10; ++i)
+        add(i % 2 == 0 ? "Deep Sea" : "Cheap Wine");
+    add("Three Novels");
+    add("Sea");
+    open();
+    CHECK(best("novels").at(0) == books_.size() - 1);
+    CHECK(all(page_query(Sort::relevance, "novels", 400)).size() == books_.size());
+    CHECK(best("sea cheap").at(0) == books_.size());
+}
+
 } // namespace
 } // namespace bookstore::roles::catalog::book_search_test
