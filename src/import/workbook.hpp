@@ -27,7 +27,7 @@ public:
     static constexpr std::size_t texts_bytes_max = 256u << 20;
     static constexpr std::size_t sheets_max = 1'000;
     static constexpr std::size_t styles_max = 100'000;   ///< with the number formats
-    static constexpr std::size_t merges_max = 200'000; ///< of a sheet
+    static constexpr std::size_t merges_max = 200'000; ///< in one sheet
 
     explicit Workbook(const ByteSource& source);
     ~Workbook();
