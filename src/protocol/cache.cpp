@@ -329,7 +329,7 @@ Tag settings_tag() {
 }
 
 /// These decide which lists, searches and look-ups find a book.
-constexpr std::array placing_members{"title", "topic", "listed", "isbn", "variant", "authors"};
+constexpr std::array placing_members{"title", "topic", "listed", "isbn", "variant", "authors", "publisher"};
 
 struct AffectedTags::Visitor {
     AffectedTags& tags;
@@ -355,6 +355,7 @@ struct AffectedTags::Visitor {
     }
 
     void operator()(const std::same_as<shop::ImportBooks> auto& /*import*/) const { affect_all(); }
+    void operator()(const std::same_as<shop::UndoImport> auto& /*undo*/) const { affect_all(); }
 
     void operator()(const std::same_as<shop::StockChange> auto& change) const {
         if (change.isbn.empty()) return (*this)(change.item);

@@ -4,6 +4,8 @@
 /// The journal: one numbered entry for each decision of the catalog (docs/architecture/journal.md).
 
 #include <bookstore/base/error.hpp>
+#include <bookstore/shop/checkout.hpp>
+#include <bookstore/shop/imports.hpp>
 #include <bookstore/shop/settings.hpp>
 
 namespace bookstore::shop {
@@ -115,6 +117,7 @@ struct EntryDetails {
     // After the change. A shop.restored that follows a gap in the journal has these, too.
     std::optional<Settings> settings;
     std::optional<StaffEntry> staff;
+    std::optional<ImportMark> import;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -139,7 +142,8 @@ struct EntryDetails {
                   {.max = lines_rules.max, .since = checkout_level, .optional = true}),
             field("tracking", &E::tracking, added), field("dispute", &E::dispute, added),
             field("settings", &E::settings, {.since = settings_level, .optional = true}),
-            field("staff", &E::staff, {.since = settings_level, .optional = true}));
+            field("staff", &E::staff, {.since = settings_level, .optional = true}),
+            field("import", &E::import, {.since = imports_level, .optional = true}));
     }
     bool operator==(const EntryDetails&) const = default;
 };

@@ -13,6 +13,7 @@
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/books/book_files.hpp"
+#include "roles/frontend/books/import_routes.hpp"
 #include "roles/frontend/books/leased_cache.hpp"
 #include "roles/frontend/books/read_handler.hpp"
 #include "roles/frontend/event_feed.hpp"
@@ -148,7 +149,8 @@ std::vector<http::Route> FrontendNode::routes() {
                                         shop::ImportBooks::json_bytes_max),
         {.verb = Verb::post,
          .pattern = "/v1/book-files?defaults&columns&encoding&partial",
-         .handler = [this](Request& r, http::Responder to) { files_.answer(r, std::move(to)); },
+         .handler = [this](Request& r,
+                           http::Responder to) { files_.answer(r, std::move(to), context_.config.locale); },
          .access = Access::administrator,
          .body_bytes_max = context_.config.upload_bytes_max},
         {Verb::post, "/v1/orders", create_order, buyers},
@@ -170,6 +172,7 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/openapi.json",
          [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
     };
+    std::ranges::move(frontend::import_routes(changes_), std::back_inserter(routes));
     for (const auto more : {&frontend::reservation_routes, &frontend::checkout_routes,
                             &frontend::order_change_routes, &frontend::order_list_routes,
                             &frontend::customer_routes, &frontend::settings_routes, &frontend::staff_routes})

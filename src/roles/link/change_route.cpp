@@ -51,6 +51,13 @@ void use_oldest_command(shop::CatalogCommand& command) {
     command = std::move(update);
 }
 
+void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
+    import.planned = level >= shop::imports_level;
+    if (import.planned) return;
+    for (auto& row : import.books) // the former rules would not find a book with this variant again
+        row.values.new_variant.clear();
+}
+
 boost::asio::awaitable<http::Response> preview_import(const ChangeContext& context, std::string command,
                                                       base::TimePoint deadline) {
     const auto bytes =
@@ -104,7 +111,12 @@ boost::asio::awaitable<http::Response> propose_change(ChangeContext context, htt
     }
     if (auto refusal = set_terms(context, request, *command.value)) co_return std::move(*refusal);
     shop::ChangeTerms& terms = terms_of(*command.value);
-    const auto repeat = terms.key.empty() ? cluster::Repeat::if_refused : cluster::Repeat::always;
+    if (auto* import = std::get_if<shop::ImportBooks>(&*command.value))
+        fit_to_level(*import, context.link.feature_level());
+    // A repeated step changes nothing, and a repeated request makes the next one.
+    const bool undoes = std::holds_alternative<shop::UndoImport>(*command.value);
+    if (undoes) terms.key.clear();
+    const auto repeat = terms.key.empty() && !undoes ? cluster::Repeat::if_refused : cluster::Repeat::always;
     for (bool first = true;; first = false) {
         std::string bytes = shop::encode(*command.value);
         if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
