@@ -4,11 +4,11 @@ import subprocess
 import sys
 import unittest
 
-from support.shop import BIN, TIMEOUT_S, TOP, Shop, environment, free_ports
+from support.shop import BIN, TIMEOUT_S, TOP, Shop, environment, free_ports, wait_until
 
 sys.path.append(str(TOP / 'tests' / 'bench' / 'lib'))
 from peers.base import LeftOut, Tools, need  # noqa: E402
-from peers.shops import Bookstored, catalogue  # noqa: E402
+from peers.shops import Bookstored, BookstoredCheckouts, catalogue  # noqa: E402
 
 
 class BenchWrites(unittest.TestCase):
@@ -32,6 +32,15 @@ class BenchWrites(unittest.TestCase):
             self.assertGreater(figures['answered'], 0)
             # Each of the four was sent one more, whose answer nobody waited for.
             self.assertTrue(figures['all'] <= sold <= figures['all'] + 4, (figures, sold))
+
+    def test_its_checkouts_become_unpaid_orders(self):
+        with Tools() as tools, Shop(1, 1, 1, settings=BookstoredCheckouts.settings, books=catalogue(20)) as shop:
+            shop.start()
+            with BookstoredCheckouts(20, free_ports, tools) as peer:
+                peer.port = shop.frontend().port
+                self.assertEqual(0, peer.run(4, 20, 0.3, 0)['failed'])
+            order, = wait_until(lambda: shop.get('/v1/orders?payment=unpaid&limit=1').json['orders'])
+            self.assertEqual((590, 'Berlin'), (order['total'], order['customer']['address']['city']))
 
     def test_a_missing_program_is_left_out(self):
         with self.assertRaisesRegex(LeftOut, 'no-such-program is not installed'):

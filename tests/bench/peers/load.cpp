@@ -7,6 +7,7 @@
 // letters and digits that no other request has. `http`: an answer ends with its Content-Length; a server that
 // closes is connected to again. `resp`: a request is answered by ANSWERS lines (Redis). Prints JSON: what was
 // answered after the warm-up, what was not, and latencies in µs. One thread, epoll, loopback only.
+// %L becomes the length of an HTTP request's body.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -54,6 +55,7 @@ public:
         std::snprintf(key, sizeof key, "%08llx%08llx", static_cast<unsigned long long>(salt_),
                       static_cast<unsigned long long>(++number_));
         put(text, "%K", key);
+        put(text, "%L", std::to_string(text.size() - text.find("\r\n\r\n") - 4));
         return text;
     }
 

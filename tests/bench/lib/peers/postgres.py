@@ -25,6 +25,39 @@ begin
 end $$;
 checkpoint;
 """
+# The rows of bookstored's checkout, with the indexes that its reads need.
+CHECKOUT_SCHEMA = """
+create table items(id int primary key, title text not null, cost int not null, stock int not null check (stock >= 0)) with (fillfactor = 50);
+create table customers(id bigint generated always as identity primary key, name text, email text, address jsonb, at timestamptz default now());
+create table orders(number bigint generated always as identity primary key, key text not null unique, customer bigint, lines jsonb,
+                    total int, shipping int, tax int, status text, at timestamptz default now(), pay_by timestamptz);
+create table journal(number bigint generated always as identity primary key, at timestamptz default now(), type text, order_number bigint, details jsonb);
+create table movements(entry bigint primary key, item int, delta int);
+create index on customers(email);
+create index on orders(customer);
+create index on orders(pay_by) where status = 'open';
+create index on journal(order_number);
+create index on movements(item);
+insert into items select i, 'Book ' || i, 200, 1000000000 from generate_series(1, {items}) i;
+create function buy(wanted int, its_key text) returns bigint language plpgsql as $$
+declare n bigint; person bigint; entry bigint; book items;
+begin
+  select number into n from orders where key = its_key;
+  if found then return n; end if;
+  insert into customers(name, email, address) values ('Ann Example', its_key || '@example.org',
+    '{{"line1": "1 Main Street", "postal_code": "10115", "city": "Berlin", "country": "DE"}}') returning id into person;
+  update items set stock = stock - 1 where id = wanted and stock > 0 returning * into book;
+  if not found then raise exception 'out of stock'; end if;
+  insert into orders(key, customer, lines, total, shipping, tax, status, pay_by)
+    values (its_key, person, jsonb_build_array(jsonb_build_object('item', wanted, 'title', book.title, 'quantity', 1, 'cost', book.cost)),
+            book.cost + 390, 390, round((book.cost + 390) * 7 / 107.0), 'open', now() + interval '14 days') returning number into n;
+  insert into journal(type, order_number, details)
+    values ('order.placed', n, jsonb_build_object('total', book.cost + 390, 'payment_method', 'later', 'delivery', 'post')) returning number into entry;
+  insert into movements values (entry, wanted, -1);
+  return n;
+end $$;
+checkpoint;
+"""
 SETTINGS = """port = {port}
 listen_addresses = '127.0.0.1'
 unix_socket_directories = ''
@@ -45,6 +78,7 @@ def programs():
 class Postgres(Peer):
     name, durable = 'PostgreSQL, synchronous_commit=on', '1'
     standby = False
+    schema = SCHEMA
 
     def start(self):
         need('pgbench', 'psql', 'setpriv')
@@ -55,7 +89,8 @@ class Postgres(Peer):
         self.at = ['-h', '127.0.0.1', '-p', str(port), '-U', 'postgres']
         self.do('initdb', '-D', self.folder / 'a', '-U', 'postgres', '-A', 'trust', '--locale=C', '-E', 'UTF8')
         self.serve('a', port)
-        subprocess.run(['psql', *self.at, '-q', '-v', 'ON_ERROR_STOP=1'], input=SCHEMA.format(items=self.items), text=True, check=True, capture_output=True)
+        subprocess.run(['psql', *self.at, '-q', '-v', 'ON_ERROR_STOP=1'], input=self.schema.format(items=self.items), text=True,
+                       check=True, capture_output=True)
         if self.standby:
             self.follow()
 
@@ -122,3 +157,8 @@ class Postgres(Peer):
 class PostgresStandby(Postgres):
     name, durable = 'PostgreSQL with a synchronous standby', '2'
     standby = True
+
+
+class PostgresCheckouts(PostgresStandby):
+    name = 'checkouts at PostgreSQL with a synchronous standby'
+    schema = CHECKOUT_SCHEMA

@@ -16,11 +16,13 @@ def catalogue(items):
 class Bookstored(Peer):
     name, durable = 'bookstored, 3 catalogs, 3 orders', 'a majority of 3'
     layout = (3, 3, 1)
+    settings = ''
+    request = 'POST /buy?item=%I HTTP/1.1\r\nHost: b\r\nIdempotency-Key: %K\r\nContent-Length: 0\r\n\r\n'
     shop = None
 
     def start(self):
         from support.shop import Shop, whole
-        self.shop = Shop(*self.layout, books=catalogue(self.items), steady=False)
+        self.shop = Shop(*self.layout, settings=self.settings, books=catalogue(self.items), steady=False)
         self.shop.__enter__()
         self.shop.start()
         whole(self.shop)
@@ -40,13 +42,22 @@ class Bookstored(Peer):
         return [process.popen.pid for process in self.shop.processes.values()]
 
     def run(self, clients, items, seconds, warm_up):
-        request = 'POST /buy?item=%I HTTP/1.1\r\nHost: b\r\nIdempotency-Key: %K\r\nContent-Length: 0\r\n\r\n'
-        return self.load(self.port, clients, seconds, warm_up, items, request)
+        return self.load(self.port, clients, seconds, warm_up, items, self.request)
 
 
 class Bookstored2(Bookstored):
     name, durable = 'bookstored, 2 catalogs, 2 orders', '2'
     layout = (2, 2, 1)
+
+
+class BookstoredCheckouts(Bookstored):
+    """Each checkout has a new customer, who pays later. All come from one client, so the limits for strangers are off."""
+    name = 'checkouts at bookstored, 3 catalogs, 3 orders'
+    settings = ('[checkout]\npayment = later\ndelivery = post 3.90 DE\ntax = books 7\nseller = The Bench Bookshop\n'
+                'unpaid-per-client-max = 0\nunpaid-max = 0\n')
+    request = ('POST /v1/checkouts HTTP/1.1\r\nHost: b\r\nIdempotency-Key: %K%K\r\nContent-Type: application/json\r\n'
+               'Content-Length: %L\r\n\r\n{"lines":[{"item":%I}],"customer":{"name":"Ann Example","email":"%K@example.org",'
+               '"address":{"line1":"1 Main Street","postal_code":"10115","city":"Berlin","country":"DE"}}}')
 
 
 class Original(Peer):
