@@ -18,7 +18,7 @@ include(Dependencies)
 include(Layers)
 
 # The largest part comes first, so that it starts first.
-bookstore_part(service record shop import outside protocol
+bookstore_part(service record shop import outside protocol papers
                roles/group roles/link roles/catalog roles/compat roles/order roles/frontend server)
 bookstore_part(platform base verify consensus storage net http rpc cluster replication)
 bookstore_part(commands offline legacy ctl lab)
@@ -38,16 +38,19 @@ bookstore_layer(cluster     NEEDS rpc http net base LIBRARIES Boost::program_opt
 bookstore_layer(replication NEEDS consensus rpc net storage base)
 bookstore_layer(offline     NEEDS replication consensus storage shop record base)
 bookstore_layer(legacy      NEEDS offline storage shop record base)
-bookstore_layer(outside     NEEDS cluster http net shop record base LIBRARIES Boost::json Boost::url ICU::i18n OpenSSL::Crypto CURL::libcurl)
+bookstore_layer(outside     NEEDS cluster http net shop record base LIBRARIES Boost::json Boost::url OpenSSL::Crypto CURL::libcurl)
 bookstore_layer(protocol    NEEDS replication consensus cluster rpc http net shop record base LIBRARIES Boost::json ICU::i18n PRECOMPILES protocol)
+bookstore_layer(papers      NEEDS protocol outside cluster http shop record base LIBRARIES Boost::json ICU::i18n)
+bookstore_embed_folder(papers src/papers/templates papers::template_files)
+bookstore_embed_folder(papers src/papers/languages papers::language_files)
 
 set(below_roles protocol outside cluster replication consensus storage rpc http net import shop record base)
 bookstore_layer(roles/group    NEEDS ${below_roles})
 bookstore_layer(roles/link     NEEDS roles/group ${below_roles})
 bookstore_layer(roles/catalog  NEEDS roles/link roles/group ${below_roles})
 bookstore_layer(roles/compat   NEEDS roles/link roles/group ${below_roles})
-bookstore_layer(roles/order    NEEDS roles/compat roles/link roles/group ${below_roles})
-bookstore_layer(roles/frontend NEEDS roles/link roles/group ${below_roles})
+bookstore_layer(roles/order    NEEDS roles/compat roles/link roles/group papers ${below_roles})
+bookstore_layer(roles/frontend NEEDS roles/link roles/group papers ${below_roles})
 bookstore_embed(roles/frontend docs/openapi.json roles::frontend::openapi_json)
 bookstore_embed_folder(roles/frontend src/web/dist/bookstored roles::frontend::web_files)
 bookstore_layer(server NEEDS roles/frontend roles/order roles/catalog roles/group ${below_roles} LIBRARIES PkgConfig::systemd)

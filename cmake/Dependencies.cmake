@@ -14,6 +14,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(zip REQUIRED IMPORTED_TARGET libzip)
+find_file(MUSTACHE_HEADER kainjow/mustache.hpp REQUIRED)
 
 # Asio and Beast are compiled once, in src/net/asio_impl.cpp, not into every file that includes them.
 add_library(asio_settings INTERFACE)

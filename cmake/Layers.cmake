@@ -126,10 +126,10 @@ function(bookstore_embed_folder layer folder name)
 namespace bookstore::@scope@ {
 extern const std::span<const http::StaticFile> @variable@;
 namespace {
-constexpr http::StaticFile files[] = {
+constexpr http::StaticFile @variable@_array[] = {
 @entries@};
 } // namespace
-const std::span<const http::StaticFile> @variable@(files);
+const std::span<const http::StaticFile> @variable@(@variable@_array);
 } // namespace bookstore::@scope@
 ]=])
   embedded_source(${layer} ${source})

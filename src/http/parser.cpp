@@ -225,6 +225,9 @@ struct FastParser {
         const auto value = trimmed(line.substr(colon + 1));
         if (iequals(name, "Host")) return ++hosts == 1;
         if (iequals(name, "Connection")) return iequals(value, "keep-alive");
+        // Only the routes of papers read Accept.
+        if (value.starts_with("text/plain") && request.target.find("/papers/") != std::string_view::npos)
+            return false;
         return (request.verb == Verb::post && take_post_field(name, value)) || is_ignored(name) ||
                (iequals(name, "Origin") && set_once(request.origin, std::optional(value))) ||
                (iequals(name, "Accept-Encoding") && set_once(request.accept_encoding, std::optional(value)));

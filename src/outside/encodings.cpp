@@ -6,6 +6,7 @@
 #include <openssl/evp.h>
 
 #include <bookstore/base/text.hpp>
+#include <bookstore/outside/notifications.hpp>
 
 namespace bookstore::outside {
 

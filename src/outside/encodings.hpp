@@ -13,8 +13,6 @@ std::string to_base64(std::string_view bytes);
 /// The padding may be missing.
 std::optional<std::string> from_base64(std::string_view text);
 
-/// Replaces line breaks, other control characters, overrides of the direction and invalid UTF-8 by spaces.
-std::string to_one_line(std::string_view text);
 /// A subject or a display name: as it is when it is short and has only letters, digits and spaces, else as
 /// encoded words (RFC 2047) on folded lines.
 std::string to_header_text(std::string_view text);

@@ -69,6 +69,26 @@ bool refuses_sender(const Reply& reply) {
 
 } // namespace
 
+bool may_concern_customer(const shop::Entry& entry) {
+    using namespace shop::entry_type;
+    if (entry.type == order_placed) return entry.checkout.has_value();
+    if (entry.type == order_paid) return entry.booking.has_value(); // others pay the whole total
+    if (entry.type == order_refunded) return entry.refund > 0;
+    if (entry.type == order_returned)
+        return entry.refund > 0 || (entry.booking && !entry.booking->charges.empty());
+    return std::ranges::count(std::array{order_shipped, order_cancelled, order_reopened, order_ready,
+                                         order_withdrawn, tracking_changed},
+                              entry.type) > 0;
+}
+
+bool concerns_staff(const shop::Entry& entry) {
+    using namespace shop::entry_type;
+    if (entry.type == order_placed) return entry.checkout.has_value();
+    if (entry.type == payment_refunded) return entry.by.empty(); // the staff knows its own refunds
+    return std::ranges::count(std::array{payment_unmatched, refund_failed, order_disputed, order_withdrawn},
+                              entry.type) > 0;
+}
+
 Mail make_mail(const cluster::Config& config, const shop::Entry& entry, const Letter& letter,
                const std::optional<shop::Customer>& customer) {
     const std::string& from = config.mail.from;

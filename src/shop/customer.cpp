@@ -1,6 +1,11 @@
 #include <bookstore/shop/customer.hpp>
 
 #include <algorithm>
+#include <memory>
+
+#include <unicode/idna.h>
+
+#include <bookstore/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -33,6 +38,20 @@ bool is_mail_domain(std::string_view domain) {
 
 } // namespace
 
+std::string ascii_email(std::string email) {
+    const std::size_t at = email.find('@');
+    if (at == std::string::npos || base::is_ascii(email)) return email;
+    UErrorCode error = U_ZERO_ERROR;
+    const std::unique_ptr<icu::IDNA> idna(icu::IDNA::createUTS46Instance(
+        UIDNA_NONTRANSITIONAL_TO_ASCII | UIDNA_CHECK_BIDI | UIDNA_CHECK_CONTEXTJ, error));
+    if (!idna) return email;
+    std::string converted = email.substr(0, at + 1);
+    icu::StringByteSink<std::string> sink(&converted);
+    icu::IDNAInfo info;
+    idna->nameToASCII_UTF8(email.substr(at + 1), sink, info, error);
+    return U_FAILURE(error) || info.hasErrors() ? email : converted;
+}
+
 void Address::tidy() {
     for (char& c : country)
         if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
@@ -44,11 +63,12 @@ record::Problem Address::problem() const {
 }
 
 record::Problem Customer::problem() const {
+    if (email.empty()) return std::nullopt;
     const std::string_view text = email;
     const std::size_t at = text.find('@');
     if (at != std::string_view::npos && is_mailbox(text.substr(0, at)) && is_mail_domain(text.substr(at + 1)))
         return std::nullopt;
-    return "email must be one address such as name@example.org, in ASCII and without spaces";
+    return "email must be one address such as name@example.org, without spaces, and in ASCII before the @";
 }
 
 } // namespace bookstore::shop

@@ -34,6 +34,12 @@ std::uint64_t first_row_at(base::WallTime time) {
     return static_cast<std::uint64_t>(ms * customer_rows_per_ms);
 }
 
+/// The id of the personal data that the entry uses, or 0.
+std::uint64_t customer_named_by(const Entry& entry) {
+    if (entry.invoice) return entry.invoice->billing;
+    return entry.checkout ? entry.checkout->customer : 0;
+}
+
 } // namespace
 
 CustomerRow CustomerRow::of(const base::Row& stored) {
@@ -178,14 +184,14 @@ void Customers::set_use(const Key& key, Use use, base::WallTime at) {
 }
 
 Customers::Use Customers::use_after(const Entry& entry, Use before) {
-    if (before == Use::order || entry.type == entry_type::order_placed) return Use::order;
+    if (before == Use::order || entry.type == entry_type::order_placed || entry.invoice) return Use::order;
     if (entry.type == entry_type::reservation_created) return Use::open_checkout;
     return entry.type == entry_type::reservation_released ? Use::none : before;
 }
 
 void Customers::follow(const Entry& entry) {
-    if (!entry.checkout || entry.checkout->customer == 0) return;
-    const std::uint64_t id = entry.checkout->customer;
+    const std::uint64_t id = customer_named_by(entry);
+    if (id == 0) return;
     // A recovery may have lost the row.
     if (id <= customer_id_max) counters_.last_row = std::max(counters_.last_row, id);
     // Numbers rise. A second row with one key would spoil the digest at every replica.
@@ -197,8 +203,7 @@ void Customers::follow(const Entry& entry) {
 }
 
 void Customers::restore(const Entry& entry) {
-    if (!entry.checkout) return;
-    Use& use = restored_uses_[entry.checkout->customer];
+    Use& use = restored_uses_[customer_named_by(entry)];
     use = use_after(entry, use);
 }
 

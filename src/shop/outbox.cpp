@@ -14,7 +14,8 @@ UnsentMail UnsentMail::of(EntryNumber entry, OrderNumber order, std::string abou
 Outbox::Outbox(record::Tables& tables)
     : mails_(tables, {OrderState::outbox_table, "outbox", outbox_level},
              [this](const UnsentMail& mail) { index(mail); }),
-      account_(tables, {OrderState::stripe_account_table, "stripe_account", outbox_level}) {}
+      account_(tables, {OrderState::stripe_account_table, "stripe_account", outbox_level}),
+      keys_(tables, {OrderState::outbox_keys_table, "outbox_keys", outbox_level}) {}
 
 OrderOutcome Outbox::apply(const ChangeMails& command) {
     using Action = ChangeMails::Action;
@@ -22,12 +23,14 @@ OrderOutcome Outbox::apply(const ChangeMails& command) {
     if (record::check(command) || (action == Action::add && is_full())) return InvalidCommand{};
     for (const UnsentMail& mail : command.mails) {
         const UnsentMail* known = find(mail.id);
+        if (known != nullptr && known->since != mail.since) continue; // started again during the attempt
         if (action == Action::remove)
             erase(mail.id);
         else if (known == nullptr ? action == Action::add : action == Action::update && known->is_waiting())
             put(mail);
     }
     if (action != Action::retry && action != Action::dismiss) return Done{};
+    if (const auto outcome = remember(command)) return *outcome;
     for (const UnsentMail& mail : problems(command.order)) {
         if (action == Action::retry && !mail.is_waiting())
             put(UnsentMail::of(mail.entry, mail.order, mail.about, mail.recipient, command.at));
@@ -35,6 +38,19 @@ OrderOutcome Outbox::apply(const ChangeMails& command) {
             erase(mail.id);
     }
     return Done{};
+}
+
+std::optional<OrderOutcome> Outbox::remember(const ChangeMails& command) {
+    if (command.key_hash == 0) return std::nullopt;
+    const bool retries = command.action == ChangeMails::Action::retry;
+    for (const OutboxKey& key : keys_.rows()) {
+        if (key.key_hash != command.key_hash) continue;
+        if (key.retries != retries || key.order != command.order) return KeyReused{};
+        return Done{};
+    }
+    keys_.put({keys_.empty() ? 1 : keys_.back().id + 1, command.key_hash, retries, command.order});
+    if (keys_.size() > keys_max) keys_.erase(keys_.front().id);
+    return std::nullopt;
 }
 
 OrderOutcome Outbox::apply(const NoteStripeAccount& command) {
@@ -54,6 +70,10 @@ OrderOutcome Outbox::apply(const NoteStripeAccount& command) {
 void Outbox::restore(std::uint8_t table, const base::Row& row, EntryNumber last_entry) {
     if (table == OrderState::stripe_account_table) {
         account_.put(record::RowReader(account_.layout(), row).record<StripeAccountRow>());
+        return;
+    }
+    if (table == OrderState::outbox_keys_table) {
+        keys_.put(record::RowReader(keys_.layout(), row).record<OutboxKey>());
         return;
     }
     const auto mail = record::RowReader(mails_.layout(), row).record<UnsentMail>();

@@ -18,20 +18,15 @@ struct Letter {
     std::string subject, body;
 };
 
-/// Whether the entry is a confirmation, shipment, cancellation or refund. Only the order can tell whether a
+/// Whether the entry is worth a mail to the customer. Only the order can tell whether a
 /// later entry belongs to a plain purchase.
 bool may_concern_customer(const shop::Entry& entry);
-/// Whether the entry is a new order of a checkout, a stray payment, a failed refund or a dispute.
+/// Whether the entry is a new order of a checkout, a withdrawal, a stray payment, a failed refund or a
+/// dispute.
 bool concerns_staff(const shop::Entry& entry);
 
-/// For an entry that may_concern_customer(). `order` is as that entry has left it.
-Letter letter_to_customer(const cluster::Config& config, const shop::Entry& entry,
-                          const shop::OrderView& order, const shop::Customer& customer);
-/// For an entry that concerns_staff(); it has no personal data. A new order needs `order`.
-Letter letter_to_staff(const cluster::Config& config, const shop::Entry& entry,
-                       const std::optional<shop::OrderView>& order);
-/// Tells the staff that Stripe refuses the account.
-Letter letter_about_account(const cluster::Config& config, const std::string& refusal);
+/// Replaces line breaks, other control characters, overrides of the direction and invalid UTF-8 by spaces.
+std::string to_one_line(std::string_view text);
 
 /// Addresses the letter to the customer, or else to the staff. Date and Message-ID come from the entry.
 Mail make_mail(const cluster::Config& config, const shop::Entry& entry, const Letter& letter,

@@ -3,12 +3,14 @@
 /// \file
 /// Personal data, and the order group's commands for it. The catalog, the journal and logs never see it.
 
-#include <bookstore/shop/checkout.hpp>
+#include <bookstore/shop/mail.hpp>
 
 namespace bookstore::shop {
 
 /// The first feature level with StoreCustomer::series.
 inline constexpr std::uint64_t customer_series_level = 10;
+/// The first one with phone numbers, notes, addresses of invoices, and customers without an e-mail address.
+inline constexpr std::uint64_t customer_details_level = 10;
 
 struct Address {
     std::string line1, line2, city, postal_code, state;
@@ -26,15 +28,50 @@ struct Address {
     record::Problem problem() const;
 };
 
-struct Customer {
-    std::string name, email;
+/// The recipient of an invoice and its credit notes.
+struct Billing {
+    std::string name;
     std::optional<Address> address = {};
+    std::string tax_number = {};
     static constexpr auto fields() {
-        return list(field("name", &Customer::name, {.min = 1, .max = 200}),
-                    field("email", &Customer::email, {.min = 3, .max = 254}),
-                    field("address", &Customer::address, {.optional = true}));
+        return list(field("name", &Billing::name, {.min = 1, .max = 200}),
+                    field("address", &Billing::address, {.optional = true}),
+                    field("tax_number", &Billing::tax_number, {.max = 40, .optional = true}));
+    }
+    bool operator==(const Billing&) const = default;
+};
+
+/// Writes a domain such as bücher.example as DNS has it (IDNA), and leaves other text as it is. Depends on
+/// the version of ICU, so state machines must not call it.
+std::string ascii_email(std::string email);
+
+struct Customer {
+    std::string name, email; ///< only the staff may leave out `email`
+    std::optional<Address> address = {};
+    std::string phone = {}, note = {};
+    std::optional<Billing> billing = {}; ///< for an invoice that names this customer's id; never corrected
+
+    static std::uint64_t level_of_email(std::string_view text) {
+        return text.empty() ? customer_details_level : 1;
+    }
+    static constexpr auto fields() {
+        constexpr std::uint64_t added = customer_details_level;
+        return list(
+            field("name", &Customer::name, {.min = 1, .max = 200}),
+            field("email", &Customer::email,
+                  {.min = 3, .max = 254, .optional = true, .level_of = level_of_email}),
+            field("address", &Customer::address, {.optional = true}),
+            field("phone", &Customer::phone, {.max = 40, .since = added, .optional = true}),
+            field("note", &Customer::note, {.max = 1'000, .since = added, .optional = true, .lines = true}),
+            field("billing", &Customer::billing, {.since = added, .optional = true, .hidden = true}));
     }
     bool operator==(const Customer&) const = default;
+    /// Has no more than an invoice needs.
+    static Customer of(const Billing& billing) {
+        return {.name = billing.name, .email = "", .billing = billing};
+    }
+    Billing as_billing() const { return {name, address}; }
+    void tidy() { email = ascii_email(std::move(email)); }
     /// The e-mail address is one plain mailbox, which is safe in a mail's header and envelope.
     record::Problem problem() const;
 };
@@ -82,9 +119,11 @@ struct ChangeCustomers {
     std::uint64_t seen = 0;
     std::vector<CustomerChange> changes = {};
     base::WallTime at{};
+    std::optional<UnsentMail> mail = {}; ///< enters the outbox if the changes are made
     static constexpr auto fields() {
         using C = ChangeCustomers;
-        return list(&C::seen, field("changes", &C::changes, {.max = 1'000}), &C::at);
+        return list(&C::seen, field("changes", &C::changes, {.max = 1'000}), &C::at,
+                    field("mail", &C::mail, {.since = outbox_level}));
     }
     bool operator==(const ChangeCustomers&) const = default;
 };

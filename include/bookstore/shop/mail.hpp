@@ -24,6 +24,9 @@ inline constexpr std::string_view failed = word(words, "failed"); ///< only the 
 
 inline constexpr std::int64_t failure_bytes_max = 400;
 
+/// UnsentMail::about of the confirmation for a corrected e-mail address. Its entry is order.placed.
+inline constexpr std::string_view email_corrected = "customer.corrected";
+
 struct UnsentMail {
     std::uint64_t id = 0; ///< rises with the entry
     EntryNumber entry{};  ///< 0: the note that Stripe refuses the account
@@ -50,13 +53,13 @@ struct UnsentMail {
     bool is_for_staff() const { return recipient == mail_recipient::staff; }
 };
 
-/// A repetition changes nothing.
+/// A repetition changes nothing; that of a retry or a dismissal needs a key. KeyReused for another request.
 struct ChangeMails {
     static constexpr std::uint64_t feature_level = outbox_level;
     enum class Action : std::uint8_t {
         add,     ///< the new ones of `mails`; InvalidCommand while the outbox is full
         update,  ///< those of `mails` that still wait
-        remove,  ///< `mails`
+        remove,  ///< `mails`, unless they were started again
         retry,   ///< the failed mails of `order` wait again, since `at`
         dismiss, ///< removes the mails of `order` that have a reason; without an order, the failed ones
     };
@@ -66,9 +69,10 @@ struct ChangeMails {
     std::vector<UnsentMail> mails = {};
     OrderNumber order{}; ///< 0: all mails
     base::WallTime at{};
+    std::uint64_t key_hash = 0; ///< of the idempotency key of a retry or a dismissal; 0: none
     static constexpr auto fields() {
         using C = ChangeMails;
-        return list(&C::action, field("mails", &C::mails, {.max = 2}), &C::order, &C::at);
+        return list(&C::action, field("mails", &C::mails, {.max = 2}), &C::order, &C::at, &C::key_hash);
     }
     bool operator==(const ChangeMails&) const = default;
 };

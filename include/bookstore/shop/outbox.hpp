@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The order group's tables `outbox` and `stripe_account` (docs/notifications.md).
+/// The order group's tables `outbox`, `outbox_keys` and `stripe_account` (docs/notifications.md).
 
 #include <set>
 
@@ -21,11 +21,24 @@ struct StripeAccountRow {
     }
 };
 
+/// A recent retry or dismissal that had an idempotency key.
+struct OutboxKey {
+    std::uint64_t id = 0; ///< rises
+    std::uint64_t key_hash = 0;
+    bool retries = false;
+    OrderNumber order{};
+    static constexpr auto fields() {
+        return list(field("id", &OutboxKey::id, {.min = 1}), field("key_hash", &OutboxKey::key_hash),
+                    field("retries", &OutboxKey::retries), field("order_number", &OutboxKey::order));
+    }
+};
+
 /// Thread: the event loop.
 class Outbox {
 public:
     static constexpr std::size_t waiting_max = 10'000; ///< later mails wait in the journal
     static constexpr std::size_t failed_max = 1'000;   ///< then the oldest one is forgotten
+    static constexpr std::size_t keys_max = 1'000;     ///< the same
     /// Between two mails about the account. Frontends with different keys may contradict each other.
     static constexpr std::int64_t account_mail_seconds_min = 3'600;
 
@@ -33,9 +46,13 @@ public:
 
     OrderOutcome apply(const ChangeMails& command);
     OrderOutcome apply(const NoteStripeAccount& command);
+    /// Adds the mail, or replaces the one with its id.
+    void put(const UnsentMail& mail);
     /// Takes a row of a backup, unless its entry follows `last_entry`.
     void restore(std::uint8_t table, const base::Row& row, EntryNumber last_entry);
 
+    /// Changes with mails().
+    std::uint64_t digest() const { return mails_.digest(); }
     /// By id.
     auto mails() const { return mails_.rows(); }
     const UnsentMail* find(std::uint64_t id) const { return mails_.find(id); }
@@ -49,11 +66,13 @@ public:
 
 private:
     void index(const UnsentMail& mail);
-    void put(const UnsentMail& mail);
+    /// Returns the outcome if the key is known already.
+    std::optional<OrderOutcome> remember(const ChangeMails& command);
     void erase(std::uint64_t id);
 
     record::Table<UnsentMail> mails_;
     record::Table<StripeAccountRow> account_;
+    record::Table<OutboxKey> keys_;
     std::set<std::pair<OrderNumber, std::uint64_t>> by_order_;
     std::set<std::uint64_t> failed_;
 };

@@ -18,6 +18,7 @@
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/orders/checkout_routes.hpp"
 #include "roles/frontend/orders/journal_handler.hpp"
+#include "roles/frontend/orders/paper_routes.hpp"
 #include "roles/frontend/orders/purchase_handler.hpp"
 #include "roles/frontend/pages/web_pages.hpp"
 #include "roles/frontend/replica_selector.hpp"
@@ -171,7 +172,7 @@ std::vector<http::Route> FrontendNode::routes() {
     };
     for (const auto more :
          {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
-          &frontend::order_list_routes, &frontend::customer_routes})
+          &frontend::order_list_routes, &frontend::customer_routes, &frontend::paper_routes})
         std::ranges::move(more(checkout_), std::back_inserter(routes));
     for (http::Route& route : frontend::web_routes(context_, reads_, monitor_)) {
         route.pattern += "?*"; // other sites add parameters to their links

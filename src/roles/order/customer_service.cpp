@@ -12,8 +12,10 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/customers.hpp>
+#include <bookstore/shop/ledger.hpp>
 
 #include "roles/group/clock_exchange.hpp"
+#include "roles/order/order_reader.hpp"
 #include "roles/order/services.hpp"
 
 namespace bookstore::roles::order {
@@ -28,6 +30,7 @@ constexpr base::Duration erasure_interval_max = base::seconds(60);
 /// A new leader begins soon, so frequent changes of leader do not put off the work.
 constexpr base::Duration leader_check_interval = base::seconds(2);
 constexpr base::Duration erasure_step_time = base::seconds(10);
+constexpr base::Duration invoice_address_time = std::chrono::days(3'653); ///< ten years
 
 struct StoredCustomer : shop::CustomerRow {
     std::uint64_t hash = 0;
@@ -87,8 +90,16 @@ record::Parsed<shop::Customer> patched_customer(const shop::Customer& customer, 
     record::JsonReader reader(record::Source::request);
     reader.parse(patch, [&](const boost::json::value& json) { merge_patch(merged, json); });
     if (const record::Problem& problem = reader.problem()) return {std::nullopt, *problem};
-    return record::parse_json<shop::Customer>(boost::json::serialize(merged));
+    auto patched = record::parse_json<shop::Customer>(boost::json::serialize(merged));
+    if (patched.value) patched.value->billing = customer.billing;
+    return patched;
 }
+
+struct OrderOfCustomer {
+    shop::EntryNumber placed{}; ///< 0: there is no order
+    shop::OrderNumber number{};
+    bool is_cancelled = false, is_owing = false;
+};
 
 class CustomerService final : public Service {
 public:
@@ -113,6 +124,15 @@ private:
 
     awaitable<base::result<std::string>> store(std::string command, base::TimePoint deadline);
     awaitable<base::result<EditCustomerAnswer>> edit(EditCustomer request, base::TimePoint deadline);
+    awaitable<base::result<std::optional<shop::Billing>>> read_billing(std::uint64_t id,
+                                                                       base::TimePoint deadline);
+    /// As far as this replica has applied the journal.
+    awaitable<base::result<OrderOfCustomer>> order_of(std::uint64_t id, base::TimePoint deadline);
+    bool needs_confirmation(const std::optional<shop::Customer>& before,
+                            const std::optional<shop::Customer>& after) const {
+        return before && after && !after->email.empty() && before->email != after->email &&
+               !node_.config.mail.server.empty() && replica_.feature_level() >= shop::outbox_level;
+    }
     /// Returns Done or Outdated.
     awaitable<base::result<shop::OrderOutcome>> propose(shop::OrderCommand command, base::TimePoint deadline);
 
@@ -124,6 +144,9 @@ private:
     awaitable<base::result<void>> erase_old_rows(base::WallTime now);
     /// Adds the erasures for a page of rows to `command`. Returns the last row; 0: no later one is old.
     awaitable<base::result<std::uint64_t>> find_old_rows(std::uint64_t after, shop::ChangeCustomers& command);
+    /// Spares open orders and debtors, and leaves an invoice its address. `old` is by row.
+    awaitable<base::result<void>> add_erasures(const std::map<std::uint64_t, StoredCustomer>& old,
+                                               shop::ChangeCustomers& command);
 
     NodeContext node_;
     OrderReplica& replica_;
@@ -145,6 +168,8 @@ void CustomerService::start() {
     node_.transport.on_call(method::store_customer, std::bind_front(&CustomerService::store, this));
     for (const rpc::Method call : {method::edit_customer, method::edit_seen_customer})
         serve<EditCustomer>(node_.transport, call, std::bind_front(&CustomerService::edit, this));
+    serve<std::uint64_t>(node_.transport, method::read_billing,
+                         std::bind_front(&CustomerService::read_billing, this));
     schedule({});
 }
 
@@ -188,6 +213,10 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
             // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
             auto patched = patched_customer(*current->data, *request.patch);
             answer = {std::move(patched.value), std::move(patched.problem)};
+            if (record::feature_level_of<EditCustomerAnswer>(record::encode(answer)) >
+                replica_.feature_level())
+                answer = {std::nullopt,
+                          "until the shop is upgraded, a customer needs an email, and has no phone or note"};
         }
         if (!answer.problem.empty() || answer.customer == current->data) co_return answer;
         if (request.seen && request.seen != current->data) {
@@ -195,11 +224,49 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
             co_return answer;
         }
         command.changes.push_back(current->change(answer.customer));
+        if (needs_confirmation(current->data, answer.customer)) {
+            const auto order = co_await order_of(request.id, deadline);
+            if (!order) co_return order.error();
+            if (order->placed != shop::EntryNumber{} && !order->is_cancelled)
+                command.mail =
+                    shop::UnsentMail::of(order->placed, order->number, std::string(shop::email_corrected),
+                                         shop::mail_recipient::customer, command.at);
+        }
         const auto done = co_await propose(std::move(command), deadline);
         if (!done) co_return done.error();
         if (std::holds_alternative<shop::Done>(*done)) co_return answer;
     }
     co_return Errc::timed_out;
+}
+
+awaitable<base::result<std::optional<shop::Billing>>>
+CustomerService::read_billing(std::uint64_t id, base::TimePoint deadline) {
+    const auto reached = co_await replica_.read_barrier(deadline);
+    if (!reached) co_return reached.error();
+    const auto found = co_await read_customer(replica_, id, deadline);
+    if (!found) co_return found.error();
+    co_return found->value_or(shop::Customer()).billing;
+}
+
+awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t id,
+                                                                   base::TimePoint deadline) {
+    const base::Selection selection = Customers::select_orders(id, {}, 1);
+    const auto keys = co_await read_archive(replica_, replica_.state(), selection, deadline);
+    if (!keys) co_return keys.error();
+    OrderOfCustomer found;
+    if (keys->empty()) co_return found;
+    const std::vector numbers(1,
+                              static_cast<shop::OrderNumber>(std::get<std::int64_t>(keys->front().front())));
+    if (!replica_.state().is_recorded(numbers.front())) co_return found;
+    OrderReader reader(replica_, journal_);
+    const auto rows = co_await reader.rows(numbers, deadline);
+    if (!rows) co_return rows.error();
+    const auto history = co_await reader.history(rows->front(), deadline);
+    if (!history) co_return history.error();
+    const shop::OrderView order = state_after(rows->front(), *history);
+    if (!history->empty())
+        found = {history->front().number, order.number, order.is_cancelled(), shop::balance_of(order) > 0};
+    co_return found;
 }
 
 void CustomerService::schedule(base::Duration delay) {
@@ -308,11 +375,29 @@ awaitable<base::result<std::uint64_t>> CustomerService::find_old_rows(std::uint6
         if (current->data && row.at < before) old.emplace(current->row, *current);
     }
     if (old.empty()) co_return last;
-    const std::vector<std::uint64_t> open = replica_.state().open_customers();
-    for (const auto& [key, row] : old)
-        if (!std::ranges::binary_search(open, row.customer) && !customers().has_open_checkout(row.customer))
-            command.changes.push_back(row.change(std::nullopt));
+    const auto added = co_await add_erasures(old, command);
+    if (!added) co_return added.error();
     co_return last;
+}
+
+awaitable<base::result<void>>
+CustomerService::add_erasures(const std::map<std::uint64_t, StoredCustomer>& old,
+                              shop::ChangeCustomers& command) {
+    const std::vector<std::uint64_t> open = replica_.state().open_customers();
+    for (const StoredCustomer& row : old | std::views::values) {
+        std::optional<shop::Customer> rest;
+        const auto billing = row.data.value_or(shop::Customer()).billing;
+        if (billing && row.at >= time_before(command.at, invoice_address_time))
+            rest = shop::Customer::of(*billing);
+        if (rest == row.data || std::ranges::binary_search(open, row.customer) ||
+            customers().has_open_checkout(row.customer))
+            continue;
+        const auto order = co_await order_of(row.customer, step_deadline());
+        if (!order) co_return order.error();
+        if (!order->is_owing) command.changes.push_back(row.change(std::move(rest)));
+    }
+    const base::result<void> done;
+    co_return done;
 }
 
 } // namespace

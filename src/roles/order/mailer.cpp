@@ -8,8 +8,10 @@
 #include <prometheus/gauge.h>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/outside/notifications.hpp>
+#include <bookstore/papers/papers.hpp>
 #include <bookstore/shop/outbox.hpp>
 
 #include "roles/order/journal_follower.hpp"
@@ -55,8 +57,8 @@ public:
             co_return Attempt{MailResult::refused, "a restore has lost the order", "lost_order"};
         if (!written)
             co_return Attempt{MailResult::failed, "cannot read the order: " + written.error().message()};
-        // The thousands of customers of bookstorectl torture would fill the outbox.
-        if (written->to.empty() || written->to.ends_with("@torture.invalid"))
+        // No such domain can exist (RFC 6761, 6.4).
+        if (written->to.empty() || base::lower_ascii(written->to).ends_with(".invalid"))
             co_return Attempt{MailResult::sent};
         if (is_older(mail, age_seconds_max)) {
             const std::string cause = mail.reason.empty() ? "" : ": " + mail.reason;
@@ -74,7 +76,7 @@ public:
     }
 
 private:
-    /// Without a recipient for an erased customer, a plain purchase, or an account that works again.
+    /// Without a recipient when the order has no e-mail address, or there is nothing to tell.
     ShopLink::Call<outside::Mail> write(UnsentMail mail, base::TimePoint deadline) {
         const cluster::Config& config = context_.node.config;
         if (mail.entry == shop::EntryNumber{}) co_return write_about_account(mail);
@@ -84,23 +86,28 @@ private:
         if (!stored) co_return stored.error();
         if (stored->entries.empty() || stored->entries.front().entry.number != mail.entry)
             co_return base::Errc::storage_failed;
-        const shop::Entry& entry = stored->entries.front().entry;
+        shop::Entry entry = stored->entries.front().entry;
+        // A second confirmation shows the order as it is now, and needs a Message-ID of its own.
+        const bool is_second = mail.about == shop::email_corrected;
+        if (is_second) entry.at = mail.since;
         ReadOrderAnswer found;
-        if (outside::may_concern_customer(entry)) {
-            const ReadOrder wanted{
-                .number = entry.order, .until = entry.number, .with_customer = !mail.is_for_staff()};
+        if (entry.order != shop::OrderNumber{}) {
+            const ReadOrder wanted{.number = entry.order,
+                                   .until = is_second ? shop::EntryNumber{} : entry.number,
+                                   .with_customer = !mail.is_for_staff()};
             auto answer = co_await context_.link.read(wanted, deadline);
             if (!answer) co_return answer.error();
-            if (!answer->order) co_return base::Errc::not_found;
+            if (!answer->order && outside::may_concern_customer(entry)) co_return base::Errc::not_found;
             found = std::move(*answer);
         }
+        const papers::Shop settings = papers::Shop::of(config);
         if (mail.is_for_staff())
-            co_return outside::make_mail(config, entry, outside::letter_to_staff(config, entry, found.order),
+            co_return outside::make_mail(config, entry, papers::letter_to_staff(settings, entry, found.order),
                                          std::nullopt);
         if (!found.order || !found.customer) co_return outside::Mail();
-        const outside::Letter letter =
-            outside::letter_to_customer(config, entry, *found.order, *found.customer);
-        co_return outside::make_mail(config, entry, letter, found.customer);
+        const auto letter =
+            papers::letter_to_customer(settings, entry, ShownOrder::of(*found.order, found.customer));
+        co_return letter ? outside::make_mail(config, entry, *letter, found.customer) : outside::Mail();
     }
 
     outside::Mail write_about_account(const UnsentMail& mail) const {
@@ -109,7 +116,8 @@ private:
         if (refusal.empty()) return {};
         shop::Entry date;
         date.at = mail.since;
-        return outside::make_mail(config, date, outside::letter_about_account(config, refusal), std::nullopt);
+        return outside::make_mail(
+            config, date, papers::letter_about_account(papers::Shop::of(config), refusal), std::nullopt);
     }
 
     ServiceContext context_;
@@ -170,6 +178,17 @@ private:
         int status = -1;           ///< behind the stored reason
     };
 
+    struct Conditions {
+        std::uint64_t outbox_digest = 0;
+        shop::EntryNumber cursor{};
+        bool leads = false, knows_time = false;
+        bool operator==(const Conditions&) const = default;
+    };
+
+    void look_at(base::TimePoint time) { next_look_ = std::min(next_look_, time); }
+    shop::EntryNumber cursor() const {
+        return replica_.state().follower("mail").value_or(shop::EntryNumber{});
+    }
     const shop::Outbox& outbox() const { return replica_.state().outbox(); }
     bool leads() const { return !stopped_ && replica_.leading(); }
     base::TimePoint now() const { return node_.scheduler.now(); }
@@ -217,8 +236,12 @@ private:
 
     // From the outbox
 
+    /// Reads the outbox only after a change, or when a mail is due.
     void tick() {
         timer_ = node_.scheduler.after(base::milliseconds(sends_ ? 100 : 1'000), [this] { tick(); });
+        const Conditions conditions{outbox().digest(), cursor(), leads(), node_.time->is_known()};
+        if (std::exchange(conditions_, conditions) == conditions && now() < next_look_) return;
+        next_look_ = base::TimePoint::max();
         std::erase_if(retries_,
                       [this](const auto& one) { return !leads() || outbox().find(one.first) == nullptr; });
         if (std::ranges::none_of(retries_, [](const auto& one) { return one.second.blames_server; }))
@@ -238,20 +261,22 @@ private:
         bool staff_is_busy = false; // it gets a note of every order, and must not fill the lane
         for (const auto& [id, one] : running_) {
             if (one.is_repeated != repeated) continue;
-            if (now() < one.since + slow_after || ++slow == lane_mails_max) return;
+            if (now() < one.since + slow_after) return look_at(one.since + slow_after);
+            if (++slow == lane_mails_max) return;
             staff_is_busy = staff_is_busy || one.is_for_staff;
         }
         if (!sends_ || !leads() || !node_.time->is_known()) return;
         const UnsentMail* mail = next_mail(repeated, staff_is_busy);
         if (mail == nullptr) return;
         running_[mail->id] = {now(), repeated, mail->is_for_staff()};
+        look_at(now() + slow_after);
         net::spawn(node_.executor, "mail", [this, id = mail->id, repeated] { return run(id, repeated); });
     }
 
     /// The first new mail, or the repeated one that has been due for longest.
     const UnsentMail* next_mail(bool repeated, bool staff_is_busy) {
         // The follower may add the mails behind its cursor once more.
-        const shop::EntryNumber last = replica_.state().follower("mail").value_or(shop::EntryNumber{});
+        const shop::EntryNumber last = cursor();
         const UnsentMail* next = nullptr;
         base::TimePoint due = now();
         for (const UnsentMail& mail : outbox().mails()) {
@@ -261,6 +286,7 @@ private:
                 continue;
             if (!repeated) return &mail;
             const Retry& retry = retries_[mail.id];
+            look_at(std::max(retry.backoff.next_attempt, retry.blames_server ? server_.next_attempt : now()));
             if (retry.backoff.next_attempt >= due || (retry.blames_server && now() < server_.next_attempt))
                 continue;
             due = retry.backoff.next_attempt;
@@ -292,6 +318,7 @@ private:
             }
         }
         running_.erase(id);
+        look_at(now());
         if (current) fill_lane(repeated);
     }
 
@@ -357,14 +384,17 @@ private:
     }
 
     ShopLink::Call<UnsentMails> answer(MailsRequest request, base::TimePoint deadline) {
+        UnsentMails found;
         if (request.action) {
-            const shop::ChangeMails command{*request.action, {}, request.order, node_.scheduler.wall_now()};
+            const shop::ChangeMails command{
+                *request.action, {}, request.order, node_.scheduler.wall_now(), request.key_hash};
             const auto applied = co_await replica_.propose_anywhere(shop::encode(command), deadline);
             if (!applied) co_return applied.error();
+            found.key_reused = applied->outcome == shop::encode(shop::OrderOutcome{shop::KeyReused{}});
         }
         const auto current = co_await replica_.read_barrier(deadline);
         if (!current) co_return current.error();
-        UnsentMails found{outbox().problems(request.order)};
+        found.mails = outbox().problems(request.order);
         found.total = found.mails.size();
         found.mails.resize(std::min(found.mails.size(), UnsentMails::count_max));
         co_return found;
@@ -387,6 +417,8 @@ private:
     prometheus::Gauge& waiting_ = unsent_gauge(shop::mail_status::waiting);
     prometheus::Gauge& failed_ = unsent_gauge(shop::mail_status::failed);
     std::unique_ptr<base::Timer> timer_;
+    Conditions conditions_; ///< at the last tick
+    base::TimePoint next_look_{};
     bool stopped_ = false;
     std::uint64_t sent_directly_ = 0; ///< the id of the last such mail
     std::map<std::uint64_t, Running> running_;

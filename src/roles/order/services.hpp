@@ -29,7 +29,7 @@ public:
 };
 
 /// Orders with their state, lists of them, and reports.
-std::unique_ptr<Service> make_order_queries(const ServiceContext& context);
+std::unique_ptr<Service> make_order_queries(const ServiceContext& context, GroupDisk& disk);
 /// Stores, corrects and erases personal data.
 std::unique_ptr<Service> make_customer_service(const ServiceContext& context);
 /// Sends mail, and keeps what is not sent.

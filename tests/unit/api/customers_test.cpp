@@ -33,6 +33,7 @@ TEST_CASE_METHOD(OneOrder, "an erased customer stays erased, and the rest of the
     CHECK(orders_of("READER@mail.example") == "[1]");
     Json order = staff.get("/v1/orders/1").json();
     REQUIRE(order.as_object().erase("customer") == 1);
+    REQUIRE(order.as_object().erase("address_lines") == 1);
     staff.remove("/v1/orders/1/customer").expect(204);
     staff.remove("/v1/orders/1/customer").expect(204);
     staff.patch("/v1/orders/1/customer", other_customer).expect(409);
@@ -45,6 +46,23 @@ TEST_CASE_METHOD(OneOrder, "a corrected customer is found by the new address onl
     CHECK(staff.patch("/v1/orders/1/customer", other_customer).json("/customer") == parse(other_customer));
     CHECK(orders_of("READER@mail.example") == "[]");
     CHECK(orders_of("RIGHT@mail.example") == "[1]");
+}
+
+TEST_CASE_METHOD(OneOrder, "a customer may have a phone, a note and a domain in Unicode",
+                 "[api][customers][limits]") {
+    check_out(shop, cart("{}", "zq@Bücher.example")).expect(201);
+    CHECK(staff.get("/v1/orders/2").text("/customer/email") == "zq@xn--bcher-kva.example");
+    CHECK(orders_of("zq@b%C3%BCcher.example") == "[2]");
+    for (const char* email : {"", "ü@mail.example", "zq@bü cher.example", "zq@ü＠mail.example"})
+        check_out(shop, cart("{}", email)).expect(400);
+    const auto set = [&](std::size_t phone, std::size_t note) {
+        return staff.patch("/v1/orders/1/customer", filled(R"({"phone": $, "note": $})",
+                                                           std::string(phone, '1'), std::string(note, 'n')));
+    };
+    CHECK(set(40, 1'000).expect(200).text("/customer/note").size() == 1'000);
+    set(41, 1).expect(400);
+    set(1, 1'001).expect(400);
+    staff.patch("/v1/orders/1/customer", R"({"billing": {"name": "N"}})").expect(400);
 }
 
 } // namespace bookstore::api::customers_test

@@ -138,12 +138,12 @@ TEST_CASE("a mail that a filter refuses fails once the server has taken another"
     answer_with(shop, "blocked@", "554 5.7.1 blocked");
     order_for(shop, "blocked@mail.example");
     shop.run_for(base::seconds(2));
-    order_for(shop, "customer@torture.invalid");
+    order_for(shop, "customer@any.Invalid");
     shop.skip(std::chrono::minutes(16));
     shop.run_for(base::seconds(20));
     CHECK(shop.staff.get("/v1/orders/1").text("/unsent_mails/0/status") == "failed");
     CHECK(stuck(shop).empty());
-    CHECK(shop.outside.mails_to("customer@torture.invalid").empty());
+    CHECK(shop.outside.mails_to("customer@any.Invalid").empty());
 }
 
 TEST_CASE("wrong clocks drop no mail", "[api][mail][time]") {
@@ -212,6 +212,39 @@ TEST_CASE("the staff dismisses the mails of one order, or all", "[api][mail]") {
     shop.staff.get("/v1/mails")
         .expect(200, R"({"total": 1, "mails": [{"order_number": 2, "recipient": "staff"}]})");
     shop.staff.remove("/v1/mails").expect(200, R"({"total": 0})");
+}
+
+TEST_CASE("a repeated dismissal or retry leaves later failures alone", "[api][mail]") {
+    Shop shop({.settings = with_mail});
+    answer_with(shop, "typo@", "550 5.1.1 no such user");
+    shop.staff.key("dismiss").remove("/v1/mails").expect(200);
+    shop.staff.key("retry").post("/v1/mails/retry").expect(200);
+    order_for(shop, "typo@mail.example");
+    shop.settle();
+    shop.restart_all();
+    const char* unchanged = R"({"mails": [{"status": "failed"}]})";
+    shop.staff.key("dismiss").remove("/v1/mails").expect(200, unchanged);
+    shop.staff.key("retry").post("/v1/mails/retry").expect(200, unchanged);
+    shop.staff.key("retry").remove("/v1/mails").expect(422);
+    shop.staff.key("dismiss").remove("/v1/mails?order=1").expect(422);
+    shop.staff.new_key().remove("/v1/mails").expect(200, R"({"total": 0})");
+}
+
+TEST_CASE("a corrected address gets one confirmation, also while the first is being sent", "[api][mail]") {
+    Shop shop({.settings = with_mail});
+    shop.outside.mail_time = base::seconds(GENERATE(0, 2));
+    order_for(shop, "typo@mail.example");
+    shop.run_until([&] { return !shop.outside.mails_to("typo@mail.example").empty(); });
+    shop.staff.post("/v1/orders/1/payment").expect(200);
+    for (const char* patch :
+         {R"({"email": "right@mail.example"})", R"({"email": "right@mail.example", "name": "N"})"}) {
+        shop.staff.patch("/v1/orders/1/customer", patch).expect(200);
+        shop.run_for(base::seconds(5));
+    }
+    const auto mails = shop.outside.mails_to("right@mail.example");
+    REQUIRE(mails.size() == 1);
+    CHECK(mails[0].id != shop.outside.mails_to("typo@mail.example").at(0).id);
+    CHECK_THAT(mails[0].text, Catch::Contains("Zahlung ist bei uns eingegangen") && !Catch::Contains("IBAN"));
 }
 
 TEST_CASE("a slow server gets each mail once, and four at a time", "[api][mail][limits]") {

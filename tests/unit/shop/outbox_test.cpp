@@ -43,6 +43,14 @@ TEST_CASE("late commands neither restart a failed mail nor bring a dismissed one
     CHECK(state.outbox().mails().empty());
 }
 
+TEST_CASE("the outbox forgets only its oldest key", "[shop][outbox][limits]") {
+    OrderState state;
+    for (std::uint64_t key = 1; key <= Outbox::keys_max + 1; ++key)
+        state.apply(ChangeMails{.action = retry, .key_hash = key});
+    CHECK(std::holds_alternative<KeyReused>(state.apply(ChangeMails{.action = dismiss, .key_hash = 2})));
+    CHECK(std::holds_alternative<Done>(state.apply(ChangeMails{.action = dismiss, .key_hash = 1})));
+}
+
 TEST_CASE("a restore keeps the mails of the entries that it keeps", "[shop][outbox]") {
     record::Tables tables;
     Outbox outbox(tables);

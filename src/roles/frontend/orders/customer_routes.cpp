@@ -1,6 +1,7 @@
 // PATCH and DELETE /v1/orders/{number}/customer.
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/http_api.hpp>
+#include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/orders/checkout_routes.hpp"
 
@@ -9,11 +10,27 @@ namespace {
 
 using boost::asio::awaitable;
 
+/// Each invoice that was made on request has its recipient in a row of its own.
+awaitable<http::Response> erase_recipients(const RouteContext& context, const shop::OrderView& order,
+                                           base::TimePoint deadline) {
+    for (const shop::Invoice& invoice : order.issued()) {
+        if (invoice.is_credit_note() || invoice.billing == order.customer) continue;
+        const EditCustomer erasure{invoice.billing};
+        const auto answer =
+            co_await context.link.ask_orders(method::edit_customer, encode(erasure), deadline);
+        if (!answer) co_return http::problem_from(answer.error());
+    }
+    co_return no_content();
+}
+
 /// Without a patch it erases the data.
 awaitable<http::Response> edit_customer_of_order(const RouteContext& context, http::Request request,
                                                  std::optional<std::string> patch) {
     auto parsed = parse_find_order(request);
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
+    if (patch && !context.selector.has_level(shop::customer_details_level) &&
+        (record::has_member(*patch, "phone") || record::has_member(*patch, "note")))
+        co_return context.selector.level_refusal(shop::customer_details_level);
     const ReadOrder wanted{
         shop::OrderNumber{std::get<FindOrderRequest>(parsed).number}, "", {}, patch.has_value()};
     auto found = co_await context.link.read(wanted, request.deadline);
@@ -33,14 +50,19 @@ awaitable<http::Response> edit_customer_of_order(const RouteContext& context, ht
         again = answer ? answer->outdated : edit.seen && answer.error() == base::Errc::protocol_error;
     }
     if (!answer) co_return http::problem_from(answer.error());
-    if (!edit.patch) co_return no_content();
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
+    if (!edit.patch) co_return co_await erase_recipients(context, *found->order, request.deadline);
     if (!answer->problem.empty()) co_return http::problem(400, answer->problem);
     if (!answer->customer)
         co_return http::problem(409,
                                 "The order has no personal data to correct: it is erased, or there was none.",
                                 "order-state");
+    const std::string country =
+        found->customer.value_or(shop::Customer()).address.value_or(shop::Address()).country;
     found->customer = std::move(answer->customer);
-    co_return shown_order(std::move(*found));
+    auto refusal = co_await follow_country(context, request, *found, country);
+    if (refusal) co_return std::move(*refusal);
+    co_return shown_order(context.link, std::move(*found), true);
 }
 
 awaitable<http::Response> correct_customer(const RouteContext& context, http::Request request) {

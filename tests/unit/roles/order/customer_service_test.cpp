@@ -30,7 +30,7 @@ public:
 
     std::uint64_t store(base::WallTime at = {}) {
         if (at == base::WallTime{}) at = scheduler.wall_now();
-        const shop::OrderCommand command = shop::StoreCustomer{++keys_, first_customer, at};
+        const shop::OrderCommand command = shop::StoreCustomer{++keys_, next_customer, at};
         const auto answer =
             test::begin(scheduler, client.call(endpoint(Role::order, 1), method::store_customer,
                                                encode(command), scheduler.now() + seconds(3)));
@@ -61,6 +61,8 @@ public:
         return edit(id, "{}", replica).customer;
     }
 
+    shop::Customer next_customer = first_customer;
+
 private:
     std::uint64_t keys_ = 0;
 };
@@ -73,7 +75,7 @@ TEST_CASE("a merge patch corrects personal data, or is refused as a whole", "[ro
     CHECK(shop.edit(id, R"({"name": " B. Buyer", "address": {"line2": null, "country": "at"}})").customer ==
           expected);
     for (const char* patch : {"", "[]", "null", R"({"name": null})", R"({"name": "C", "email": "c"})",
-                              R"({"phone": "1"})", R"({"address": {"city": null}})"}) {
+                              R"({"fax": "1"})", R"({"address": {"city": null}})"}) {
         CAPTURE(patch);
         CHECK_FALSE(shop.edit(id, patch).problem.empty());
     }
@@ -146,6 +148,16 @@ TEST_CASE("data is erased by its age, but not that of an open order", "[roles][c
     CHECK_FALSE(shop.read(open));
     CHECK(shop.read(recent));
     CHECK(shop.read(from_the_future));
+}
+
+TEST_CASE("erasure by age leaves an invoice its recipient for ten years", "[roles][customers]") {
+    ShopWithCustomers shop;
+    shop.next_customer.billing = first_customer.as_billing();
+    const std::uint64_t id = shop.order(1, shop::later_by(shop.scheduler.wall_now(), 20 - 3'653 * 86'400));
+    shop.scheduler.run_for(seconds(15));
+    CHECK(shop.read(id) == shop::Customer::of(first_customer.as_billing()));
+    shop.scheduler.run_for(seconds(15));
+    CHECK_FALSE(shop.read(id));
 }
 
 TEST_CASE("a clock that jumps ahead erases nothing during the pause", "[roles][customers]") {

@@ -1,0 +1,40 @@
+#pragma once
+
+/// \file
+/// Fills the Mustache templates of src/papers/templates with JSON, and with the texts of
+/// src/papers/languages. docs/architecture/papers.md describes both formats.
+
+#include <map>
+#include <memory>
+
+#include <boost/json/value.hpp>
+
+#include <bookstore/shop/customer.hpp>
+
+namespace bookstore::papers {
+
+/// The texts of a language by their paths, such as "mails.greeting" or "papers.in_all.one".
+using Texts = std::map<std::string, std::string, std::less<>>;
+/// By the names of their files, such as "de".
+const std::map<std::string, Texts, std::less<>>& languages();
+
+/// In the order of the country's post, without empty lines. The last one names the country in `locale`.
+std::vector<std::string> address_lines(const shop::Address& address, const std::string& locale);
+
+/// Keeps ICU's formatters, which are costly to make. Not thread-safe.
+class Renderer {
+public:
+    /// `locale` is a BCP 47 tag. A text that its language lacks is English.
+    Renderer(const std::string& locale, std::string time_zone);
+    ~Renderer();
+
+    /// `name` is a template's file, such as "slip.html". No value can add markup to HTML, or a line to plain
+    /// text. Throws std::logic_error for an unknown template, text or format.
+    std::string render(std::string_view name, const boost::json::value& values);
+
+private:
+    class Context;
+    std::unique_ptr<Context> context_;
+};
+
+} // namespace bookstore::papers

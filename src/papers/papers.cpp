@@ -1,0 +1,243 @@
+#include <bookstore/papers/papers.hpp>
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/algorithm/string/split.hpp>
+#include <boost/json/parse.hpp>
+
+#include <bookstore/base/time_zone.hpp>
+#include <bookstore/record/json.hpp>
+#include <bookstore/shop/ledger.hpp>
+
+namespace bookstore::papers {
+namespace {
+
+using Values = boost::json::object;
+
+/// Texts from configuration files may have any bytes.
+boost::json::value json_of(const auto& value) {
+    boost::json::parse_options options;
+    options.allow_invalid_utf8 = true;
+    return boost::json::parse(record::to_json(value), {}, options);
+}
+
+Shop::Delivery delivery_of(const Shop& settings, const shop::OrderView& order) {
+    const auto found = std::ranges::find(settings.deliveries, order.delivery, &Shop::Delivery::name);
+    return found == settings.deliveries.end() ? Shop::Delivery() : *found;
+}
+
+/// Orders from below shop::account_level do not record it.
+bool is_collected(const Shop& settings, const roles::ShownOrder& order) {
+    if (order.country) return order.country->empty();
+    return delivery_of(settings, order).is_collection || (order.person && !order.person->address);
+}
+
+/// The name stands above the seller's lines, which often begin with it.
+boost::json::value shop_values(Shop settings) {
+    if (!settings.seller.empty() && settings.seller.front() == settings.name)
+        settings.seller.erase(settings.seller.begin());
+    boost::json::value values = json_of(settings);
+    values.as_object()["has_bank"] = !settings.bank_details.empty();
+    return values;
+}
+
+/// `lines` name items of the order. Each gets the members of the order's line that describe the book.
+void add_titles(boost::json::value& lines, const shop::OrderView& order) {
+    for (boost::json::value& line : lines.as_array())
+        for (const shop::OrderLine& sold : order.lines)
+            if (line.at("item") == static_cast<std::uint64_t>(sold.item))
+                line.as_object().insert(
+                    {{"title", sold.title}, {"variant", sold.variant}, {"isbn", sold.isbn}});
+}
+
+void add_sums(Values& values, const shop::OrderView& order) {
+    std::int64_t copies = 0, charged = 0;
+    for (std::size_t i = 0; i < order.lines.size(); ++i) {
+        const shop::OrderLine& line = order.lines[i];
+        values["lines"].as_array()[i].as_object().insert(
+            {{"amount", line.quantity * line.cost}, {"left", line.left()}});
+        copies += line.left();
+    }
+    std::vector<shop::InvoiceTax> rates;
+    for (const shop::Share& share : shop::by_rate(order, shop::Basis::charged)) {
+        charged += share.gross;
+        if (!share.rate.empty() && share.gross != 0)
+            rates.push_back({share.rate, share.gross - share.tax, share.tax, share.gross});
+    }
+    const std::int64_t balance = shop::balance_of(order);
+    values["tax"] = json_of(rates);
+    values["has_tax"] = !rates.empty();
+    values["count"] = copies;
+    values["charged"] = charged;
+    values["reduction"] = charged - order.total;
+    values["received"] = order.is_checkout() ? order.received() : 0;
+    values["charged_back"] = order.charged_back();
+    values["due"] = std::max<std::int64_t>(balance, 0);
+    values["owed"] = std::max<std::int64_t>(-balance, 0);
+}
+
+/// The order's JSON, and the sums and comparisons that Mustache cannot make.
+Values order_values(const Shop& settings, roles::ShownOrder order) {
+    describe_delivery(settings, order);
+    if (order.currency.empty()) order.currency = settings.currency;
+    const bool collected = is_collected(settings, order);
+    if (collected) order.address_lines.clear();
+    Values values = json_of(order).as_object();
+    add_sums(values, order);
+    values["shop"] = shop_values(settings);
+    values["is"] = Values{{order.status, true}, {"collected", collected}};
+    values["pays_on_collection"] = collected && order.is_open();
+    if (order.pay_by && order.is_open()) {
+        // Orders from below shop::account_level fall due in the course of a day.
+        constexpr std::int64_t day_ms = 86'400'000;
+        const base::WallTime last{static_cast<std::int64_t>(*order.pay_by) - 1};
+        const bool ends_day =
+            (static_cast<std::int64_t>(base::local_time(last, settings.time_zone)) + 1'001) % day_ms <= 2'000;
+        values["deadline"] = json_of(ends_day ? shop::later_by(last, -1) : *order.pay_by);
+        values["whole_day"] = ends_day;
+    }
+    if (order.person && !order.person->note.empty()) {
+        std::vector<std::string> lines;
+        values["note_lines"] =
+            json_of(boost::split(lines, order.person->note, [](char c) { return c == '\n'; }));
+    }
+    return values;
+}
+
+/// A mail's first paragraph is its subject.
+outside::Letter write_letter(const Shop& settings, const std::string& name, const Values& values) {
+    const std::string text = Renderer(settings.locale, settings.time_zone).render(name, values);
+    const std::size_t end = text.find("\n\n");
+    return {outside::to_one_line(text.substr(0, end)), text.substr(end + 2)};
+}
+
+/// `on.order_placed` is true for an entry order.placed.
+void add_entry(Values& values, const shop::Entry& entry) {
+    values["entry"] = json_of(entry);
+    values["on"].emplace_object()[boost::replace_all_copy(entry.type, ".", "_")] = true;
+}
+
+} // namespace
+
+Shop Shop::of(const cluster::Config& config) {
+    const cluster::CheckoutSettings& checkout = config.checkout;
+    Shop made;
+    made.name = config.shop_name;
+    made.locale = config.locale;
+    made.time_zone = config.time_zone;
+    made.currency = config.currency;
+    made.url = checkout.url;
+    made.tax_number = checkout.tax_number;
+    made.terms_url = checkout.terms_url;
+    made.privacy_url = checkout.privacy_url;
+    made.seller = checkout.seller;
+    made.bank_details = checkout.bank_details;
+    made.pickup = checkout.pickup;
+    for (const cluster::DeliveryOption& option : checkout.deliveries)
+        made.deliveries.push_back({option.name, "", "", option.countries.empty()});
+    return made;
+}
+
+void describe_delivery(const Shop& settings, roles::ShownOrder& order) {
+    if (const auto address = order.person ? order.person->address : std::nullopt)
+        order.address_lines = address_lines(*address, settings.locale);
+    const Shop::Delivery delivery = delivery_of(settings, order);
+    order.delivery_label = delivery.label;
+    if (!order.tracking.empty())
+        order.tracking_url = boost::replace_all_copy(delivery.tracking_url, "{tracking}",
+                                                     http::percent_encode(order.tracking));
+}
+
+// ---- Papers ----
+
+void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
+    add(settings, "slip", order_values(settings, order));
+}
+
+void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) {
+    add(settings, "receipt", order_values(settings, order));
+}
+
+void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, const shop::Invoice& invoice,
+                          const std::optional<shop::Billing>& billing) {
+    Shop issuer;
+    issuer.name = invoice.issuer.name;
+    issuer.locale = invoice.issuer.locale;
+    issuer.time_zone = invoice.issuer.time_zone;
+    issuer.seller = invoice.issuer.seller;
+    issuer.tax_number = invoice.issuer.tax_number;
+    if (order.method == shop::payment_method::later && invoice.total > 0)
+        issuer.bank_details = invoice.issuer.bank_details;
+
+    Values values = json_of(invoice).as_object();
+    add_titles(values["lines"], order);
+    for (std::size_t i = 0; i < invoice.lines.size(); ++i)
+        if (const shop::InvoiceLine& line = invoice.lines[i];
+            line.quantity != 0 && line.amount % line.quantity == 0)
+            values["lines"].as_array()[i].as_object()["cost"] = line.amount / line.quantity;
+    values["shop"] = shop_values(issuer);
+    values["has_tax"] = !invoice.tax.empty();
+    values["order"] = number(order.number);
+    values["ordered_at"] = json_of(order.at);
+    values["currency"] = order.currency.empty() ? settings.currency : order.currency;
+    values["test"] = order.test.value_or(false);
+    if (billing) values["customer"] = json_of(*billing);
+    if (const auto address = billing ? billing->address : std::nullopt)
+        values["address_lines"] = json_of(address_lines(*address, issuer.locale));
+    add(issuer, "invoice", std::move(values));
+}
+
+void Printer::add(const Shop& settings, const std::string& kind, Values values) {
+    if (!renderer_) renderer_.emplace(settings.locale, settings.time_zone);
+    values["paper"].emplace_object()[kind] = true;
+    if (format_ == Format::text && !sheets_.empty()) sheets_ += '\f';
+    sheets_ += renderer_->render(kind + (format_ == Format::html ? ".html" : ".txt"), values);
+    if (first_.empty())
+        first_ = std::move(values);
+    else
+        first_["several"] = true;
+}
+
+std::string Printer::document() {
+    if (format_ == Format::text) return sheets_;
+    if (!renderer_) renderer_.emplace("en", "UTC");
+    first_["sheets"] = sheets_;
+    return renderer_->render("document.html", first_);
+}
+
+// ---- Mails ----
+
+std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
+                                                  const roles::ShownOrder& order) {
+    if (entry.type == shop::entry_type::order_paid && !order.is_unpaid()) return std::nullopt;
+    Values values = order_values(settings, order);
+    add_entry(values, entry);
+    if (!entry.returned.empty()) add_titles(values["entry"].as_object()["returned"], order);
+    values["has_returned"] = !entry.returned.empty();
+    values["lapsed"] = entry.reason == "unpaid"; // the staff's own reason is not meant for the customer
+    if (!settings.url.empty())
+        values["link"] = settings.url + "/#/order/" + std::to_string(number(order.number)) + "/" +
+                         http::percent_encode(order.key);
+    return write_letter(settings, "mail_to_customer.txt", values);
+}
+
+outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
+                                const std::optional<shop::OrderView>& order) {
+    Values values = order ? order_values(settings, roles::ShownOrder::of(*order, std::nullopt)) : Values();
+    add_entry(values, entry);
+    values["order"] = number(entry.order);
+    values["amount"] = entry.total.value_or(entry.refund);
+    // Stripe writes small letters.
+    values.emplace("currency", entry.currency.empty()
+                                   ? settings.currency
+                                   : boost::to_upper_copy(entry.currency, std::locale::classic()));
+    return write_letter(settings, "mail_to_staff.txt", values);
+}
+
+outside::Letter letter_about_account(const Shop& settings, const std::string& refusal) {
+    Values values;
+    values["refusal"] = refusal;
+    return write_letter(settings, "mail_to_staff.txt", values);
+}
+
+} // namespace bookstore::papers

@@ -1,0 +1,206 @@
+#include "roles/frontend/orders/paper_routes.hpp"
+
+#include <boost/algorithm/string/split.hpp>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/http/problem.hpp>
+#include <bookstore/net/loop.hpp>
+#include <bookstore/papers/papers.hpp>
+#include <bookstore/protocol/http_api.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/protocol/order_queries.hpp>
+#include <bookstore/shop/quoted_key.hpp>
+
+namespace bookstore::roles::frontend {
+namespace {
+
+using boost::asio::awaitable;
+
+constexpr std::size_t slips_at_once_max = 100;
+
+papers::Format paper_format(const http::Request& request) {
+    return request.header("Accept").value_or("").starts_with("text/plain") ? papers::Format::text
+                                                                           : papers::Format::html;
+}
+
+http::Response paper_response(const http::Request& request, papers::Printer& printer) {
+    http::Response response = http::text_response(printer.document());
+    if (paper_format(request) == papers::Format::html) response.content_type = "text/html; charset=utf-8";
+    return std::move(response)
+        .with("Cache-Control", "no-store")
+        .with("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'");
+}
+
+/// The order with its customer, if the client may read it.
+awaitable<std::variant<ShownOrder, http::Response>>
+order_to_print(const RouteContext& context, const http::Request& request, std::uint64_t number) {
+    const ReadOrder wanted{.number = shop::OrderNumber{number}, .with_customer = true};
+    auto found = co_await context.link.read(wanted, request.deadline);
+    if (!found) co_return http::problem_from(found.error());
+    auto& order = found->order;
+    if (order && may_read(context.link.context().config, request, order->key))
+        co_return ShownOrder::of(std::move(*order), std::move(found->customer));
+    co_return http::problem(
+        404,
+        "There is no order " + std::to_string(number) +
+            ", or it is somebody else's. Send its Idempotency-Key or an administrator's credential.",
+        "unknown-order");
+}
+
+awaitable<http::Response> print_paper(const RouteContext& context, http::Request request) {
+    const cluster::Config& config = context.link.context().config;
+    const auto parsed = parse_find_order(request);
+    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
+    const std::string& name = request.captures.at(1);
+    if (name == "slip" && !is_staff(config, request)) co_return http::credential_missing();
+    const auto found = co_await order_to_print(context, request, std::get<FindOrderRequest>(parsed).number);
+    if (const auto* refusal = std::get_if<http::Response>(&found)) co_return *refusal;
+    const auto& order = std::get<ShownOrder>(found);
+
+    const papers::Shop settings = papers::Shop::of(config);
+    papers::Printer printer(paper_format(request));
+    if (name == "slip") {
+        printer.add_slip(settings, order);
+    } else if (name == "receipt") {
+        printer.add_receipt(settings, order);
+    } else {
+        const auto invoice = std::ranges::find(order.issued(), name, &shop::Invoice::number);
+        if (invoice == order.issued().end())
+            co_return http::problem(
+                404, "The papers of an order are slip, receipt, and the numbers in its invoices.");
+        const auto billing = decode_answer<std::optional<shop::Billing>>(co_await context.link.ask_orders(
+            method::read_billing, record::encode(invoice->billing), request.deadline));
+        if (!billing) co_return http::problem_from(billing.error());
+        printer.add_invoice(settings, order, *invoice, *billing);
+    }
+    co_return paper_response(request, printer);
+}
+
+/// The orders that the request names, or else a page of the open ones.
+awaitable<std::variant<OrderList, http::Response>> orders_to_pack(const RouteContext& context,
+                                                                  const http::Request& request) {
+    const auto page = parse_page(request, "an order number", slips_at_once_max);
+    if (const auto* refusal = std::get_if<http::Response>(&page)) co_return *refusal;
+    std::vector<std::uint64_t> numbers;
+    ListOrders wanted{.status = std::string(shop::order_status::open),
+                      .after = shop::OrderNumber{std::get<PageRequest>(page).after},
+                      .limit = slips_at_once_max,
+                      .with_mails = context.selector.has_level(shop::outbox_level)};
+    if (const auto named = request.parameter("orders")) {
+        std::vector<std::string> words;
+        for (const std::string& word : boost::split(words, *named, [](char c) { return c == ','; }))
+            numbers.push_back(json::parse_positive(word).value_or(0));
+        if (numbers.size() > slips_at_once_max || std::ranges::count(numbers, 0u) > 0 ||
+            request.parameter("after"))
+            co_return http::problem(
+                400, R"(The parameter "orders" must be 1 to )" + std::to_string(slips_at_once_max) +
+                         R"( order numbers with commas between them, and excludes "after".)");
+        wanted.after = shop::OrderNumber{std::ranges::min(numbers) - 1};
+    }
+    const auto open = decode_answer<OrderList>(
+        co_await context.link.ask_orders(method::list_orders, encode(wanted), request.deadline));
+    if (!open) co_return http::problem_from(open.error());
+    if (numbers.empty()) co_return *open;
+
+    OrderList chosen; // most of them are in that page, which saves a call for each
+    for (const std::uint64_t one : numbers) {
+        const auto listed = std::ranges::find(open->orders, shop::OrderNumber{one}, &ShownOrder::number);
+        if (listed != open->orders.end()) {
+            chosen.orders.push_back(*listed);
+            continue;
+        }
+        auto found = co_await order_to_print(context, request, one);
+        if (const auto* refusal = std::get_if<http::Response>(&found)) co_return *refusal;
+        chosen.orders.push_back(std::get<ShownOrder>(std::move(found)));
+    }
+    co_return chosen;
+}
+
+awaitable<http::Response> print_slips(const RouteContext& context, http::Request request) {
+    const NodeContext& node = context.link.context();
+    const auto found = co_await orders_to_pack(context, request);
+    if (const auto* refusal = std::get_if<http::Response>(&found)) co_return *refusal;
+    const papers::Shop settings = papers::Shop::of(node.config);
+    papers::Printer printer(paper_format(request));
+    for (const ShownOrder& order : std::get<OrderList>(found).orders) {
+        printer.add_slip(settings, order);
+        co_await net::sleep_until(node.scheduler, node.scheduler.now()); // lets other requests run
+    }
+    http::Response response = paper_response(request, printer);
+    if (const auto next = std::get<OrderList>(found).next)
+        response.with("Link", "<slips?after=" + std::to_string(number(*next)) + R"(>; rel="next")");
+    co_return response;
+}
+
+/// Lists the unsent mails, after a retry or a dismissal.
+awaitable<http::Response> handle_mails(const RouteContext& context, http::Request request) {
+    if (!context.selector.has_level(shop::outbox_level))
+        co_return context.selector.level_refusal(shop::outbox_level);
+    if (!request.body.empty() && request.body != "{}")
+        co_return http::problem(400,
+                                R"(This request has no body. Name an order with the parameter "order".)");
+    MailsRequest wanted;
+    if (const auto order = request.parameter("order")) {
+        wanted.order = shop::OrderNumber{json::parse_positive(*order).value_or(0)};
+        if (number(wanted.order) == 0)
+            co_return http::problem(400, R"(The parameter "order" must be an order number.)");
+    }
+    if (request.verb == http::Verb::post) wanted.action = shop::ChangeMails::Action::retry;
+    if (request.verb == http::Verb::delete_) wanted.action = shop::ChangeMails::Action::dismiss;
+    if (wanted.action) {
+        const auto terms = parse_change_terms(request, {});
+        if (const auto* refusal = std::get_if<http::Response>(&terms)) co_return *refusal;
+        // The call itself may be repeated, so it always has a key.
+        const std::string& key = std::get<shop::ChangeTerms>(terms).key;
+        wanted.key_hash =
+            key.empty() ? context.link.context().random.next() : base::hash64(shop::unquoted_key(key));
+    }
+    const auto found = decode_answer<UnsentMails>(
+        co_await context.link.ask_orders(method::unsent_mails, encode(wanted), request.deadline));
+    if (!found) co_return http::problem_from(found.error());
+    if (found->key_reused) co_return refusal_response(shop::KeyReused().refusal());
+    co_return http::json_response(record::to_json(*found)).with("Cache-Control", "no-store");
+}
+
+} // namespace
+
+std::vector<http::Route> paper_routes(const RouteContext& context) {
+    using enum http::Verb;
+    return {
+        checkout_route(context, get, "/v1/orders/{number}/papers/{paper}", &print_paper, http::Access::open),
+        checkout_route(context, get, "/v1/papers/slips?orders&after", &print_slips),
+        checkout_route(context, get, "/v1/mails?order", &handle_mails),
+        checkout_route(context, post, "/v1/mails/retry?order", &handle_mails),
+        checkout_route(context, delete_, "/v1/mails?order", &handle_mails),
+    };
+}
+
+void add_paper_fields(const cluster::Config& config, ShownOrder& order) {
+    if (order.is_checkout()) papers::describe_delivery(papers::Shop::of(config), order);
+}
+
+awaitable<std::variant<std::uint64_t, http::Response>> store_billing(const RouteContext& context,
+                                                                     shop::OrderNumber order,
+                                                                     std::optional<shop::Billing> given,
+                                                                     base::TimePoint deadline) {
+    if (!given) {
+        const ReadOrder wanted{.number = order, .with_customer = true};
+        const auto found = co_await context.link.read(wanted, deadline);
+        if (!found) co_return http::problem_from(found.error());
+        const auto& customer = found->customer;
+        if (!customer) co_return std::uint64_t{0};
+        given = customer->as_billing();
+    }
+    // A repetition gets the same id. No checkout's key has a line break.
+    const std::uint64_t key_hash =
+        base::hash64(std::to_string(number(order)) + "\n" + record::encode(*given));
+    const shop::StoreCustomer command{key_hash, shop::Customer::of(*given),
+                                      context.link.context().scheduler.wall_now()};
+    const auto outcome = decode_answer<shop::OrderOutcome>(
+        co_await context.link.ask_orders(method::store_customer, shop::encode(command), deadline));
+    if (!outcome) co_return http::problem_from(outcome.error());
+    if (const auto* stored = std::get_if<shop::CustomerStored>(&*outcome)) co_return stored->id;
+    co_return http::problem_from(base::Errc::overloaded);
+}
+
+} // namespace bookstore::roles::frontend
