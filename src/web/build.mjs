@@ -3,12 +3,14 @@
 // All addresses are relative, so that a proxy can serve the pages under any path.
 // Usage: node build.mjs [--out=FOLDER]      default: dist
 import {build} from 'esbuild';
+import {createHash} from 'node:crypto';
 import {existsSync} from 'node:fs';
 import {mkdir, readFile, readdir, rm, writeFile} from 'node:fs/promises';
 import path from 'node:path';
 import {fileURLToPath} from 'node:url';
 
 const programs = {bookstored: ['shop', 'office', 'console'], bookstorectl: ['lab']};
+const languages = '../papers/languages';
 
 process.chdir(path.dirname(fileURLToPath(import.meta.url)));
 const option = process.argv.find(argument => argument.startsWith('--out='));
@@ -27,6 +29,20 @@ async function licences(inputs) {
     return `The web pages contain these packages.\n\n${(await Promise.all(texts)).join(`\n${'-'.repeat(80)}\n\n`)}`;
 }
 
+/** Writes a script for each page and language, so that a browser loads only one. English is in the page's own script. */
+async function writeTranslations(folder, pages) {
+    const scripts = {};
+    for (const file of (await readdir(languages)).filter(name => name.endsWith('.json') && name !== 'en.json').sort()) {
+        const sections = JSON.parse(await readFile(path.join(languages, file), 'utf8'));
+        for (const page of pages.filter(name => name in sections)) {
+            const name = `${page}-${path.basename(file, '.json')}`, script = `export default ${JSON.stringify(sections[page])};\n`;
+            scripts[name] = `${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8).toUpperCase()}.js`;
+            await writeFile(path.join(folder, scripts[name]), script);
+        }
+    }
+    return scripts;
+}
+
 async function buildProgram(program, pages) {
     const folder = path.join(out, program);
     await rm(folder, {recursive: true, force: true});
@@ -43,6 +59,7 @@ async function buildProgram(program, pages) {
         jsx: 'automatic',
         jsxImportSource: 'preact',
         loader: {'.woff2': 'file', '.svg': 'copy'},
+        define: {TRANSLATIONS: JSON.stringify(await writeTranslations(folder, pages))},
         legalComments: 'none',
         metafile: true,
         logLevel: 'warning',

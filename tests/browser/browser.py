@@ -137,6 +137,11 @@ class Browser:
         """Replaces the text in a field."""
         self.find(selector).send_keys(Keys.CONTROL, 'a', Keys.NULL, text)
 
+    def sheets(self) -> list[str]:
+        """The text of each paper on the page, in one line, as soon as there is one."""
+        script = 'return [...document.querySelector(".sheets")?.shadowRoot.children ?? []].map(sheet => sheet.innerText)'
+        return [' '.join(text.split()) for text in wait_until(lambda: self.run(script), what='a paper')]
+
     def put_in_cart(self, path):
         """Adds the book at this path to the cart, and goes to the cart."""
         self.open(path)

@@ -310,7 +310,10 @@ class Checkout(unittest.TestCase):
         browser.find('.option', 'Shipping\n€9.90')
         browser.type('#email', 'nobody@example')
         browser.type('#line2', '東' * 67)
+        browser.type('#postal_code', '1')
         browser.click(BUTTON, '€98.40')
+        browser.find('#postal_code + .mistake', 'it looks like 12345')
+        browser.type('#postal_code', '10115')
         browser.find('#line2 + .mistake', 'This is too long.')
         browser.find('#email:focus + .mistake', 'such as name@example.com')
         browser.find('#state + .mistake', 'Please fill this in.')
@@ -362,6 +365,37 @@ class Checkout(unittest.TestCase):
         self.browser.click('[value=pay]')
         self.the_order()
         self.assertEqual(1, len(self.sessions()))
+
+    def test_the_last_copy_a_changed_cart_and_a_withdrawal(self) -> None:
+        browser = self.browser
+        self.change_book({'stock': 1, 'variant': 'signed'}, undo={'stock': self.stock_before, 'variant': None})
+        self.to_stripe()
+        self.add_to_cart(LEDGER)
+        browser.find('.line-title', 'Bread for Sunday (signed)')
+        self.assertEqual([], browser.all('.stock.none'))
+        browser.click('.summary a', 'Go to checkout')
+        browser.click('[value=later]')
+        browser.type('#email', 'zq@bücher.example')
+        self.email = 'zq@xn--bcher-kva.example'
+        browser.type('#note', 'Ring twice')
+        browser.click(BUTTON, 'obligation to pay €51.90')
+        order = self.the_order(5190)
+        self.assertEqual(('Ring twice', 'expired'), (order['customer']['note'], self.sessions()[0]['status']))
+        browser.find('.bill li', '(signed)')
+
+        path = f'/v1/orders/{order["order"]}'
+        self.staff('POST', path + '/payment', {'amount': 5000})
+        invoice = self.staff('POST', path + '/invoices', {})['number']
+        self.reload()
+        browser.find('.fact', 'Please transfer €1.90')
+        browser.click('button', 'Withdraw from contract here')
+        self.proxy.faults['POST'].append(lost)
+        browser.click('button', 'Confirm withdrawal')
+        browser.find('.fact', 'The shop received your withdrawal on')
+        self.assertEqual(['withdrawn'], self.staff('GET', path)['flags'])
+        browser.click('button', f'Invoice {invoice}')
+        self.assertRegex(browser.sheets()[0], f'Test Customer.*{invoice}.*€51.90')
+        self.assertEqual([], browser.errors(EXPECTED_FAILURES))
 
     def test_giving_up_at_stripe_and_paying_later(self):
         self.to_stripe()

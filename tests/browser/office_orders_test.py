@@ -2,13 +2,14 @@
 import csv
 import itertools
 import json
+import re
 import tempfile
 import unittest
 import uuid
 from pathlib import Path
 
 from browser import EXPECTED_FAILURES, require_browser
-from office import Office
+from office import Office, isbn
 from proxy import Held, Proxy, lost, page, problem
 from support.shop import TIMEOUT_S, Shop, free_ports, wait_until
 from support.stripe import StripeStandIn, events_of
@@ -117,7 +118,8 @@ class Orders(unittest.TestCase):
         office.open('/office')
         office.go('Orders')
         office.click('.orders a', f'Order {number}')
-        self.wait_texts('.next-step .button', ['Mark as paid', 'Ship', 'Cancel the order'])
+        self.wait_texts('.next-step .button',
+                        ['Mark as paid', 'Ship', 'Remove books', 'Cancel the order', 'Make an invoice'])
 
         # The frontend dies after it has marked the order, and another one takes its place.
         def dies(forward):
@@ -137,6 +139,8 @@ class Orders(unittest.TestCase):
         office.scan('00340434')
         office.find('.facts', '00340434')
 
+        self.confirm('Correct the tracking number', 'Tracking number\n00340435', tracking='00340435')
+
         self.begin('Take a return')
         office.click(CONFIRM)
         office.find('.notice', 'Choose the copies')
@@ -154,7 +158,7 @@ class Orders(unittest.TestCase):
         office.fill(refund='10,5\n')
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
         office.driver.refresh()
-        office.find('.notice', 'The return is recorded.')
+        office.find('.notice', 'The books are taken out')
         self.assertEqual([proxy.keys[0]] * 2, proxy.keys)
         self.assertEqual((1050, 9), (self.order(number)['refunded'], self.stock(emma)))
 
@@ -164,15 +168,60 @@ class Orders(unittest.TestCase):
         office.fill(**{f'copies-{emma}': '1'})
         office.click('[name=restock]')
         office.click(CONFIRM, 'Take back 2 copies and refund €27.39')
-        office.find('.notice', 'The return is recorded.')     # the history may load before the order
+        office.find('.notice', 'The books are taken out')     # the history may load before the order
         self.wait_texts('.history li > :first-child', [
             '2 copies returned · not back in stock · €27.39 refunded',
-            '1 copy returned · back in stock · €10.50 refunded', 'Shipped · 00340434', 'Marked as paid', 'Ordered'])
-        self.assertEqual((['Shipped', 'Refunded'], []), (self.texts('.order .pill'), self.texts('.next-step .button')))
+            '1 copy returned · back in stock · €10.50 refunded', 'Tracking number corrected · 00340435',
+            'Shipped · 00340434', '€37.89 received · Bank transfer', 'Ordered'])
+        self.assertEqual(['Shipped', 'Refunded'], self.texts('.order .pill'))
+        self.assertFalse({'Take a return', 'Refund money'} & set(self.texts('.next-step .button')))
         self.assertEqual((3789, 9, 9), (self.order(number)['refunded'], self.stock(emma), self.stock(dracula)))
 
         office.open_book(emma)
         self.assertEqual([f'Returned, order {number}', f'Sold, order {number}'], self.texts('.movements a')[-2:])
+
+    def confirm(self, label: str, shown: str, **typed: str) -> None:
+        self.begin(label)
+        self.office.fill(**typed)
+        self.office.click(CONFIRM)
+        self.office.find('.order:not(:has(.action))', shown)
+
+    def test_an_order_from_the_telephone_is_mended_and_invoiced(self) -> None:
+        office = self.office
+        plain, signed = self.add('Orlando', isbn=isbn(41)), self.add('Orlando', variant='signed', tax_class='rare')
+        office.open_book(signed)
+        office.find('.notice', 'does not know this tax class')
+        office.go('Orders')
+        office.click('.page-head a', 'Enter an order')
+        office.type('#scan', f'{isbn(41)}\nOrlando\n')
+        office.click('.matches button', 'Orlando (signed)')
+        office.fill(name='Ann', note='<b>A gift</b>')
+        office.find('.bill .total', '€25.00')
+        self.proxy.faults['POST'].append(lost)
+        office.click(CONFIRM, 'Place the order')
+        office.find('.customer-note', '<b>A gift</b>')
+        self.confirm('Make an invoice', 'The invoice is made.', name='School')
+        self.confirm('Mark as paid', 'The customer owes\n€15.00', amount='10')
+        self.confirm('Mark as paid', 'The shop owes\n€135.00', amount='150')
+        self.confirm('Undo the payment', 'The customer owes\n€15.00')
+        self.begin('Remove books')
+        office.click('[name=restock]')
+        office.fill(**{f'copies-{plain}': '1\n'})
+        office.find('.balance', '€2.50')
+        self.assertEqual((9, 9), (self.stock(plain), self.stock(signed)))
+        self.confirm('Ready to collect', 'The order is ready to collect.')
+        office.click('.page-head a', 'Credit note')
+        self.assertRegex(office.sheets()[0], 'School.*Orlando.*12.50')
+
+        self.checkout({plain: 1}, 'pickup', name='Bob')
+        office.open('/office?orders=pack')
+        office.click('.page-head a', 'All packing slips')
+        self.assertRegex('\n'.join(office.sheets()[-2:]), 'Ann.*signed.*\n.*Bob')
+
+    def test_a_plain_purchase_is_taken_back(self) -> None:
+        item = self.add('Flush')
+        self.open_order(self.staff('POST', '/v1/orders', {'lines': [{'item': item}]})['order'])
+        self.confirm('Take a return', '1 copy returned · back in stock · €12.50 refunded', **{f'copies-{item}': '1'})
 
     def test_a_pause_names_the_overdue_orders(self):
         def pause(forward):
@@ -239,8 +288,10 @@ class Orders(unittest.TestCase):
     def test_a_name_stays_text_until_it_is_corrected_and_erased(self):
         office, name = self.office, '<img src=x onerror="document.title=1"> &amp; </p><script>x()</script>'
         number = self.checkout({self.add('<b>Bold</b>'): 1}, name=name)['order']
-        for query in (f'orders&q={number}', f'order={number}&print=slip', f'order={number}&print=receipt',
-                      f'order={number}'):
+        for paper in ('slip', 'receipt'):
+            office.open(f'/office?order={number}&print={paper}')
+            self.assertRegex(office.sheets()[0], re.escape(name) + '.*<b>Bold</b>')
+        for query in (f'orders&q={number}', f'order={number}'):
             office.open(f'/office?{query}')
             office.find('main', name)
             office.find('main', '<b>Bold</b>')
@@ -276,18 +327,17 @@ class Orders(unittest.TestCase):
             office.emulate()
             self.open_order(number)
             office.click('.page-head a', label)
-            office.find('.sheet')
+            office.find('.sheets')
             office.emulate(media='print')
             self.assertEqual([], office.all('nav, .button'))
-            return ' '.join(office.find('body').text.split())
+            return office.sheets()[0]
         slip, receipt = printed('Packing slip'), printed('Receipt')
         for part in ('Example Books Ltd', 'Test Customer 1 Example Street 12345 Exampletown Germany', '2 Walden',
-                     'Shipping (express)'):
+                     'Express'):
             self.assertIn(part, slip)
         self.assertNotIn('€', slip)
         for part in ('Tax number: DE000000000', 'Walden 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',
-                     '7% tax included in €27.64 €1.81', '19% tax included in €13.16 €2.10',
-                     'Total without tax €36.89', 'Not paid yet.', 'IBAN DE00 0000'):
+                     '€25.83 €1.81 €27.64', '€11.06 €2.10 €13.16', 'IBAN DE00 0000'):
             self.assertIn(part, receipt)
 
     def test_takings_and_the_file_for_the_accountant(self):
@@ -300,6 +350,8 @@ class Orders(unittest.TestCase):
         office.find('.bars')
         self.assertEqual(['Atlas', '20', '€21,100.00'], self.texts('.best-sellers td')[:3])
         self.assertEqual(['5.5%', '€20,994.50', '€1,094.50'], self.texts('.rates td')[:3])
+        office.find('.countries tr', '5.5% €20,994.50')
+        office.find('.methods tr', 'Bank transfer')
         first, last = office.value('from'), office.value('to')
         report = self.staff('GET', f'/v1/reports/sales?from={first}&to={last}')
         self.assertEqual([f'€{report["total"][name] / 100:,.2f}' for name in ('takings', 'refunds', 'tax')],
@@ -337,7 +389,8 @@ class Orders(unittest.TestCase):
         office.open('/office?orders')
         office.find('.attention .alarm', 'Refund failed')
         office.click('.attention a', f'Order {number}')
-        office.find('.notice.bad', 'The refund of €5.00 failed')
+        office.find('.balance', 'The shop owes\n€5.00')
+        office.find('.next-step', 'This is a test')
         self.begin('Refund money')
         office.click(CONFIRM, 'Refund €5.00')
         office.find('.notice', 'The refund is recorded.')

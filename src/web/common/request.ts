@@ -91,3 +91,31 @@ export async function repeat<T>(attempt: (failures: number) => Promise<T>, is_fi
         await pause(backOff(failures));
     }
 }
+
+/** A change that its caller has stored with an Idempotency-Key. */
+export interface Sending<T> {
+    /** One attempt with that key. */
+    send: (failures: number) => Promise<T>;
+    /** From this time on the shop may have forgotten the key, so another attempt could make the change again. */
+    until: number;
+    /** Before a reload, or by another tab. */
+    sent_before?: boolean;
+    /** `is_open`: an earlier attempt may have made the change. */
+    is_final: (refusal: Refusal, is_open: boolean) => boolean;
+    /** Each attempt waits for this. */
+    ready?: () => Promise<void>;
+    failed?: () => void;
+}
+
+/** With neither `answer` nor `refusal`, the time was up. `is_open`: the change may have been made. */
+export interface Sent<T> { answer?: T; refusal?: Refusal; is_open: boolean }
+
+/** Repeats a change until the shop itself answers, so that it is made at most once. */
+export function send_once<T>({send, until, sent_before = false, is_final, ready, failed}: Sending<T>): Promise<Sent<T>> {
+    const is_open = (refusal: Refusal) => sent_before && !refusal.decided;
+    return repeat<Sent<T>>(async failures => {
+        if (ready) await ready();
+        sent_before ||= failures > 0;
+        return Date.now() >= until ? {is_open: true} : {answer: await send(failures), is_open: false};
+    }, refusal => is_final(refusal, is_open(refusal)), failed).catch((refusal: Refusal) => ({refusal, is_open: is_open(refusal)}));
+}

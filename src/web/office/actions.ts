@@ -10,7 +10,7 @@ export interface Action extends Change { name: string; expected: string | null }
 interface Pending { key: Key; sent?: Action }
 
 /** The result of the latest action. */
-export interface Result { name: string; problem?: Problem }
+export interface Result { name: string; problem?: Problem; answer?: Record<string, unknown> }
 
 /** Both are by subject, such as "order 12". */
 const pending = stored<Record<string, Pending>>('office-actions', {}, (value): value is Record<string, Pending> => value instanceof Object, 'sessionStorage');
@@ -51,6 +51,6 @@ async function finish(subject: string, action: Action, key: Key, sent_before: bo
     const outcome = await make<Record<string, unknown>>(action, key, action.expected, sent_before);
     const open_key = outcome.problem && outcome.open_key;
     pending.value = replaced(pending.value, subject, open_key && {key: open_key});
-    results.value = replaced(results.value, subject, {name: action.name, problem: outcome.problem});
+    results.value = replaced(results.value, subject, {name: action.name, ...outcome});
     ++ended.value;
 }

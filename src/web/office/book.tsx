@@ -10,6 +10,7 @@ import {FieldName, shown_value, text_of} from './fields';
 import {Movements} from './movements';
 import {count_text} from './numbers';
 import {Card, Explained, Field, PageHead, TopicList} from './parts';
+import {useShop} from './shop';
 import {t} from './texts';
 
 const input_modes = {cost: 'decimal', stock: 'numeric', cover: 'url'} as const;
@@ -35,12 +36,14 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
     const {draft, report} = useDraft(id);
     const text = (name: FieldName) => draft.typed[name] ?? text_of(draft.base ?? book, name);
     const is_cover_hidden = !useAllowed(text('cover')) && text('cover') !== '';
+    const classes = useShop()?.checkout?.tax_classes ?? [];
+    const is_class_unknown = classes.length > 0 && !['', ...classes].some(known => known.toLowerCase() === text('tax_class').trim().toLowerCase());
     const is_edited = edited_fields(draft).length > 0;
     useEffect(() => { if (report.invalid) document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(); }, [report.invalid]);
     const field = (name: FieldName) => (
         <Field name={name} label={t.fields[name]} value={text(name)} change={typed => type_into(id, book, name, typed)}
             hint={name === 'cover' && is_cover_hidden ? t.cover_hidden : t.hints[name]} problem={report.invalid?.[name]} locked={Boolean(draft.sent)}
-            lines={name === 'description' ? 5 : undefined} list={name === 'topic' ? 'topics' : undefined}
+            lines={name === 'description' ? 5 : undefined} list={name === 'topic' ? 'topics' : name === 'tax_class' ? 'tax-classes' : undefined}
             inputMode={input_modes[name as keyof typeof input_modes]} onKeyDown={name === 'isbn' ? ignore_enter : undefined} />
     );
     return (
@@ -55,6 +58,8 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
                 <div class="row">{field('isbn')}{field('variant')}</div>
                 <div class="row">{field('publisher')}{field('published')}</div>
                 <div class="row">{field('cover')}{field('tax_class')}</div>
+                <datalist id="tax-classes">{classes.map(name => <option key={name} value={name} />)}</datalist>
+                {is_class_unknown && <Notice kind="warn">{t.unknown_tax_class(classes.join(', '))}</Notice>}
             </Card>
             <TopicList />
             <div class={is_edited || report.action === 'save' ? 'save-bar floating' : 'save-bar'}>

@@ -1,6 +1,6 @@
 /** Takings as a bar for each day. Refunds hang below the axis. */
 import {useState} from 'preact/hooks';
-import {decimals, locale, price} from '../common/settings';
+import {Currency, decimals, locale, prices_in} from '../common/settings';
 import {count_text} from './numbers';
 import {t} from './texts';
 
@@ -9,15 +9,15 @@ interface Day { day: string; takings: number; refunds: number; copies: number }
 const labels_max = 5;
 const short_days = new Intl.DateTimeFormat(locale, {day: 'numeric', month: 'short', timeZone: 'UTC'});
 const long_days = new Intl.DateTimeFormat(locale, {weekday: 'short', day: 'numeric', month: 'short', year: 'numeric', timeZone: 'UTC'});
-const round_prices = new Intl.NumberFormat(locale, {style: 'currency', currency: document.documentElement.dataset['currency'], minimumFractionDigits: 0, maximumFractionDigits: 0});
 
 /** A round distance between lines, of which at most four cover `range`. At least one unit of the currency. */
-function line_distance(range: number) {
-    const least = Math.max(range / 4, 10 ** decimals), power = 10 ** Math.floor(Math.log10(least));
+function line_distance(unit: Currency, range: number) {
+    const least = Math.max(range / 4, 10 ** (unit.decimals ?? decimals)), power = 10 ** Math.floor(Math.log10(least));
     return [1, 2, 5, 10].map(factor => factor * power).find(distance => distance >= least)!;
 }
 
-function DayTable({days}: {days: Day[]}) {
+function DayTable({days, unit}: {days: Day[]; unit: Currency}) {
+    const price = prices_in(unit);
     return (
         <details>
             <summary>{t.takings.as_table}</summary>
@@ -37,11 +37,12 @@ function DayTable({days}: {days: Day[]}) {
 }
 
 /** `days` are consecutive, and at least one. The figures above the plot are those of the best day, or of the one pointed at. */
-export function DayPlot({days}: {days: Day[]}) {
+export function DayPlot({days, unit}: {days: Day[]; unit: Currency}) {
+    const price = prices_in(unit);
     const [pointed, setPointed] = useState<number>();
     // A refund that fails counts as a negative one.
     const most = Math.max(...days.map(day => day.takings), 0), bottom = Math.max(...days.map(day => day.refunds), 0);
-    const distance = line_distance(most + bottom), top = Math.max(Math.ceil(most / distance), 1) * distance;
+    const distance = line_distance(unit, most + bottom), top = Math.max(Math.ceil(most / distance), 1) * distance;
     const share = (amount: number) => `${100 * Math.max(amount, 0) / (top + bottom)}%`;
     const lines = Array.from({length: top / distance + Math.floor(bottom / distance) + 1}, (_, index) => top - index * distance);
     const chosen = days[pointed ?? days.findIndex(day => day.takings === most)] ?? days[0]!;
@@ -60,7 +61,7 @@ export function DayPlot({days}: {days: Day[]}) {
             </p>
             <div class="day-plot small soft" aria-hidden="true">
                 <div class="scale number">
-                    {lines.map(amount => <span key={amount} style={{top: share(top - amount)}}>{round_prices.format(amount / 10 ** decimals)}</span>)}
+                    {lines.map(amount => <span key={amount} style={{top: share(top - amount)}}>{prices_in(unit, 0)(amount)}</span>)}
                 </div>
                 <div class="bars" onPointerMove={point} onPointerDown={point}>
                     {lines.map(amount => <hr key={amount} class={amount === 0 ? 'axis' : ''} style={{top: share(top - amount)}} />)}
@@ -73,7 +74,7 @@ export function DayPlot({days}: {days: Day[]}) {
                     ))}
                 </div>
             </div>
-            <DayTable days={days} />
+            <DayTable unit={unit} days={days} />
         </section>
     );
 }

@@ -12,8 +12,10 @@ import {resume_actions} from './actions';
 import {BookPage, NewBookPage} from './book';
 import {BooksPage, RunningOutPage} from './books';
 import {resume_drafts} from './drafts';
+import {NewOrderPage} from './new_order';
 import {OrderPage} from './order';
 import {OrdersPage} from './orders';
+import {PaperPage, SlipsPage} from './papers';
 import {PaymentsPage} from './payments';
 import {ScanPage} from './scanning';
 import {scan_lists} from './scans';
@@ -70,9 +72,11 @@ function SignIn() {
 
 /** These pages need the shop's settings. */
 function SalesPage({query}: {query: URLSearchParams}) {
-    const shop = useShop(), order = query.get('order');
+    const shop = useShop(), order = query.get('order'), paper = query.get('print');
     if (!shop) return null;
-    if (order !== null) return <OrderPage key={order} number={Number(order)} print={query.get('print')} shop={shop} />;
+    if (paper) return order === null ? <SlipsPage after={query.get('after')} /> : <PaperPage order={Number(order)} name={paper} />;
+    if (order === 'new' && shop.checkout) return <NewOrderPage offered={shop.checkout} />;
+    if (order !== null) return <OrderPage key={order} number={Number(order)} shop={shop} />;
     if (query.has('payments')) return <PaymentsPage />;
     if (query.has('takings')) return <TakingsPage from={query.get('from')} to={query.get('to')} />;
     return <OrdersPage chosen={query.get('orders')!} words={query.get('q') ?? ''} shop={shop} />;

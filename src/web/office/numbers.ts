@@ -1,11 +1,11 @@
 /** Numbers that the staff types or scans. The fields are plain text: a number field of a browser drops the comma of 12,50. */
-import {decimals, locale} from '../common/settings';
+import {decimals as shop_decimals, locale} from '../common/settings';
 
 const cost_max = 10_000_000_000;
 const decimal_sign = (0.5).toLocaleString(locale).includes(',') ? ',' : '.';
 
 /** The cost in the smallest unit of the currency. Undefined unless the text is an amount without thousands separators. */
-export function parse_price(typed: string) {
+export function parse_price(typed: string, decimals = shop_decimals) {
     const [, whole, fraction = ''] = /^(\d+)(?:[.,](\d+))?$/.exec(typed.trim()) ?? [];
     const is_ambiguous = fraction.length === 3 && decimals !== 3;
     if (whole === undefined || is_ambiguous || /[1-9]/.test(fraction.slice(decimals))) return undefined;
@@ -14,7 +14,7 @@ export function parse_price(typed: string) {
 }
 
 /** A cost as parse_price() reads it. */
-export const price_text = (cost: number, sign = decimal_sign) => (cost / 10 ** decimals).toFixed(decimals).replace('.', sign);
+export const price_text = (cost: number, sign = decimal_sign, decimals = shop_decimals) => (cost / 10 ** decimals).toFixed(decimals).replace('.', sign);
 
 /** At most six digits, so that a barcode in the wrong field is never a number of copies. */
 export const parse_copies = (typed: string) => /^\d{1,6}$/.test(typed.trim()) ? Number(typed) : undefined;

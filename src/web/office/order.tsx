@@ -1,21 +1,28 @@
 /** The page of one order. */
 import {useEffect, useRef, useState} from 'preact/hooks';
-import type {JournalEntry} from '../common/api';
-import {is_collected} from '../common/customer';
+import type {Invoice, JournalEntry, Order} from '../common/api';
+import {is_collected} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
-import {price} from '../common/settings';
+import {prices_in} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
 import {count_text} from './numbers';
-import {FormProps, forms} from './order_forms';
-import {Bill, OrderProblem, Pills, PostalAddress, Trouble, delivery_text, useFresh} from './order_parts';
-import {Order, OrderAction, TaggedOrder, allows, awaits_payment, dispute_state, is_open, is_plain, owed, read_history, sum, with_owed} from './order_state';
-import {Paper, paper_kinds} from './papers';
+import {FormProps, customer_forms, order_forms} from './order_forms';
+import {Bill, OrderProblem, Pills, Trouble, delivery_text, is_plain, sum, useFresh} from './order_parts';
 import {Card, PageHead} from './parts';
 import {staff_request} from './session';
 import {Shop, date_text, time_text} from './shop';
 import {t} from './texts';
+
+/** `version` is the entity tag, for If-Match. */
+type TaggedOrder = Order & {version?: number};
+
+const forms = {...order_forms, ...customer_forms};
+type OrderAction = keyof typeof forms;
+const allows = (order: Order, name: OrderAction) => name in customer_forms ? order.customer !== undefined : order.actions?.includes(name);
+
+const entries_max = 1000;
 
 /** A proxy that compresses may change the entity tag "3" to W/"3" or "3-gzip". */
 async function with_version(response: Response): Promise<TaggedOrder> {
@@ -23,36 +30,47 @@ async function with_version(response: Response): Promise<TaggedOrder> {
     return {...await response.json() as Order, version: version === undefined ? undefined : Number(version)};
 }
 
-async function read_order(number: number, options: Options) {
-    return with_owed(await staff_request<TaggedOrder>(`v1/orders/${number}`, {...options, read: with_version}), options);
+/** A plain purchase has no account, and thus no `actions`. It is paid and completed from the start. */
+async function read_order(number: number, options: Options): Promise<TaggedOrder> {
+    const order = await staff_request<TaggedOrder>(`v1/orders/${number}`, {...options, read: with_version});
+    if (!is_plain(order)) return order;
+    const refundable = order.total - (order.refunded ?? 0), has_copies = order.lines.some(line => line.returned !== line.quantity);
+    return {...order, refundable, actions: (['return', 'refund'] as const).filter(name => name === 'return' ? has_copies : refundable > 0)};
 }
 
-function entry_text(entry: JournalEntry, collected: boolean) {
-    const {history} = t.orders, copies = sum((entry.returned ?? []).map(line => line.quantity ?? 1));
+const invoice_name = ({number, corrects}: Invoice) => (corrects ? t.papers.credit_note : t.papers.invoice)(number);
+
+/** `was_open`: the books had not left the shop yet. */
+function entry_text(entry: JournalEntry, order: Order, collected: boolean, was_open: boolean) {
+    const {history} = t.orders, copies = sum((entry.returned ?? []).map(line => line.quantity ?? 1)), price = prices_in(order);
+    const method = (t.money_methods as Record<string, string>)[entry.booking?.method ?? ''];
     const refund = entry.refund ? history.refund(price(entry.refund)) : undefined;
     switch (entry.type) {
         case 'order.placed': return [entry.payment_id ? history.placed_paid : history.placed];
-        case 'order.paid': return [history.paid];
+        case 'order.paid': return [history.paid(price(entry.total ?? order.total)), method];
+        case 'order.unpaid': return [history.unpaid(price(entry.total ?? 0)), method];
+        case 'invoice.issued': return [invoice_name(entry.invoice!)];
         case 'order.shipped': return [collected ? t.orders.pills.handed_over : t.orders.pills.shipped, entry.tracking];
         case 'order.cancelled': return entry.reason === 'unpaid' && !entry.by ? [history.timed_out] : [t.orders.pills.cancelled, entry.reason, refund];
         case 'order.returned': return copies === 0 ? [refund]
-            : [history.returned(t.copies(copies, count_text(copies))), entry.stock.length > 0 ? history.restocked : history.not_restocked, refund];
+            : [(was_open ? t.orders.bill.removed : history.returned)(t.copies(copies, count_text(copies))), entry.stock.length > 0 ? history.restocked : history.not_restocked, refund];
         case 'order.refunded': return [history.refunded_at_stripe(price(entry.refund ?? 0))];
         case 'refund.failed': return [history.refund_failed(price(entry.refund ?? 0))];
-        case 'order.disputed': return [t.orders.disputes[dispute_state(entry.dispute ?? '')]];
-        default: return [entry.type];
+        case 'order.disputed': return [t.orders.disputes[entry.dispute ?? ''] ?? t.orders.flags['disputed']!.label];
+        default: return [history.entries[entry.type] ?? entry.type, entry.tracking];
     }
 }
 
 function History({order, shop}: {order: TaggedOrder; shop: Shop}) {
-    const answer = useFresh(`history ${order.version}`, options => read_history(order.order, options));
+    const answer = useFresh(`history ${order.version}`, options => staff_request<{entries: JournalEntry[]}>(`v1/journal?order=${order.order}&limit=${entries_max}`, options));
+    const entries = answer.value?.entries ?? [], shipped = is_plain(order) ? 0 : entries.find(entry => entry.type === 'order.shipped')?.number ?? Infinity;
     return (
         <Card title={t.orders.history.title}>
             <Trouble {...answer} />
             <ol class="history">
-                {answer.value?.map(entry => (
+                {entries.map(entry => (
                     <li key={entry.number} class={['refund.failed', 'order.disputed'].includes(entry.type) ? 'invalid' : ''}>
-                        <p>{entry_text(entry, is_collected(order, shop)).filter(Boolean).join(' · ')}</p>
+                        <p>{entry_text(entry, order, is_collected(order, shop), entry.number < shipped).filter(Boolean).join(' · ')}</p>
                         <p class="soft small">{time_text(entry.at)}{entry.by && ` · ${entry.by}`}</p>
                     </li>
                 )).reverse()}
@@ -62,11 +80,11 @@ function History({order, shop}: {order: TaggedOrder; shop: Shop}) {
 }
 
 function Warnings({order}: {order: Order}) {
-    const dispute = order.dispute ? dispute_state(order.dispute) : undefined;
+    const warning = (label = '', advice = '') => <Notice key={label} kind="bad"><strong>{label}</strong><p>{advice}</p></Notice>;
     return (
         <>
-            {owed(order) > 0 && <Notice kind="bad"><strong>{t.orders.history.refund_failed(price(owed(order)))}</strong><p>{t.orders.refund_failed_advice}</p></Notice>}
-            {dispute && dispute !== 'won' && <Notice kind="bad"><strong>{t.orders.disputes[dispute]}</strong><p>{t.orders.dispute_advice[dispute]}</p></Notice>}
+            {order.flags?.map(flag => warning(t.orders.flags[flag]?.label ?? flag, t.orders.flags[flag]?.advice))}
+            {order.dispute === 'lost' && warning(t.orders.disputes['lost'], t.orders.dispute_lost)}
         </>
     );
 }
@@ -110,15 +128,15 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     };
     // An action applies to the order as it was when its form opened. After a refusal the staff has seen the present one.
     const version = result?.problem ? order.version : opened?.version;
-    const send: FormProps['send'] = (method, path, body) =>
-        act(subject, {name: opened!.name, method, path: `v1/orders/${order.order}/${path}`, body, version, expected: method === 'DELETE' ? null : 'order'});
+    const send: FormProps['send'] = (method, path, body, expected = 'order') =>
+        act(subject, {name: opened!.name, method, path: `v1/orders/${order.order}/${path}`, body, version, expected});
     const Form = opened && !is_over && forms[opened.name];
     const is_among = (names: OrderAction[], name?: string) => names.some(other => other === name);
     return {
         button: (name: OrderAction, label: string, is_main = false) => allows(order, name) &&
-            <button type="button" class={is_main ? 'button main' : 'button'} aria-disabled={locked} onClick={() => open(name)}>{label}</button>,
+            <button key={name} type="button" class={is_main ? 'button main' : 'button'} aria-disabled={locked} onClick={() => open(name)}>{label}</button>,
         form: (names: OrderAction[]) => Form && is_among(names, opened.name) &&
-            <Form order={order} collected={is_collected(order, shop)} locked={locked} send={send} close={() => open()} />,
+            <Form order={order} collected={is_collected(order, shop)} accounts={Boolean(shop.checkout?.accounts)} locked={locked} send={send} close={() => open()} />,
         report: (names: OrderAction[]) => !opened && is_among(names, sent?.name) ? <Notice kind="warn">{t.saving}</Notice>
             : current && result && is_among(names, result.name) &&
                 (result.problem ? <OrderProblem problem={result.problem} /> : <Notice kind="info">{t.orders.done[result.name as OrderAction]}</Notice>),
@@ -128,36 +146,36 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
 interface CardProps { order: TaggedOrder; shop: Shop; forms: ReturnType<typeof useForms> }
 
 function situation(order: Order, collected: boolean) {
-    const {situations} = t.orders;
+    const {situations} = t.orders, is_unpaid = order.payment === 'unpaid';
     if (order.status === 'cancelled') return situations.cancelled;
-    if (!is_open(order)) return awaits_payment(order) ? situations.sent_unpaid : situations.completed;
-    if (!awaits_payment(order)) return collected ? situations.hand_over : situations.ship;
+    if (order.test) return situations.test;
+    if (order.status !== 'open') return is_unpaid ? situations.sent_unpaid : situations.completed;
+    if (order.flags?.length) return situations.flagged;
+    if (!is_unpaid) return collected ? situations.hand_over : situations.ship;
     const waiting = collected ? situations.pays_at_counter : situations.unpaid;
     return order.pay_by ? `${waiting} ${situations.pay_by(date_text(order.pay_by))}` : waiting;
 }
 
 function NextStep({order, shop, forms: {button, form, report}}: CardProps) {
-    const names: OrderAction[] = ['pay', 'ship', 'cancel', 'take_back', 'refund'], collected = is_collected(order, shop), {actions} = t.orders;
+    const collected = is_collected(order, shop), {actions} = t.orders, {balance = 0} = order;
+    const names = (Object.keys(order_forms) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
+    const labels = {...actions, ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
+    const main = balance < 0 ? 'refund' : order.flags?.length || order.test ? undefined : balance > 0 ? 'pay' : 'ship';
     return (
         <section class="card padded next-step">
             {report(names)}
             {form(names) || (
                 <>
                     <p>{situation(order, collected)}</p>
-                    <div class="buttons">
-                        {button('pay', actions.pay, true)}
-                        {button('ship', collected ? actions.hand_over : actions.ship, !awaits_payment(order))}
-                        {button('cancel', actions.cancel)}
-                        {button('take_back', actions.take_back)}
-                        {button('refund', actions.refund, owed(order) > 0)}
-                    </div>
+                    <div class="buttons">{names.map(name => button(name, labels[name], name === main))}</div>
                 </>
             )}
         </section>
     );
 }
 
-function CustomerCard({order: {customer}, forms: {button, form, report}}: CardProps) {
+/** <bdi> keeps a customer's right-to-left text from turning the text around it. */
+function CustomerCard({order: {customer, address_lines}, forms: {button, form, report}}: CardProps) {
     const names: OrderAction[] = ['correct', 'erase'];
     return (
         <section class="card padded customer">
@@ -165,8 +183,12 @@ function CustomerCard({order: {customer}, forms: {button, form, report}}: CardPr
             {report(names)}
             {form(names) || (customer ? (
                 <>
-                    <PostalAddress {...customer} />
-                    <p><a href={`mailto:${encodeURIComponent(customer.email).replace('%40', '@')}`}>{customer.email}</a></p>
+                    <address>
+                        <p><strong><bdi>{customer.name}</bdi></strong></p>
+                        {address_lines?.map((line, index) => <p key={index}><bdi>{line}</bdi></p>)}
+                    </address>
+                    {customer.email && <p><a href={`mailto:${encodeURIComponent(customer.email).replace('%40', '@')}`}>{customer.email}</a></p>}
+                    {customer.phone && <p><a href={`tel:${customer.phone.replace(/\(0\)|[^\d+]/g, '')}`}>{customer.phone}</a></p>}
                     <div class="buttons">{button('correct', t.orders.actions.correct)}{button('erase', t.orders.actions.erase)}</div>
                 </>
             ) : <p class="soft">{t.orders.erased_hint}</p>)}
@@ -183,7 +205,7 @@ function Facts({order, shop}: {order: Order; shop: Shop}) {
                 <dd>{delivery_text(order, shop)}</dd>
                 {order.tracking && <><dt>{facts.tracking}</dt><dd>{order.tracking}</dd></>}
                 <dt>{facts.payment}</dt>
-                <dd>{facts.methods[order.payment_method ?? ''] ?? order.payment_method}{order.payment_id && <p class="mono soft">{order.payment_id}</p>}</dd>
+                <dd>{order.payment_method === 'stripe' ? facts.methods.stripe : facts.methods.later}{order.payment_id && <p class="mono soft">{order.payment_id}</p>}</dd>
             </dl>
         </Card>
     );
@@ -222,6 +244,7 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
             <PageHead title={t.orders.order(order.order)} hint={time_text(order.at)}>
                 {order.status !== 'cancelled' && <a class="button" href={print('slip')}>{t.papers.slip}</a>}
                 <a class="button" href={print('receipt')}>{t.papers.receipt}</a>
+                {order.invoices?.map(invoice => <a key={invoice.number} class="button" href={print(invoice.number)}>{invoice_name(invoice)}</a>)}
             </PageHead>
             <div class="stack order">
                 <Pills order={order} shop={shop} />
@@ -229,8 +252,9 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
                 <UnsentMails order={order} />
                 <div class="columns">
                     <div class="stack">
+                        {order.customer?.note && <Card title={t.orders.note}><p class="customer-note" dir="auto">{order.customer.note}</p></Card>}
                         <NextStep {...cards} />
-                        <section class="card"><Bill order={order} /></section>
+                        <section class="card"><Bill {...order} /></section>
                     </div>
                     <div class="stack">
                         {!is_plain(order) && <><CustomerCard {...cards} /><Facts order={order} shop={shop} /></>}
@@ -243,14 +267,13 @@ function Details({order, shop, current}: {order: TaggedOrder; shop: Shop; curren
     );
 }
 
-export function OrderPage({number, print, shop}: {number: number; print: string | null; shop: Shop}) {
+export function OrderPage({number, shop}: {number: number; shop: Shop}) {
     const {value: order, current, refused, trouble} = useFresh('order', options => read_order(number, options));
     if (refused?.status === 404 || refused?.status === 400) return <PageHead title={t.orders.no_such_order} />;
-    const kind = paper_kinds.find(name => name === print);
     return (
         <>
             <Trouble trouble={trouble} refused={refused} />
-            {order && (kind ? <Paper kind={kind} order={order} shop={shop} /> : <Details order={order} shop={shop} current={current} />)}
+            {order && <Details order={order} shop={shop} current={current} />}
         </>
     );
 }

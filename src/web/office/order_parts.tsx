@@ -1,19 +1,23 @@
 /** Parts that the pages of orders, payments and takings share. */
 import {ComponentChildren} from 'preact';
-import {useEffect, useRef} from 'preact/hooks';
+import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
-import type {Address, Problem} from '../common/api';
-import {address_lines, is_collected} from '../common/customer';
+import type {Order, Problem} from '../common/api';
+import {full_title, is_collected} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
-import {price, rate_text} from '../common/settings';
+import {prices_in, rate_text} from '../common/settings';
 import {ended} from './actions';
-import {count_text} from './numbers';
-import {Order, awaits_payment, dispute_state, is_open, is_plain, owed, sum} from './order_state';
+import {count_text, parse_copies} from './numbers';
 import {Explained} from './parts';
 import {Shop} from './shop';
 import {t} from './texts';
+
+export const sum = (numbers: number[]) => numbers.reduce((total, number) => total + number, 0);
+
+/** A plain purchase has no checkout, and thus no customer, payment or delivery. */
+export const is_plain = (order: Order) => order.payment === undefined;
 
 /** An answer that is read again after each action. `name` stands for all that `ask` depends on. */
 export function useFresh<T>(name: string | null, ask: (options: Options) => Promise<T>) {
@@ -27,57 +31,50 @@ export function Trouble({trouble, refused}: {trouble: boolean; refused?: Problem
 
 export function OrderProblem({problem}: {problem?: Problem}) {
     const sentence = problem && (t.orders.problems[problem.type.replace('urn:bookstored:', '')] ?? t.orders.problems[problem.status]);
-    return sentence ? <Notice kind="bad">{sentence}</Notice> : <Explained problem={problem} />;
+    return sentence ? <Notice kind="bad"><p>{sentence}</p>{problem.type.endsWith(':order-state') && <p lang="en">{problem.detail}</p>}</Notice> : <Explained problem={problem} />;
 }
 
 export function Pills({order, shop}: {order: Order; shop: Shop}) {
-    const {pills} = t.orders, {refunded = 0} = order;
+    const {pills} = t.orders, {status, refunded = 0, paid = order.total, balance = 0} = order;
     const completed = is_plain(order) ? pills.sold : is_collected(order, shop) ? pills.handed_over : pills.shipped;
-    const dispute = order.dispute ? dispute_state(order.dispute) : undefined;
     return (
         <span class="pills">
-            {owed(order) > 0 && <span class="pill alarm">{pills.refund_failed}</span>}
+            {order.flags?.map(flag => <span key={flag} class="pill alarm">{t.orders.flags[flag]?.label ?? flag}</span>)}
             {order.unsent_mails && <span class="pill alarm">{t.orders.mails.title}</span>}
-            {dispute && <span class={{open: 'pill alarm', lost: 'pill bad', won: 'pill'}[dispute]}>{t.orders.disputes[dispute]}</span>}
-            {is_open(order) ? <span class="pill lead">{pills.open}</span> : <span class="pill">{order.status === 'cancelled' ? pills.cancelled : completed}</span>}
-            {awaits_payment(order) && <span class="pill warn">{pills.unpaid}</span>}
-            {order.payment === 'paid' && refunded === 0 && owed(order) === 0 && <span class="pill good">{pills.paid}</span>}
-            {refunded > 0 && <span class="pill">{refunded < order.total ? pills.partly_refunded : pills.refunded}</span>}
-            {refunded === 0 && order.lines.some(line => line.returned) && <span class="pill">{pills.returned}</span>}
+            {order.dispute === 'lost' && <span class="pill bad">{t.orders.disputes['lost']}</span>}
+            {order.test && <span class="pill warn">{pills.test}</span>}
+            {status === 'open' ? <span class="pill lead">{order.ready_at ? pills.ready : pills.open}</span> : <span class="pill">{status === 'cancelled' ? pills.cancelled : completed}</span>}
+            {balance > 0 && <span class="pill warn">{paid > 0 ? pills.partly_paid : pills.unpaid}</span>}
+            {order.payment === 'paid' && (refunded === 0 || status === 'open') && <span class="pill good">{pills.paid}</span>}
+            {refunded > 0 && <span class="pill">{refunded < paid ? pills.partly_refunded : pills.refunded}</span>}
+            {refunded === 0 && status === 'completed' && order.lines.some(line => line.returned) && <span class="pill">{pills.returned}</span>}
+            {order.customer?.note && <span class="pill">{t.orders.forms.parts.note}</span>}
         </span>
     );
 }
 
 /** With the configured name, unless that is a usual one: the staff must tell `express` from `post`. */
-export function delivery_text(order: Order, shop: Shop) {
-    const kind = is_collected(order, shop) ? t.orders.collection : t.orders.bill.shipping;
-    return order.delivery === 'pickup' || order.delivery === 'post' ? kind : `${kind} (${order.delivery})`;
+export function delivery_label(name: string, collected: boolean) {
+    const kind = collected ? t.orders.collection : t.orders.bill.shipping;
+    return name === 'pickup' || name === 'post' ? kind : `${kind} (${name})`;
 }
 
-/** <bdi> keeps a customer's right-to-left text from turning the text around it. */
-export function PostalAddress({name, address}: {name: string; address?: Address}) {
-    return (
-        <address>
-            <p><strong><bdi>{name}</bdi></strong></p>
-            {address && address_lines(address).map((line, index) => <p key={index}><bdi>{line}</bdi></p>)}
-        </address>
-    );
-}
+export const delivery_text = (order: Order, shop: Shop) => delivery_label(order.delivery ?? '', is_collected(order, shop));
 
-/** The lines of an order and its money. On paper, titles are no links. */
-export function Bill({order, on_paper = false}: {order: Order; on_paper?: boolean}) {
-    const {bill} = t.orders, {tax = [], gross_by_rate, refunded = 0} = order;
+/** The lines and the money of an order or a quote. */
+export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
+    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order);
     const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
     return (
         <div class="bill">
             <table>
                 <thead><tr><th>{t.book}</th><th class="amount">{bill.quantity}</th><th class="amount wide">{t.fields.cost}</th><th class="amount">{bill.amount}</th></tr></thead>
                 <tbody>
-                    {order.lines.map(({item, title, quantity, cost, returned = 0}) => (
+                    {order.lines.map(({item, title, variant, quantity, cost, returned = 0}) => (
                         <tr key={item}>
                             <td>
-                                {on_paper ? title : <a href={link({book: item})}>{title}</a>}
-                                {returned > 0 && <p class="soft small">{bill.returned(count_text(returned))}</p>}
+                                {order.order ? <a href={link({book: item})}>{full_title({title, variant})}</a> : full_title({title, variant})}
+                                {returned > 0 && <p class="soft small">{(order.status === 'completed' ? bill.returned : bill.removed)(count_text(returned))}</p>}
                             </td>
                             <td class="amount">{count_text(quantity)}</td>
                             <td class="amount wide">{price(cost)}</td>
@@ -90,10 +87,52 @@ export function Bill({order, on_paper = false}: {order: Order; on_paper?: boolea
                 {order.shipping ? row(bill.shipping, order.shipping) : null}
                 {row(bill.total, order.total, 'total')}
                 {tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
-                {on_paper && tax.length > 0 && row(bill.net, order.total - sum(tax.map(part => part.amount)), 'soft')}
+                {paid > 0 && order.payment && row(t.orders.pills.paid, paid)}
                 {refunded > 0 && row(bill.refunded, -refunded)}
+                {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}
             </dl>
         </div>
+    );
+}
+
+/** Problems show after the first attempt to send. Each attempt that fails moves the focus to the first of them. */
+export function useChecked(is_valid: boolean, send: () => void) {
+    const [failures, setFailures] = useState(0);
+    useEffect(() => { if (failures > 0) document.querySelector<HTMLElement>('.action [aria-invalid=true]')?.focus(); }, [failures]);
+    return {checked: failures > 0, submit: () => is_valid ? send() : setFailures(failures + 1)};
+}
+
+interface Input { change: (text: string) => void; locked: boolean }
+
+/** `options` maps values to their labels. */
+export function Choice({name, label, options, value, change, locked}: Input & {name: string; label: string; options: Record<string, string>; value: string}) {
+    return (
+        <div class="choice" role="radiogroup" aria-label={label}>
+            {Object.entries(options).map(([option, text]) => (
+                <label key={option} class="option"><input type="radio" name={name} value={option} checked={option === value} disabled={locked} onChange={() => change(option)} />{text}</label>
+            ))}
+        </div>
+    );
+}
+
+/** Undefined unless the text is a number of copies up to `most`. */
+export function copies_within(most: number, typed = '0') {
+    const count = parse_copies(typed.trim() || '0');
+    return count !== undefined && count <= most ? count : undefined;
+}
+
+export function CopiesLine({item, title, hint, most, typed = '0', change, locked}: Input & {item: number; title: string; hint: string; most: number; typed?: string}) {
+    const count = copies_within(most, typed);
+    return (
+        <li>
+            <div><p>{title}</p><p class={count === undefined ? 'small invalid' : 'small soft'}>{hint}</p></div>
+            <div class="copies" role="group" aria-label={`${t.how_many}: ${title}`}>
+                <button type="button" aria-label={t.fewer} disabled={locked || count === 0} onClick={() => change(String((count ?? 1) - 1))}>−</button>
+                <input class="number" name={`copies-${item}`} inputMode="numeric" autocomplete="off" aria-label={t.how_many} aria-invalid={count === undefined}
+                    readOnly={locked} value={typed} onFocus={event => event.currentTarget.select()} onInput={event => change(event.currentTarget.value)} />
+                <button type="button" aria-label={t.another} disabled={locked || count === most} onClick={() => change(String((count ?? 0) + 1))}>+</button>
+            </div>
+        </li>
     );
 }
 

@@ -1,12 +1,13 @@
 /** Lists of orders: by the work that they need, or as a search finds them. */
 import {useEffect, useState} from 'preact/hooks';
 import {is_loading} from '../common/answer';
+import type {Order} from '../common/api';
+import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
 import {go, link} from '../common/route';
-import {price} from '../common/settings';
-import {Pills, Trouble, delivery_text, useFresh} from './order_parts';
-import {Order, awaits_payment, is_plain, is_to_pack, needs_attention, with_owed} from './order_state';
+import {prices_in} from '../common/settings';
+import {Pills, Trouble, delivery_text, is_plain, useFresh} from './order_parts';
 import {More, PageHead} from './parts';
 import {useStrayPayments} from './payments';
 import {staff_request} from './session';
@@ -14,44 +15,43 @@ import {Shop, time_text} from './shop';
 import {t} from './texts';
 
 const page_orders = 50;
-/** For some filters the shop examines 2,000 orders with each request. */
+/** While the shop rebuilds an index, its pages may be short. */
 const step_requests_max = 10;
 const refresh_ms = 30_000;
 
-/** The shop selects by `query`, and the page by `keep`. */
-interface Filter { query: Record<string, string>; keep?: (order: Order, shop: Shop) => boolean }
+/** The shop has an index for each of these. */
+type Filter = Record<string, string>;
 
 const tabs = {
-    new: {query: {status: 'open', sort: 'newest'}},
-    unpaid: {query: {payment: 'unpaid', sort: 'newest'}, keep: awaits_payment},
-    pack: {query: {status: 'open', sort: 'number'}, keep: is_to_pack},
-    all: {query: {sort: 'newest'}},
+    new: {status: 'open', sort: 'newest'},
+    unpaid: {needs: 'payment', sort: 'newest'},
+    pack: {needs: 'packing', sort: 'number'},
+    all: {sort: 'newest'},
 } satisfies Record<string, Filter>;
 type Tab = keyof typeof tabs;
 const tab_names = Object.keys(tabs) as Tab[];
 
-const flagged: Filter = {query: {flagged: 'true', sort: 'newest'}, keep: needs_attention};
+const flagged: Filter = {flagged: 'true', sort: 'newest'};
 
 interface Found { orders: Order[]; has_more: boolean }
 
 /** Reads `steps` times as much as a list shows at first. A page of the shop may be short or empty although more follow. */
-async function read_orders({query, keep}: Filter, steps: number, shop: Shop, options: Options): Promise<Found> {
+async function read_orders(query: Filter, steps: number, options: Options): Promise<Found> {
     const orders: Order[] = [];
     const parameters = new URLSearchParams({...query, limit: String(page_orders)});
     for (let requests = 1; ; ++requests) {
         const page = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${parameters}`, options);
-        const read = await Promise.all(page.orders.map(order => with_owed(order, options)));
-        orders.push(...read.filter(order => keep?.(order, shop) ?? true));
+        orders.push(...page.orders);
         if (page.next === null || orders.length >= steps * page_orders || requests >= steps * step_requests_max) return {orders, has_more: page.next !== null};
         parameters.set('after', String(page.next));
     }
 }
 
-async function search(words: string, steps: number, shop: Shop, options: Options): Promise<Found> {
-    if (words.includes('@')) return read_orders({query: {email: words, sort: 'newest'}}, steps, shop, options);
+async function search(words: string, steps: number, options: Options): Promise<Found> {
+    if (words.includes('@')) return read_orders({email: words, sort: 'newest'}, steps, options);
     const number = Number(/^#?(\d{1,15})$/.exec(words)?.[1]);
     try {
-        return {orders: number ? [await with_owed(await staff_request<Order>(`v1/orders/${number}`, options), options)] : [], has_more: false};
+        return {orders: number ? [await staff_request<Order>(`v1/orders/${number}`, options)] : [], has_more: false};
     } catch (failure) {
         if (failure instanceof Refusal && failure.status === 404) return {orders: [], has_more: false};
         throw failure;
@@ -69,7 +69,7 @@ function useTicks() {
 }
 
 function Row({order, shop}: {order: Order; shop: Shop}) {
-    const titles = order.lines.map(({title, quantity}) => quantity > 1 ? `${quantity} × ${title}` : title).join(', ');
+    const titles = order.lines.map(line => line.quantity > 1 ? `${line.quantity} × ${full_title(line)}` : full_title(line)).join(', ');
     const name = order.customer?.name ?? (is_plain(order) ? '' : t.orders.erased);
     return (
         <li>
@@ -79,7 +79,7 @@ function Row({order, shop}: {order: Order; shop: Shop}) {
                 <p class={name ? 'soft small' : ''}>{!is_plain(order) && `${delivery_text(order, shop)} · `}{titles}</p>
             </div>
             <Pills order={order} shop={shop} />
-            <p class="sum number">{price(order.total)}</p>
+            <p class="sum number">{prices_in(order)(order.total)}</p>
         </li>
     );
 }
@@ -89,7 +89,7 @@ const Rows = ({orders, shop}: {orders: Order[]; shop: Shop}) =>
 
 function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     const [steps, setSteps] = useState(1);
-    const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, shop, options) : read_orders(tabs[tab], steps, shop, options));
+    const answer = useFresh(`${steps} ${useTicks()}`, options => words ? search(words, steps, options) : read_orders(tabs[tab], steps, options));
     const found = answer.value;
     return (
         <>
@@ -101,11 +101,11 @@ function OrderList({tab, words, shop}: {tab: Tab; words: string; shop: Shop}) {
     );
 }
 
-/** Trouble with card payments. It concerns old orders too, which no tab would show near its top, and it outlasts the
+/** Trouble with payments, mails and withdrawals. It concerns old orders too, which no tab would show near its top, and it outlasts the
  *  shop's offer to pay online. */
 function Attention({shop}: {shop: Shop}) {
     const ticks = useTicks();
-    const found = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, shop, options)), strays = useStrayPayments(ticks);
+    const found = useFresh(`flagged ${ticks}`, options => read_orders(flagged, 1, options)), strays = useStrayPayments(ticks);
     if (is_loading(found) || is_loading(strays)) return <div aria-busy="true" />;
     const orders = found.value?.orders ?? [];
     const unmatched = strays.value?.filter(payment => payment.status === 'unmatched').length ?? 0;
@@ -157,6 +157,8 @@ export function OrdersPage({chosen, words, shop}: {chosen: string; words: string
         <>
             <PageHead title={t.orders.title} hint={words ? undefined : t.orders.tabs[tab].hint}>
                 {(shop.checkout?.payments.includes('stripe') || shop.checkout?.payments.length === 0) && <a class="button" href="?payments">{t.payments.title}</a>}
+                {tab === 'pack' && <a class="button" href={link({orders: tab, print: 'slips'})}>{t.papers.all_slips}</a>}
+                {shop.checkout?.accounts && <a class="button main" href={link({order: 'new'})}>{t.orders.entering.title}</a>}
             </PageHead>
             <div class="stack">
                 {shop.checkout && <OverdueOrders />}

@@ -1,74 +1,50 @@
-/** The packing slip and the receipt of an order. The browser prints only the sheet. */
-import {Heading} from '../common/parts';
+/** Slips, receipts and invoices, as the server makes them. The browser prints only the sheets. */
+import {useAnswer} from '../common/answer';
+import type {Order} from '../common/api';
+import {Sheets, read_papers} from '../common/order';
+import {Heading, Notice} from '../common/parts';
+import {Options} from '../common/request';
 import {link} from '../common/route';
-import {name} from '../common/settings';
-import {count_text} from './numbers';
-import {Bill, PostalAddress, delivery_text} from './order_parts';
-import {Order, awaits_payment, is_open, is_plain, sum} from './order_state';
-import {Shop, date_text} from './shop';
+import {Trouble} from './order_parts';
+import {staff_request} from './session';
 import {t} from './texts';
 
-export const paper_kinds = ['slip', 'receipt'] as const;
+/** The shop makes so many slips at a time. */
+const slips_max = 100;
 
-interface Props { order: Order; shop: Shop }
+/** `next`: more slips follow after this order. */
+interface Printed { page?: string; next?: number | null }
 
-const Lines = ({lines}: {lines: string[]}) => <>{lines.map((line, index) => <p key={index}>{line}</p>)}</>;
+const read_page = (path: string, options: Options) => staff_request<string>(path, {...options, timeout_ms: 30_000, read: read_papers});
 
-/** Without prices, because the parcel may be a gift. */
-function Contents({order}: Props) {
-    const copies = sum(order.lines.map(line => line.quantity));
-    return (
-        <>
-            <table class="packed">
-                <thead><tr><th class="amount">{t.orders.bill.quantity}</th><th>{t.book}</th><th class="amount">{t.papers.book_number}</th></tr></thead>
-                <tbody>
-                    {order.lines.map(({item, title, quantity}) => (
-                        <tr key={item}><td class="amount"><strong>{count_text(quantity)}</strong></td><td>{title}</td><td class="amount soft">{item}</td></tr>
-                    ))}
-                </tbody>
-            </table>
-            <p>{t.papers.in_all(t.copies(copies, count_text(copies)))}</p>
-        </>
-    );
+async function read_slips(after: string | null, options: Options): Promise<Printed> {
+    const query = new URLSearchParams({needs: 'packing', sort: 'number', limit: String(slips_max), ...after && {after}});
+    const {orders, next} = await staff_request<{orders: Order[]; next: number | null}>(`v1/orders?${query}`, options);
+    return {next, page: orders.length === 0 ? undefined : await read_page(`v1/papers/slips?orders=${orders.map(({order}) => order).join()}`, options)};
 }
 
-function Payment({order, shop}: Props) {
-    if (order.status === 'cancelled') return <p><strong>{t.orders.situations.cancelled}</strong></p>;
-    if (!awaits_payment(order)) return is_plain(order) ? null : <p>{order.payment_id ? t.papers.paid_online : t.papers.paid}</p>;
-    const bank = shop.checkout?.bank_details ?? [];
-    return (
-        <div>
-            <p><strong>{t.papers.unpaid}</strong> {order.pay_by && is_open(order) && t.papers.pay_by(date_text(order.pay_by))}</p>
-            {bank.length > 0 && <Lines lines={[...bank, t.papers.reference(t.orders.order(order.order))]} />}
-        </div>
-    );
-}
-
-export function Paper({kind, order, shop}: Props & {kind: typeof paper_kinds[number]}) {
-    const {seller = [], tax_number} = shop.checkout ?? {}, is_receipt = kind === 'receipt';
+function Papers({title, back, read}: {title: string; back: string; read: (options: Options) => Promise<Printed>}) {
+    const answer = useAnswer(title, (_, options) => read(options)), {page, next} = answer.value ?? {};
     return (
         <div class="narrow stack">
             <div class="buttons paper-tools">
-                <a class="button" href={link({order: order.order})}>{t.papers.back}</a>
-                <button type="button" class="button main" onClick={() => print()}>{t.papers.print}</button>
+                <Heading unseen>{title}</Heading>
+                <a class="button" href={back}>{t.orders.back}</a>
+                {next && <a class="button" href={link({orders: 'pack', print: 'slips', after: next})}>{t.papers.next}</a>}
+                <button type="button" class="button main" disabled={!page} onClick={() => print()}>{t.papers.print}</button>
             </div>
-            <article class="sheet">
-                <div class="letterhead">
-                    <p class="name">{name}</p>
-                    <div class="small">
-                        <Lines lines={seller} />
-                        {is_receipt && tax_number && <p>{t.papers.tax_number(tax_number)}</p>}
-                    </div>
-                </div>
-                {order.customer && <PostalAddress {...order.customer} />}
-                <div>
-                    <Heading>{`${t.papers[kind]} · ${t.orders.order(order.order)}`}</Heading>
-                    <p>{t.papers.ordered(date_text(order.at))}{!is_plain(order) && ` · ${delivery_text(order, shop)}`}</p>
-                    {!is_receipt && order.tracking && <p>{t.orders.facts.tracking} {order.tracking}</p>}
-                </div>
-                {is_receipt ? <><Bill order={order} on_paper /><Payment order={order} shop={shop} /></> : <Contents order={order} shop={shop} />}
-                {order.status !== 'cancelled' && <p>{t.papers.thanks}</p>}
-            </article>
+            <Trouble {...answer} />
+            {page ? <Sheets page={page} /> : answer.value && !next && <Notice kind="info">{t.orders.tabs.pack.empty}</Notice>}
         </div>
     );
+}
+
+/** `name` is "slip", "receipt", or the number of an invoice or a credit note. The title names the file when the browser saves a PDF. */
+export function PaperPage({order, name}: {order: number; name: string}) {
+    const title = `${name === 'slip' || name === 'receipt' ? t.papers[name] : name} · ${t.orders.order(order)}`;
+    return <Papers title={title} back={link({order})} read={async options => ({page: await read_page(`v1/orders/${order}/papers/${encodeURIComponent(name)}`, options)})} />;
+}
+
+export function SlipsPage({after}: {after: string | null}) {
+    return <Papers key={after} title={t.papers.all_slips} back={link({orders: 'pack'})} read={options => read_slips(after, options)} />;
 }

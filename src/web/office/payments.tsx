@@ -2,6 +2,7 @@
 import {useEffect, useState} from 'preact/hooks';
 import {is_loading} from '../common/answer';
 import type {Checkout, StrayPayment} from '../common/api';
+import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options, Refusal} from '../common/request';
 import {locale, price} from '../common/settings';
@@ -116,7 +117,7 @@ function OpenCheckout({checkout, report}: {checkout: Checkout; report: (outcome:
     return (
         <li class="stack">
             <div>
-                <p><strong class="number">{price(checkout.total)}</strong> · {checkout.lines.map(({quantity, title}) => `${quantity} × ${title}`).join(', ')}</p>
+                <p><strong class="number">{price(checkout.total)}</strong> · {checkout.lines.map(line => `${line.quantity} × ${full_title(line)}`).join(', ')}</p>
                 {checkout.expires_at && <p class="soft small">{texts.held_until(time_text(checkout.expires_at))}</p>}
             </div>
             {stage ? (

@@ -1,6 +1,6 @@
 /** The staff's token, and requests with it. A change keeps its Idempotency-Key until the shop itself has answered. */
 import type {Problem} from '../common/api';
-import {Options, Refusal, random_key, repeat, request} from '../common/request';
+import {Options, Refusal, Sending, random_key, request, send_once} from '../common/request';
 import {retention_ms} from '../common/settings';
 import {signal, stored} from '../common/signal';
 
@@ -30,15 +30,22 @@ export async function staff_request<T>(path: string, options: Options = {}): Pro
     }
 }
 
-/** Repeats `attempt` until it succeeds or the shop refuses it for good. Waits while nobody is signed in. */
-export function persist<T>(attempt: (failures: number) => Promise<T>): Promise<T> {
+/** Waits while nobody is signed in, and counts in `repeating`. */
+function send_as_staff<T>(sending: Pick<Sending<T>, 'send' | 'until' | 'sent_before'>) {
     let failures = 0;
-    const signed_in = async () => {
-        if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume));
-        return attempt(failures);
-    };
-    return repeat(signed_in, ({temporary, status}) => !temporary && status !== 401, () => { if (++failures === 1) ++repeating.value; })
-        .finally(() => { if (failures > 0) --repeating.value; });
+    return send_once({
+        ...sending,
+        ready: async () => { if (token.value === null) await new Promise<void>(resume => after_sign_in.push(resume)); },
+        is_final: ({temporary, status}) => !temporary && status !== 401,
+        failed: () => { if (++failures === 1) ++repeating.value; },
+    }).finally(() => { if (failures > 0) --repeating.value; });
+}
+
+/** Repeats `attempt` until it succeeds or the shop refuses it for good. */
+export async function persist<T>(attempt: (failures: number) => Promise<T>): Promise<T> {
+    const {answer, refusal} = await send_as_staff({send: attempt, until: Infinity});
+    if (refusal) throw refusal;
+    return answer as T;
 }
 
 export interface Change {
@@ -61,17 +68,11 @@ export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, deta
  *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
 export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
     const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}};
-    let is_repetition = sent_before;
-    try {
-        return await persist<Outcome<T>>(async failures => {
-            if (Date.now() - key.since >= retention_ms) return {problem: forgotten};
-            is_repetition ||= failures > 0;
-            const answer = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000});
-            if (expected === null ? answer !== undefined : !(expected in answer)) throw new Error('This answer is not from the shop.');
-            return {answer};
-        });
-    } catch (failure) {
-        const {problem, decided} = failure as Refusal;
-        return {problem, open_key: is_repetition && !decided ? key : undefined};
-    }
+    const {answer, refusal, is_open} = await send_as_staff({until: key.since + retention_ms, sent_before, send: async () => {
+        const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000});
+        if (expected === null ? got !== undefined : !(expected in got)) throw new Error('This answer is not from the shop.');
+        return got;
+    }});
+    if (refusal) return {problem: refusal.problem, open_key: is_open ? key : undefined};
+    return is_open ? {problem: forgotten} : {answer: answer as T};
 }

@@ -1,11 +1,12 @@
-/** The takings of a period: by day, by book and by tax rate, and as a file for the accountant. */
+/** The takings of a period: by day, book, tax rate, country and method, and as a file for the accountant. */
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {SalesFigures} from '../common/api';
+import {country_name} from '../common/customer';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
-import {go, link} from '../common/route';
-import {price, rate_text} from '../common/settings';
+import {go, link, route} from '../common/route';
+import {Currency, prices_in, rate_text} from '../common/settings';
 import {DayPlot} from './day_plot';
 import {count_text} from './numbers';
 import {Trouble} from './order_parts';
@@ -14,7 +15,7 @@ import {staff_request} from './session';
 import {today} from './shop';
 import {t} from './texts';
 
-interface Report<Row> { rows: (Row & SalesFigures)[]; total: SalesFigures }
+interface Report<Row> extends Currency { rows: (Row & SalesFigures)[]; total: SalesFigures; test?: SalesFigures; other_currencies?: string[] }
 /** Both days belong to it. They are written as 2026-12-31. */
 interface Period { from: string; to: string }
 
@@ -23,7 +24,7 @@ const day_ms = 86_400_000;
 /** A little more than the shop allows itself. */
 const report_ms = 65_000;
 const step = 10;
-const no_rate = 'none';
+const no_rate = 'none', no_country = 'none';
 const texts = t.takings;
 
 const day_at = (ms: number) => new Date(ms).toISOString().slice(0, 10);
@@ -44,12 +45,17 @@ function usual_periods(): Record<keyof typeof texts.periods, Period> {
     };
 }
 
-const report_path = (period: Period, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
+/** Without `currency`, a report has the orders in the shop's present one. */
+type Asked = Period & {currency?: string};
+const report_path = (period: Asked, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
 
-async function read_reports(period: Period, options: Options) {
+async function read_reports(period: Asked, options: Options) {
     const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
-    const [days, books, rates] = await Promise.all([read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax')]);
-    return {period, days, books, rates};
+    const [days, books, rates, countries, methods] = await Promise.all([
+        read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax'),
+        read<{country: string; rate: string}>('country'), read<{method: keyof typeof t.money_methods}>('method'),
+    ]);
+    return {period, days, books, rates, countries, methods};
 }
 
 function PeriodChoice({period}: {period: Period}) {
@@ -77,7 +83,7 @@ function PeriodChoice({period}: {period: Period}) {
 }
 
 /** A link cannot carry the token, so the page fetches the file and hands it to the browser. */
-async function download(period: Period) {
+async function download(period: Asked) {
     const file = await staff_request<Blob>(`${report_path(period, 'day')}&format=csv`, {timeout_ms: report_ms, read: response => response.blob()});
     if (!file.type.startsWith('text/csv')) throw new Error('This answer is not from the shop.');
     const anchor = Object.assign(document.createElement('a'), {href: URL.createObjectURL(file), download: `${texts.file}-${period.from}-${period.to}.csv`});
@@ -85,8 +91,8 @@ async function download(period: Period) {
     setTimeout(() => URL.revokeObjectURL(anchor.href), 60_000);
 }
 
-function BestSellers({rows}: Report<{item: number; title: string}>) {
-    const [shown, setShown] = useState(step);
+function BestSellers({rows, ...currency}: Report<{item: number; title: string}>) {
+    const [shown, setShown] = useState(step), price = prices_in(currency);
     return (
         <section class="card best-sellers">
             <h2>{texts.best_sellers}</h2>
@@ -103,15 +109,18 @@ function BestSellers({rows}: Report<{item: number; title: string}>) {
     );
 }
 
-function Rates({rows}: Report<{rate: string}>) {
+const rate_label = ({rate}: {rate: string}) => rate === no_rate ? texts.no_rate : rate_text(rate);
+
+function Sums<Row>({name, report, label}: {name: keyof typeof texts.sums; report: Report<Row>; label: (row: Row) => string}) {
+    const price = prices_in(report);
     return (
-        <section class="card rates">
-            <h2>{texts.by_rate}</h2>
+        <section class={`card shares ${name}`}>
+            <h2>{texts.sums[name].title}</h2>
             <table>
-                <thead><tr><th>{texts.rate}</th><th class="amount">{texts.after_refunds}</th><th class="amount">{texts.tax}</th></tr></thead>
+                <thead><tr><th>{texts.sums[name].column}</th><th class="amount">{texts.after_refunds}</th><th class="amount">{texts.tax}</th></tr></thead>
                 <tbody>
-                    {rows.map(({rate, takings, refunds, tax}) => (
-                        <tr key={rate}><td>{rate === no_rate ? texts.no_rate : rate_text(rate)}</td><td class="amount">{price(takings - refunds)}</td><td class="amount">{price(tax)}</td></tr>
+                    {report.rows.map(row => (
+                        <tr key={label(row)}><td>{label(row)}</td><td class="amount">{price(row.takings - row.refunds)}</td><td class="amount">{price(row.tax)}</td></tr>
                     ))}
                 </tbody>
             </table>
@@ -119,14 +128,17 @@ function Rates({rows}: Report<{rate: string}>) {
     );
 }
 
-function Figures({period, days, books, rates}: Awaited<ReturnType<typeof read_reports>>) {
+function Figures({period, days, books, rates, countries, methods}: Awaited<ReturnType<typeof read_reports>>) {
     const {takings, refunds, tax, copies} = days.total, has_rates = rates.rows.some(row => row.rate !== no_rate);
+    const price = prices_in(days);
     const by_day = new Map(days.rows.map(row => [row.day, row]));
     const all_days = Array.from({length: length_of(period)}, (_, index) => day_at(Date.parse(period.from) + index * day_ms))
         .map(day => by_day.get(day) ?? {day, takings: 0, refunds: 0, copies: 0});
     const figure = (label: string, text: string) => <li class="card"><p class="soft small">{label}</p><p class="figure number">{text}</p></li>;
     return (
         <>
+            {days.test && <Notice kind="warn">{texts.test_share(price(days.test.takings), price(days.test.refunds))}</Notice>}
+            {days.other_currencies?.map(currency => <Notice key={currency} kind="info"><a href={link({takings: '', ...period, currency})}>{texts.other_currency(currency)}</a></Notice>)}
             <ul class="counts sums">
                 {figure(texts.takings, price(takings))}
                 {figure(texts.refunds, price(refunds))}
@@ -135,8 +147,16 @@ function Figures({period, days, books, rates}: Awaited<ReturnType<typeof read_re
             </ul>
             {takings === 0 && refunds === 0 && copies === 0 ? <section class="card empty"><p>{texts.nothing}</p></section> : (
                 <>
-                    <DayPlot key={`${period.from} ${period.to}`} days={all_days} />
-                    <div class={has_rates ? 'columns halves' : 'stack'}><BestSellers {...books} />{has_rates && <Rates {...rates} />}</div>
+                    <DayPlot key={`${period.from} ${period.to}`} days={all_days} unit={days} />
+                    <div class="columns halves">
+                        <BestSellers {...books} />
+                        <div class="stack">
+                            {has_rates && <Sums name="rates" report={rates} label={rate_label} />}
+                            {countries.rows.some(row => row.country !== no_country) && <Sums name="countries" report={countries}
+                                label={row => `${row.country === no_country ? texts.no_country : country_name(row.country)} · ${rate_label(row)}`} />}
+                            <Sums name="methods" report={methods} label={row => t.money_methods[row.method]} />
+                        </div>
+                    </div>
                 </>
             )}
         </>
@@ -144,8 +164,9 @@ function Figures({period, days, books, rates}: Awaited<ReturnType<typeof read_re
 }
 
 export function TakingsPage({from, to}: {from: string | null; to: string | null}) {
-    const period = from === null || to === null ? usual_periods().days : {from, to}, valid = is_valid(period);
-    const answer = useAnswer(valid ? `${period.from} ${period.to}` : null, (_, options) => read_reports(period, options));
+    const currency = route.use().get('currency');
+    const period = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, valid = is_valid(period);
+    const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, options));
     const [has_failed, setFailed] = useState(false);
     const save = () => {
         setFailed(false);

@@ -4,11 +4,13 @@ import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
 import {Cover} from '../common/cover';
 import {List, read_list, useList} from '../common/list';
+import {full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {Stepper, Trouble} from './parts';
 import {Options, Refusal} from '../common/request';
 import {go, kept, link, route, useKept} from '../common/route';
 import {price} from '../common/settings';
+import {available} from './ordering';
 import {add_to_cart, cart, set_quantity} from './stored';
 import {t} from './texts';
 
@@ -37,11 +39,11 @@ function AddButton({book, main = false}: {book: Book; main?: boolean}) {
     return (
         <div ref={place} class="add">
             {quantity > 0
-                ? <Stepper title={book.title} quantity={quantity} most={book.stock} change={next => set_quantity(book.id, next)} />
+                ? <Stepper title={full_title(book)} quantity={quantity} most={available(book)} change={next => set_quantity(book.id, next)} />
                 : (
-                    <button type="button" class={main ? 'button main' : 'button compact'} disabled={book.stock === 0}
-                        aria-label={`${t.add}: ${book.title}`}
-                        onClick={() => add_to_cart({item: book.id, title: book.title, cost: book.cost, quantity: 1})}>
+                    <button type="button" class={main ? 'button main' : 'button compact'} disabled={available(book) === 0}
+                        aria-label={`${t.add}: ${full_title(book)}`}
+                        onClick={() => add_to_cart({item: book.id, title: book.title, variant: book.variant, cost: book.cost, quantity: 1})}>
                         {t.add}
                     </button>
                 )}
@@ -74,7 +76,7 @@ function Books({books}: {books: Book[]}) {
                         <h2 class="book-title">{book.title}</h2>
                     </a>
                     <Byline book={book} />
-                    <p class="book-facts"><span class="number">{price(book.cost)}</span><Stock stock={book.stock} /></p>
+                    <p class="book-facts"><span class="number">{price(book.cost)}</span><Stock stock={available(book)} /></p>
                     <AddButton book={book} />
                 </li>
             ))}
@@ -198,7 +200,7 @@ export function BookPage({id}: {id: string}) {
                     {book.listed === false ? <Notice kind="info">{t.not_for_sale}</Notice> : (
                         <>
                             <p class="price number">{price(book.cost)}</p>
-                            <p><Stock stock={book.stock} /></p>
+                            <p><Stock stock={available(book)} /></p>
                             <div class="actions">
                                 <AddButton book={book} main />
                                 <ToCart />

@@ -2,7 +2,8 @@
  *  request, and the request is repeated with the same key until the shop itself answers: after a lost answer, after a page of a
  *  proxy, at another frontend, and after the page was closed. */
 import type {Order, Problem} from '../common/api';
-import {Refusal, repeat, request_keyed} from '../common/request';
+import {full_title} from '../common/order';
+import {Refusal, request_keyed, send_once} from '../common/request';
 import {signal} from '../common/signal';
 import {retention_ms} from '../common/settings';
 import {Purchase, cart, purchase, remember, set_cost, set_lines, total, unanswered} from './stored';
@@ -36,25 +37,23 @@ export function resume() {
 async function finish({key, lines, since}: Purchase, sent_before: boolean) {
     const expected = total(lines);
     const asked = {lines: lines.map(({item, quantity}) => ({item, quantity}))};
-    const send = async (attempts: number, body: object = {...asked, expected_total: expected}): Promise<Order | null> => {
-        if (Date.now() - since >= retention_ms) return null; // the shop has forgotten the key: a repetition could buy again
+    let is_key_used = false;
+    const send = (attempts: number, body: object = {...asked, expected_total: expected}): Promise<Order> => {
         progress.value = {state: 'sent', attempts};
-        sent_before ||= attempts > 0;
         return request_keyed<Order>('v1/orders', key, {method: 'POST', body}).catch((failure: Partial<Refusal>) => {
             // The page of an earlier release has sent this key without a total. The same request gets its outcome.
-            if (failure.problem?.type === 'urn:bookstored:key-reused' && body !== asked) return send(attempts + 1, asked);
-            throw failure;
+            if (failure.problem?.type !== 'urn:bookstored:key-reused' || body === asked) throw failure;
+            is_key_used = true;
+            return send(attempts + 1, asked);
         });
     };
-    const may_be_bought = () => sent_before && lines.length <= lines_max;
-    await repeat(send, ({decided, temporary}) => decided || (!temporary && !may_be_bought())).then(order => {
-        if (order) remember({...order, expected, titles: order.lines.map(line => line.title)});
-        else if (purchase.value?.key === key) unanswered.value = key; // else another tab has had the answer
-        end(key, order ? {state: 'bought', order: order.order} : {state: 'idle'});
-    }, ({problem, decided}: Refusal) => {
-        if (problem.type === 'urn:bookstored:total-changed') end(key, {state: 'repriced', before: expected, problem});
-        else end(key, {state: 'refused', problem}, {keep_key: !decided});
-    });
+    const is_final = ({decided, temporary}: Refusal, is_open: boolean) => decided || (!temporary && (!(is_open || is_key_used) || lines.length > lines_max));
+    const {answer: order, refusal} = await send_once({send, until: since + retention_ms, sent_before, is_final});
+    if (refusal?.problem.type === 'urn:bookstored:total-changed') return end(key, {state: 'repriced', before: expected, problem: refusal.problem});
+    if (refusal) return end(key, {state: 'refused', problem: refusal.problem}, {keep_key: !refusal.decided});
+    if (order) remember({...order, expected, titles: order.lines.map(full_title)});
+    else if (purchase.value?.key === key) unanswered.value = key; // else another tab has had the answer
+    end(key, order ? {state: 'bought', order: order.order} : {state: 'idle'});
 }
 
 function end(key: string, outcome: Progress, {keep_key = false} = {}) {

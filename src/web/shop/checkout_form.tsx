@@ -4,10 +4,11 @@ import {useEffect, useState} from 'preact/hooks';
 import {Answer, useAnswer} from '../common/answer';
 import type {CheckoutChoices, Quote} from '../common/api';
 import {country_name} from '../common/customer';
+import {full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {request} from '../common/request';
 import {locale, price} from '../common/settings';
-import {choices, countries_of, delivery_name, fields_of, is_optional, mistake_in, offers_of, with_choices} from './choices';
+import {address_fields, choices, countries_of, delivery_name, fields_of, is_optional, mistake_in, offers_of, with_choices} from './choices';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
 import {Bill, BindingButton, LegalLinks, TestMark, Trouble} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
@@ -23,6 +24,7 @@ function change(field: keyof Form, value: string) {
 const autocomplete: Record<string, string> = {
     name: 'name',
     email: 'email',
+    phone: 'tel',
     line1: 'address-line1',
     line2: 'address-line2',
     postal_code: 'postal-code',
@@ -42,8 +44,8 @@ function TextField({field, filled, checked}: Part & {field: keyof Form}) {
     return (
         <p class={`entry ${field}`}>
             <label for={field}>{t.fields[field]}{optional && <span class="soft"> ({t.optional})</span>}</label>
-            <input class="field" id={field} name={field} type={(field === 'email' ? 'email' : 'text') as 'text'} autocomplete={autocomplete[field]}
-                spellcheck={false} aria-required={!optional} value={filled[field]}
+            <input class="field" id={field} name={field} type={(field === 'email' ? 'email' : field === 'phone' ? 'tel' : 'text') as 'text'} autocomplete={autocomplete[field]}
+                spellcheck={false} aria-required={!optional} value={filled[field] ?? ''}
                 aria-invalid={mistake !== ''} aria-describedby={mistake ? `${field}-mistake` : undefined}
                 onInput={event => change(field, event.currentTarget.value)} />
             {mistake && <span class="mistake" id={`${field}-mistake`}>{mistake}</span>}
@@ -93,7 +95,7 @@ function Address(part: Part) {
                     {by_name(countries_of(offered, filled.delivery)).map(code => <option key={code} value={code}>{country_name(code)}</option>)}
                 </select>
             </p>
-            {fields_of(filled).slice(2).map(field => <TextField key={field} field={field} {...part} />)}
+            {address_fields(filled).map(field => <TextField key={field} field={field} {...part} />)}
         </fieldset>
     );
 }
@@ -124,7 +126,7 @@ function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}
         <Notice kind="warn">
             {now.state === 'refused' && now.is_certain && <p><strong>{t.not_ordered}</strong></p>}
             {problem.short
-                ? lines.filter(line => left(line.item) < line.quantity).map(({item, title}) => <p key={item}>{t.short_of(title, left(item))}</p>)
+                ? lines.filter(line => left(line.item) < line.quantity).map(line => <p key={line.item}>{t.short_of(full_title(line), left(line.item))}</p>)
                 : <p>{problem.type === 'urn:bookstored:unknown-item' ? t.remove_unlisted : problem.detail}</p>}
             <p class="buttons">
                 {problem.short && available.some(line => line.quantity > 0) && <button type="button" class="button compact" onClick={take_available}>{t.take_available}</button>}
@@ -173,7 +175,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
         if (wrong) document.getElementById(wrong)!.focus();
         else if (quote) place_order(filled, quote);
     };
-    const total = quote && price(quote.total);
+    const total = quote?.total ? price(quote.total) : undefined;
     return (
         <div class="checkout wide">
             {/* Without a submit button, Enter in a field does not order. */}
@@ -183,10 +185,12 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                         <legend><h2>{t.contact}</h2></legend>
                         <TextField field="name" {...part} />
                         <TextField field="email" {...part} />
+                        {offered.accounts && <TextField field="phone" {...part} />}
                     </fieldset>
                     <fieldset><legend><h2>{t.delivery}</h2></legend><Deliveries {...part} /></fieldset>
                     {filled.country !== '' && <Address {...part} />}
                     <fieldset><legend><h2>{t.payment}</h2></legend><Methods {...part} /></fieldset>
+                    {offered.accounts && <div class="entries"><TextField field="note" {...part} /></div>}
                 </fieldset>
             </form>
             <section class="card summary" aria-labelledby="summary">

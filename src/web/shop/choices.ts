@@ -1,6 +1,6 @@
 /** What a shop with a checkout offers, and the customer's form for it. */
 import type {CheckoutChoices} from '../common/api';
-import {is_email, is_too_long, tidy} from '../common/customer';
+import {is_email, is_too_long, postal_example, tidy} from '../common/customer';
 import {repeat, request} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
@@ -43,19 +43,22 @@ const with_states = ['AR', 'AU', 'BR', 'CA', 'CN', 'IN', 'JP', 'MX', 'MY', 'US']
 /** Addresses in these countries often have no postal code. */
 const without_postal_codes = ['AE', 'AO', 'BO', 'BS', 'BW', 'FJ', 'GH', 'HK', 'IE', 'JM', 'MO', 'PA', 'QA', 'UG', 'ZW'];
 
-/** The fields for text that the form shows, in their order. */
-export function fields_of({country}: Form): (keyof Form)[] {
-    if (country === '') return ['name', 'email'];
-    return ['name', 'email', 'line1', 'line2', 'postal_code', 'city', ...with_states.includes(country) ? ['state' as const] : []];
+export function address_fields({country}: Form): (keyof Form)[] {
+    return country === '' ? [] : ['line1', 'line2', 'postal_code', 'city', ...with_states.includes(country) ? ['state' as const] : []];
 }
 
+/** The fields for text that the form shows, in their order. */
+export const fields_of = (form: Form): (keyof Form)[] => ['name', 'email', 'phone', ...address_fields(form), 'note'];
+
 export const is_optional = (field: keyof Form, {country}: Form) =>
-    field === 'line2' || (field === 'postal_code' && without_postal_codes.includes(country));
+    ['line2', 'phone', 'note'].includes(field) || (field === 'postal_code' && without_postal_codes.includes(country));
 
 /** What the customer must mend in a field; empty: nothing. */
 export function mistake_in(field: keyof Form, form: Form) {
-    const text = tidy(form[field]);
+    const text = tidy(form[field] ?? '');
     if (text === '') return is_optional(field, form) ? '' : t.missing;
     if (is_too_long(field, text)) return t.too_long;
+    const example = field === 'postal_code' && postal_example(text, form.country);
+    if (example) return t.bad_postal_code(example);
     return field === 'email' && !is_email(text) ? t.bad_email : '';
 }

@@ -1,15 +1,16 @@
 /** The page of an order at #/order/NUMBER/KEY, which works in any browser. Browsers send no fragment to a server. */
 import {ComponentChildren} from 'preact';
-import {useEffect} from 'preact/hooks';
+import {useEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {CheckoutChoices, Order} from '../common/api';
-import {address_lines, is_collected} from '../common/customer';
+import {Sheets, is_collected, read_papers} from '../common/order';
 import {Heading, Notice} from '../common/parts';
-import {request} from '../common/request';
-import {date, name, price} from '../common/settings';
+import {repeat, request, request_keyed} from '../common/request';
+import {date, name, prices_in} from '../common/settings';
+import {signal} from '../common/signal';
 import {choices, delivery_name} from './choices';
 import {ordering} from './ordering';
-import {Bill, TestMark, Trouble} from './parts';
+import {Bill, BindingButton, TestMark, Trouble} from './parts';
 import {t} from './texts';
 
 /** The key in a link; null if no header can carry it. */
@@ -34,13 +35,13 @@ interface Shown {
     collected: boolean;
 }
 
-function State({order: {status, payment, refunded = 0, total}, collected}: Shown) {
+function State({order: {status, payment, refunded = 0, total, paid = total, ready_at}, collected}: Shown) {
     const progress = status === 'cancelled' ? t.states.cancelled
-        : status === 'open' ? t.states.open : payment === undefined ? t.states.completed : collected ? t.states.collected : t.states.shipped;
+        : status === 'open' ? (ready_at ? t.states.ready : t.states.open) : payment === undefined ? t.states.completed : collected ? t.states.collected : t.states.shipped;
     return (
         <p class="states">
             <span class={`pill ${status === 'cancelled' ? 'bad' : status === 'open' ? 'lead' : 'good'}`}>{progress}</span>
-            {refunded > 0 ? <span class="pill">{refunded < total ? t.states.partly_refunded : t.states.refunded}</span>
+            {refunded > 0 ? <span class="pill">{refunded < paid ? t.states.partly_refunded : t.states.refunded}</span>
                 : payment === 'paid' ? <span class="pill good">{t.states.paid}</span>
                 : payment === 'unpaid' && status !== 'cancelled' && <span class="pill warn">{t.states.unpaid}</span>}
         </p>
@@ -53,28 +54,69 @@ function HowToPay({order, offered, collected}: Shown) {
     const ask = at_counter ? (bank.length > 0 ? t.please_pay_either : t.please_pay_there) : bank.length > 0 ? t.please_transfer : t.please_pay;
     return (
         <Fact title={t.how_to_pay}>
-            <p>{ask(price(order.total))}</p>
+            <p>{ask(prices_in(order)(order.balance ?? order.total))}</p>
             {bank.length > 0 && <div class="bank"><Lines of={[...bank, `${t.reference} ${t.order(order.order)}`]} /></div>}
             {order.pay_by && order.status === 'open' && <p>{t.pay_by(date(order.pay_by))}</p>}
         </Fact>
     );
 }
 
-function Delivery({order: {delivery = '', status, customer, tracking}, offered, collected}: Shown) {
-    const address = customer?.address;
+function Delivery({order: {delivery = '', status, customer, address_lines, tracking, tracking_url}, offered, collected}: Shown) {
     return (
         <Fact title={delivery_name(delivery)}>
             {collected && <Lines of={offered?.pickup} />}
             {collected && status === 'open' && <p>{t.name_the_number}</p>}
-            {address && <Lines of={[customer.name, ...address_lines(address)]} />}
-            {tracking && <p>{t.tracking} {/^https:\/\/\S+$/.test(tracking) ? <a href={tracking} rel="noreferrer">{tracking}</a> : <strong>{tracking}</strong>}</p>}
+            {customer?.address && <Lines of={[customer.name, ...address_lines ?? []]} />}
+            {tracking && <p>{t.tracking} {tracking_url ? <a href={tracking_url} rel="noreferrer">{tracking}</a> : <strong>{tracking}</strong>}</p>}
         </Fact>
+    );
+}
+
+/** The time of a withdrawal that was made after its order was read, by the order's number. */
+const withdrawn = signal<Record<number, string | undefined>>({});
+
+/** Takes two steps: a button, and a confirmation. The shop records a withdrawal once, so the request can be repeated. */
+function Withdrawal({order}: {order: Order}) {
+    const [step, setStep] = useState<'closed' | 'asked' | 'sent' | 'waiting' | 'refused'>('closed');
+    const at = withdrawn.use()[order.order] ?? order.withdrawn_at, texts = t.withdrawal, is_sent = step === 'sent' || step === 'waiting';
+    const withdraw = () => {
+        setStep('sent');
+        repeat(() => request_keyed<Order>(`v1/orders/${order.order}/withdrawal`, order.key, {method: 'POST', body: {}}), ({temporary}) => !temporary, () => setStep('waiting'))
+            .then(answer => { withdrawn.value = {[order.order]: answer.withdrawn_at}; }, () => setStep('refused'));
+    };
+    if (at) return <Fact title={texts.title}><p role="status">{texts.received(date(at))}</p></Fact>;
+    if (order.status === 'cancelled') return null;
+    return (
+        <section class="fact withdrawal">
+            <p><button type="button" class="button" aria-expanded={step !== 'closed'} disabled={is_sent} onClick={() => setStep(step === 'closed' ? 'asked' : 'closed')}>{texts.begin}</button></p>
+            {step !== 'closed' && <><p>{texts.question(order.order)}</p><p><BindingButton disabled={is_sent} press={withdraw}>{texts.confirm}</BindingButton></p></>}
+            <Trouble shown={step === 'waiting'} />
+            {step === 'refused' && <Notice kind="warn">{texts.refused}</Notice>}
+        </section>
+    );
+}
+
+/** `name` is "receipt", or the number of an invoice or a credit note. */
+function Paper({order: {order, key}, name, close}: {order: Order; name: string; close: () => void}) {
+    const {value, refused, trouble} = useAnswer<string>(`v1/orders/${order}/papers/${name}`,
+        (path, options) => request(path, {...options, headers: {'Idempotency-Key': key}, read: read_papers}));
+    return (
+        <div class="paper">
+            <div class="after buttons">
+                <Heading unseen>{name === 'receipt' ? t.receipt : name}</Heading>
+                <button type="button" class="button" onClick={close}>{t.to_order}</button>
+                <button type="button" class="button main" disabled={!value} onClick={() => print()}>{t.print}</button>
+            </div>
+            <Trouble shown={trouble} />
+            {refused && <Notice kind="warn">{t.try_again}</Notice>}
+            {value && <Sheets page={value} />}
+        </div>
     );
 }
 
 function Details(shown: Shown) {
     const {order, collected} = shown;
-    const {customer, refunded = 0, refunds = []} = order;
+    const {customer, refunded = 0, refunds = []} = order, price = prices_in(order);
     const is_failed = refunds.at(-1)?.failed;
     const has_delivery = order.delivery && order.status !== 'cancelled' && (collected || customer || order.tracking);
     return (
@@ -88,7 +130,9 @@ function Details(shown: Shown) {
                 </Fact>
             )}
             {has_delivery && <Delivery {...shown} />}
-            {customer && <Fact title={t.contact}><Lines of={[customer.name, customer.email]} /></Fact>}
+            {customer && <Fact title={t.contact}><Lines of={[customer.name, customer.email ?? '', customer.phone ?? ''].filter(Boolean)} /></Fact>}
+            {customer?.note && <Fact title={t.fields['note']!}><Lines of={[customer.note]} /></Fact>}
+            {shown.offered?.accounts && order.payment && <Withdrawal order={order} />}
         </div>
     );
 }
@@ -99,12 +143,12 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
         (path, options) => request(path, {...options, headers: {'Idempotency-Key': key!}}));
     const offered = choices.use();
     const now = ordering.use();
+    const [paper, setPaper] = useState('');
     const is_new = now.state === 'ordered' && now.order === number;
-    useEffect(() => {
-        scrollTo(0, 0);
-        return () => { if (ordering.value.state === 'ordered') ordering.value = {state: 'idle'}; };
-    }, []);
+    useEffect(() => { scrollTo(0, 0); }, [paper]);
+    useEffect(() => () => { if (ordering.value.state === 'ordered') ordering.value = {state: 'idle'}; }, []);
     if (!key || refused) return <div class="single"><Heading>{t.order(number)}</Heading><p class="lead">{t.bad_link}</p></div>;
+    if (order && paper) return <Paper order={order} name={paper} close={() => setPaper('')} />;
     const collected = order !== undefined && is_collected(order, {checkout: offered});
     return (
         <div class="narrow order">
@@ -121,12 +165,14 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
                         <Details order={order} offered={offered} collected={collected} />
                         <section class="card summary" aria-label={t.your_order}>
                             <Bill {...order} />
-                            {order.payment_method === 'stripe' && <TestMark />}
+                            {order.payment_method === 'stripe' && <TestMark is_test={order.test} />}
                         </section>
                     </div>
                     <p class="after soft small">{t.keep_link}</p>
                     <p class="after buttons">
-                        <button type="button" class="button" onClick={() => print()}>{t.print}</button>
+                        <button type="button" class="button" onClick={() => setPaper('receipt')}>{t.receipt}</button>
+                        {order.invoices?.map(({number: issued, corrects}) =>
+                            <button key={issued} type="button" class="button" onClick={() => setPaper(issued)}>{(corrects ? t.credit_note : t.invoice)(issued)}</button>)}
                         <a class="button" href={location.pathname}>{t.browse}</a>
                     </p>
                 </>

@@ -1,8 +1,9 @@
 /** Turning the cart into one checkout, and following its payment. The request is stored with its key before it is sent, and
  *  repeated until the shop itself answers: see "One checkout, whatever happens" in docs/architecture/web.md. */
-import type {Checkout, Problem, Quote} from '../common/api';
+import type {Book, Checkout, Problem, Quote} from '../common/api';
 import {tidy} from '../common/customer';
-import {Refusal, repeat, request, request_keyed} from '../common/request';
+import {full_title} from '../common/order';
+import {Refusal, request, request_keyed, send_once} from '../common/request';
 import {route} from '../common/route';
 import {retention_ms} from '../common/settings';
 import {signal} from '../common/signal';
@@ -31,6 +32,15 @@ export const payment_link = ({checkout, is_sent}: Payment) => `${location.pathna
 /** A payment that the customer must finish or give up before the next checkout. */
 export const unfinished = (all: Payment[]) => all.find(payment => !payment.is_sent);
 
+const copies_of = (item: number, lines: Line[] = []) => lines.find(line => line.item === item)?.quantity ?? 0;
+
+/** The copies that this customer can buy: the stock lacks those that are held for their own unfinished payment. */
+export const available = ({id, stock}: Book) => stock + copies_of(id, unfinished(payments.value)?.lines);
+
+/** The customer has changed the cart since the payment began. */
+export const is_outdated = (payment: Payment, lines: Line[]) =>
+    lines.length !== payment.lines.length || lines.some(({item, quantity}) => quantity !== copies_of(item, payment.lines));
+
 /** Orders what the page shows. Does nothing while another checkout is under way. */
 export function place_order(filled: Form, quote: Quote) {
     if (attempt.value || unfinished(payments.value) || cart.value.lines.length === 0) return;
@@ -46,14 +56,14 @@ export function resume_checkout() {
 }
 
 function body_of({form: filled, quote}: Attempt) {
-    const given = fields_of(filled).map(field => [field, tidy(filled[field])] as const).filter(([, text]) => text !== '');
-    const {name, email, ...address} = Object.fromEntries(given);
+    const given = fields_of(filled).map(field => [field, tidy(filled[field] ?? '')] as const).filter(([, text]) => text !== '');
+    const {name, email, phone, note, ...address} = Object.fromEntries(given);
     return {
         lines: quote.lines.map(({item, quantity}) => ({item, quantity})),
         delivery: filled.delivery,
         payment: filled.payment,
         expected_total: quote.total,
-        customer: {name, email, ...filled.country && {address: {...address, country: filled.country}}},
+        customer: {name, email, phone, note, ...filled.country && {address: {...address, country: filled.country}}},
     };
 }
 
@@ -62,12 +72,12 @@ async function send(sent: Attempt) {
     const is_pending = () => attempt.value?.key === key; // else another tab has had the answer
     // A limit for strangers may last for days, unlike other reasons for 429.
     const is_final = ({temporary, problem}: Refusal) => !temporary || problem.type === 'urn:bookstored:too-many';
-    const answer = await repeat(async attempts => {
-        if (!is_pending() || Date.now() - sent.since >= repeat_ms) return null;
+    const {answer, refusal} = await send_once({until: sent.since + repeat_ms, is_final, send: async attempts => {
+        if (!is_pending()) return null;
         ordering.value = {state: 'sent', attempts};
         return request_keyed<Checkout>('v1/checkouts', key, {method: 'POST', body: body_of(sent), timeout_ms});
-    }, is_final).catch((refusal: Refusal) => refusal);
-    if (answer instanceof Refusal) return refuse(sent, answer);
+    }});
+    if (refusal) return refuse(sent, refusal);
     if (answer && is_pending()) return accept(answer);
     if (is_pending()) { // a repetition could order a second time
         unanswered.value = key;
@@ -111,13 +121,13 @@ const others = ({key}: Payment) => payments.value.filter(payment => payment.key 
 const as_stored = ({key}: Payment) => payments.value.find(payment => payment.key === key);
 
 function take_from_cart(lines: Line[]) {
-    set_lines(cart.value.lines.map(line => ({...line, quantity: line.quantity - (lines.find(({item}) => item === line.item)?.quantity ?? 0)})));
+    set_lines(cart.value.lines.map(line => ({...line, quantity: line.quantity - copies_of(line.item, lines)})));
 }
 
 /** The checkout is ordered or expired. */
 function close(payment: Payment, {order, total, lines}: Checkout) {
     if (order === undefined) return drop(payment, 'expired');
-    remember({order, key: payment.key, checkout: payment.checkout, at: new Date().toISOString(), total, expected: total, titles: lines.map(line => line.title)});
+    remember({order, key: payment.key, checkout: payment.checkout, at: new Date().toISOString(), total, expected: total, titles: lines.map(full_title)});
     if (!payment.is_sent) take_from_cart(payment.lines);
     payments.value = others(payment);
     form.value = empty_form;

@@ -1,8 +1,9 @@
 /** Parts that several pages use. */
 import type {Quote} from '../common/api';
 import {Cover} from '../common/cover';
+import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
-import {price, rate_text} from '../common/settings';
+import {Currency, prices_in, rate_text} from '../common/settings';
 import {choices, delivery_name} from './choices';
 import type {Line} from './stored';
 import {t} from './texts';
@@ -33,31 +34,35 @@ export function BindingButton({disabled, press, children}: {disabled: boolean; p
     );
 }
 
-interface Amounts {
+interface Amounts extends Currency {
     lines: (Line & {returned?: number})[];
     total: number;
     delivery?: string;
     shipping?: number;
     tax?: Quote['tax'];
+    status?: string;
+    paid?: number;
     refunded?: number;
+    balance?: number;
     before?: Line[];    ///< with the prices that the customer has seen
     is_stale?: boolean; ///< other amounts are on their way
 }
 
 /** The lines and sums of a quote, a checkout or an order. */
-export function Bill({lines, total, delivery, shipping = 0, tax = [], refunded = 0, before = [], is_stale = false}: Amounts) {
+export function Bill({lines, total, delivery, shipping = 0, tax = [], status, paid = 0, refunded = 0, balance = 0, before = [], is_stale = false, ...currency}: Amounts) {
+    const price = prices_in(currency);
     const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
     return (
         <div class="bill" aria-busy={is_stale}>
             <ul>
-                {lines.map(({item, title, cost, quantity, returned = 0}) => {
-                    const former = before.find(line => line.item === item)?.cost ?? cost;
+                {lines.map(({item, title, variant, cost, quantity, returned = 0}) => {
+                    const seen = before.find(line => line.item === item), former = seen?.cost ?? cost;
                     return (
                         <li key={item}>
                             <Cover id={item} title={title} />
                             <div>
-                                <p>{title}</p>
-                                <p class="soft small number">{quantity} × {price(cost)}{returned > 0 && ` · ${t.returned(returned)}`}</p>
+                                <p>{full_title({title, variant: variant ?? seen?.variant})}</p>
+                                <p class="soft small number">{quantity} × {price(cost)}{returned > 0 && ` · ${(status === 'completed' ? t.returned : t.removed)(returned)}`}</p>
                                 {former !== cost && <p class="stock low number">{t.former_price(price(former))}</p>}
                             </div>
                             <span class="number">{price(quantity * cost)}</span>
@@ -70,14 +75,18 @@ export function Bill({lines, total, delivery, shipping = 0, tax = [], refunded =
                 {delivery && row(delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
                 {row(t.total, price(total), 'sum')}
                 {tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
+                {paid > 0 && paid !== total && row(t.states.paid, price(paid))}
                 {refunded > 0 && row(t.refund, price(-refunded), 'refunded')}
+                {balance !== 0 && balance !== total && row(balance > 0 ? t.owing : t.owed, price(Math.abs(balance)), 'balance')}
             </dl>
         </div>
     );
 }
 
-export function TestMark() {
-    return choices.use()?.test_mode ? <p class="test-mark small">{t.test_payment}</p> : null;
+/** An order knows whether it `is_test`. Before the payment, the shop's present mode counts. */
+export function TestMark({is_test}: {is_test?: boolean}) {
+    const mode = choices.use()?.test_mode;
+    return is_test ?? mode ? <p class="test-mark small">{t.test_payment}</p> : null;
 }
 
 /** They open in another tab, so that the form stays. */

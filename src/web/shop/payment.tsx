@@ -5,9 +5,9 @@ import {Heading, Notice} from '../common/parts';
 import {backOff, pause} from '../common/request';
 import {go} from '../common/route';
 import {date, price} from '../common/settings';
-import {check_payment, give_up, mark_sent, order_link, ordering} from './ordering';
+import {check_payment, give_up, is_outdated, mark_sent, order_link, ordering} from './ordering';
 import {Bill, TestMark, Trouble} from './parts';
-import {Payment, empty_form, form, orders, payments} from './stored';
+import {Payment, cart, empty_form, form, orders, payments} from './stored';
 import {t} from './texts';
 
 /** Each request makes the shop ask Stripe, so the pauses grow to this. */
@@ -47,6 +47,10 @@ function OpenPayment({payment, is_paid}: {payment: Payment; is_paid: boolean}) {
         setGivingUp('sent');
         give_up(payment).then(() => setGivingUp('no'), () => setGivingUp('failed'));
     };
+    // The customer wants the cart as it is now, and its checkout needs the copies that this one holds.
+    const is_replaced = is_outdated(payment, cart.use().lines) && !is_paid;
+    useEffect(() => { if (is_replaced) cancel(); }, []);
+    if (is_replaced && giving_up === 'sent') return <p class="soft" role="status">{t.loading}</p>;
     return (
         <div class="single">
             <Heading>{is_paid ? t.confirming : checkout ? t.not_paid_yet : t.payment}</Heading>
@@ -61,7 +65,7 @@ function OpenPayment({payment, is_paid}: {payment: Payment; is_paid: boolean}) {
                     {giving_up === 'failed' && !is_paid && <Notice kind="warn">{t.not_given_up}</Notice>}
                     {!is_paid && (
                         <p class="buttons">
-                            {checkout.payment_url && <a class="button main" href={checkout.payment_url}>{t.pay(price(checkout.total))}</a>}
+                            {checkout.payment_url && !is_replaced && <a class="button main" href={checkout.payment_url}>{t.pay(price(checkout.total))}</a>}
                             <button type="button" class="button" disabled={giving_up === 'sent'} onClick={cancel}>{t.give_up}</button>
                         </p>
                     )}

@@ -5,8 +5,9 @@ import type {Book, Order} from '../common/api';
 import {buy, progress} from './checkout';
 import {choices, has_checkout, is_closed} from './choices';
 import {Cover} from '../common/cover';
+import {full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
-import {order_link} from './ordering';
+import {available, order_link} from './ordering';
 import {BindingButton, Stepper, Trouble} from './parts';
 import {link} from '../common/route';
 import {request} from '../common/request';
@@ -20,17 +21,18 @@ function CartLine({line}: {line: Line}) {
     useEffect(() => { if (book && book.cost !== line.cost) set_cost(line.item, book.cost); }, [book]);
     const [first_cost] = useState(line.cost);
     const is_unlisted = book?.listed === false;
-    const stock = is_unlisted ? 0 : book?.stock ?? Infinity;
+    const stock = is_unlisted ? 0 : book ? available(book) : Infinity;
+    const title = full_title({...line, variant: (book ?? line).variant});
     return (
         <li class="line">
             <a href={link({book: line.item})} tabIndex={-1} aria-hidden="true"><Cover id={line.item} title={line.title} cover={book?.cover} /></a>
             <div>
-                <h2 class="line-title"><a href={link({book: line.item})}>{line.title}</a></h2>
+                <h2 class="line-title"><a href={link({book: line.item})}>{title}</a></h2>
                 <p class="soft number">{price(line.cost)}</p>
                 {line.cost !== first_cost && <p class="stock low number">{t.former_price(price(first_cost))}</p>}
                 {stock < line.quantity && <p class="stock none">{is_unlisted ? t.not_for_sale : stock === 0 ? t.sold_out : t.few_left(stock)}</p>}
             </div>
-            <Stepper title={line.title} quantity={line.quantity} most={stock} change={quantity => set_quantity(line.item, quantity)} />
+            <Stepper title={title} quantity={line.quantity} most={stock} change={quantity => set_quantity(line.item, quantity)} />
             <p class="line-total number">{price(line.cost * line.quantity)}</p>
         </li>
     );
@@ -46,7 +48,7 @@ function Outcome() {
     if (now.state !== 'refused') return null;
     const reasons: Record<string, string> = {'urn:bookstored:key-reused': t.try_again, 'urn:bookstored:unknown-item': t.remove_unlisted};
     const reason = reasons[now.problem.type] ?? now.problem.detail;
-    const title = (item: number) => lines.find(line => line.item === item)?.title ?? String(item);
+    const title = (item: number) => full_title(lines.find(line => line.item === item) ?? {title: String(item)});
     return (
         <Notice kind="bad">
             <p><strong>{t.refused}</strong></p>

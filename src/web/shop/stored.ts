@@ -6,6 +6,7 @@ import {prefix, read_storage, storage_name, stored} from '../common/signal';
 export interface Line {
     item: number;
     title: string;
+    variant?: string;
     cost: number;
     quantity: number;
 }
@@ -33,7 +34,7 @@ export interface Bought {
 }
 
 export const empty_form = {name: '', email: '', delivery: '', country: '', line1: '', line2: '', postal_code: '', city: '', state: '', payment: ''};
-export type Form = typeof empty_form;
+export type Form = typeof empty_form & {phone?: string; note?: string};
 
 /** A checkout that was sent at the time `since`. */
 export interface Attempt {

@@ -1,0 +1,113 @@
+/** An order that the staff takes on the telephone or at the counter. */
+import {useEffect, useState} from 'preact/hooks';
+import type {Book, CheckoutChoices, Quote} from '../common/api';
+import {is_country} from '../common/customer';
+import {full_title} from '../common/order';
+import {Notice} from '../common/parts';
+import {go, link} from '../common/route';
+import {locale, price} from '../common/settings';
+import {act, forget_result, useAction} from './actions';
+import {count_text, parse_copies, parse_isbn} from './numbers';
+import {Bill, Choice, CopiesLine, OrderProblem, Trouble, copies_within, delivery_label, useChecked, useFresh} from './order_parts';
+import {Card, PageHead} from './parts';
+import {address_parts, usePerson} from './person';
+import {persist, staff_request} from './session';
+import {t} from './texts';
+
+const subject = 'new order';
+const texts = t.orders.entering;
+
+/** A scan adds its book at once, unless several have the ISBN. */
+function BookFinder({add}: {add: (book: Book) => void}) {
+    const [found, setFound] = useState<{words: string; books: Book[]}>();
+    const submit = async (event: SubmitEvent) => {
+        event.preventDefault();
+        const field = (event.currentTarget as HTMLFormElement).querySelector('input')!, words = field.value.trim(), isbn = parse_isbn(words);
+        field.value = '';
+        if (!words) return;
+        const query = new URLSearchParams(isbn ? {isbn} : {q: words, sort: 'relevance', limit: '6'});
+        const {books} = await persist(() => staff_request<{books: Book[]}>(`v1/books?${query}`)).catch(() => ({books: []}));
+        if (isbn && books.length === 1) add(books[0]!);
+        else setFound({words, books});
+    };
+    return (
+        <form class="scanner" onSubmit={event => void submit(event)}>
+            <label for="scan">{t.scan}</label>
+            <div class="joined">
+                <input id="scan" class="field" data-scanner autocomplete="off" maxLength={100} placeholder={t.scan_hint} />
+                <button class="button">{t.enter}</button>
+            </div>
+            {found && (
+                <div class="matches">
+                    {found.books.length === 0 && <Notice kind="warn">{t.nothing_found_for(found.words)}</Notice>}
+                    {found.books.map(book => (
+                        <button key={book.id} type="button" class="button" onClick={() => { add(book); setFound(undefined); }}>
+                            {[full_title(book), book.authors?.[0], price(book.cost)].filter(Boolean).join(' · ')}
+                        </button>
+                    ))}
+                </div>
+            )}
+        </form>
+    );
+}
+
+/** The chosen books, with the copies as they are typed. A book with 0 copies stays in the list, and is not ordered. */
+function useLines(locked: boolean) {
+    const [chosen, setChosen] = useState<{book: Book; typed: string}[]>([]);
+    const set = (book: Book, next: (typed: string) => string) => setChosen(all => all.some(line => line.book.id === book.id)
+        ? all.map(line => line.book.id === book.id ? {book, typed: next(line.typed)} : line) : [...all, {book, typed: next('0')}]);
+    return {
+        lines: chosen.map(({book, typed}) => ({item: book.id, quantity: parse_copies(typed) ?? 0})).filter(line => line.quantity > 0),
+        is_valid: chosen.every(line => copies_within(Infinity, line.typed) !== undefined),
+        variant_of: (item: number) => chosen.find(line => line.book.id === item)?.book.variant,
+        card: (
+            <Card>
+                <BookFinder add={book => { if (!locked) set(book, typed => String((parse_copies(typed) ?? 0) + 1)); }} />
+                {chosen.length > 0 && (
+                    <ul class="returned">
+                        {chosen.map(({book, typed}) => <CopiesLine key={book.id} item={book.id} title={full_title(book)} most={book.stock} typed={typed} locked={locked}
+                            hint={`${t.fields.stock}: ${count_text(book.stock)} · ${price(book.cost)}`} change={text => set(book, () => text)} />)}
+                    </ul>
+                )}
+            </Card>
+        ),
+    };
+}
+
+export function NewOrderPage({offered: {deliveries}}: {offered: CheckoutChoices}) {
+    const {sent, result} = useAction(subject), locked = Boolean(sent);
+    const {lines, is_valid, variant_of, card} = useLines(locked);
+    const [delivery, setDelivery] = useState((deliveries.find(offer => offer.countries.length === 0) ?? deliveries[0])?.name ?? '');
+    const countries = deliveries.filter(({name}) => name === delivery).flatMap(offer => offer.countries), is_sent = countries.length > 0;
+    const home = new Intl.Locale(locale).maximize().region ?? '';
+    const person = usePerson(['name', 'email', 'phone', ...is_sent ? address_parts : [], 'note'],
+        {country: countries.includes(home) ? home : countries.find(is_country)}, is_sent ? 'address' : 'nothing');
+    const asked = {lines, delivery, ...is_sent && {country: person.country}}, can_ask = lines.length > 0 && (!is_sent || is_country(person.country));
+    const answer = useFresh(can_ask ? JSON.stringify(asked) : null, options => staff_request<Quote>('v1/quotes', {...options, method: 'POST', body: asked}));
+    const quote = can_ask ? answer.value : undefined;
+    const {checked, submit} = useChecked(is_valid && person.is_valid && answer.current, () => act(subject, {
+        name: 'enter', method: 'POST', path: 'v1/checkouts', expected: 'order',
+        body: {lines, delivery, payment: 'later', expected_total: quote!.total, customer: person.body()},
+    }));
+    useEffect(() => { if (result?.answer) go(link({order: Number(result.answer['order'])}), {replace: true}); }, [result]);
+    useEffect(() => () => forget_result(subject), []);
+    const labels = Object.fromEntries(deliveries.map(({name, countries: served}) => [name, delivery_label(name, served.length === 0)]));
+    return (
+        <div class="narrow">
+            <PageHead title={texts.title} hint={texts.hint} />
+            <div class="stack action">
+                {card}
+                <Card>
+                    <Choice name="delivery" label={t.orders.facts.delivery} options={labels} value={delivery} change={setDelivery} locked={locked} />
+                    <p class="soft small">{!is_sent && texts.anonymous} {texts.no_email}</p>
+                    {person.fields(checked, locked)}
+                </Card>
+                {quote && <section class={answer.current ? 'card' : 'card outdated'}><Bill {...quote} lines={quote.lines.map(line => ({...line, variant: variant_of(line.item)}))} /></section>}
+                {can_ask && (answer.refused || answer.trouble) ? <Trouble {...answer} /> : <OrderProblem problem={result?.problem} />}
+                <div class="buttons">
+                    <button type="button" class="button main" aria-disabled={locked || !answer.current} onClick={submit}>{locked ? t.saving : texts.button}</button>
+                </div>
+            </div>
+        </div>
+    );
+}

@@ -1,0 +1,45 @@
+/** The fields for a name and addresses: of a customer, or of an invoice's recipient. */
+import {useState} from 'preact/hooks';
+import {country_name, is_country, is_email, is_too_long, postal_example, tidy} from '../common/customer';
+import {Field} from './parts';
+import {t} from './texts';
+
+export const address_parts = ['line1', 'line2', 'postal_code', 'city', 'state', 'country'] as const;
+export type Part = 'name' | 'email' | 'phone' | 'note' | 'tax_number' | typeof address_parts[number];
+type Typed = Partial<Record<Part, string>>;
+
+const texts = t.orders.forms;
+
+/** `needs`: what cannot be left out. Any text needs a name, and a part of an address needs the rest.
+ *  `initial` shows in the fields that the staff has not changed. */
+export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address') {
+    const [typed, setTyped] = useState<Typed>({});
+    const text = (part: Part) => typed[part] ?? initial[part] ?? '';
+    const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
+    const is_postal = (part: Part) => address_parts.some(other => other === part);
+    const given = parts.filter(part => value(part) !== '');
+    const has_address = needs === 'address' || given.some(is_postal), is_empty = needs === 'nothing' && given.length === 0;
+    const required = is_empty ? [] : has_address ? ['name', 'line1', 'city', 'country'] : ['name'];
+    const problem = (part: Part) => {
+        if (value(part) === '') return required.includes(part) ? t.required : undefined;
+        if (part === 'email' && !is_email(value(part))) return texts.bad_email;
+        if (part === 'country' && !is_country(value(part))) return texts.bad_country;
+        return is_too_long(part, value(part)) ? t.too_long : undefined;
+    };
+    const hint = (part: Part) => {
+        const example = part === 'postal_code' && value(part) !== '' && postal_example(value(part), value('country'));
+        return example ? texts.odd_postal_code(example) : part === 'country' ? country_name(value(part)) : undefined;
+    };
+    /** `absent` stands for an empty field: null removes a member in a merge patch. */
+    const body = (absent?: null) => {
+        const members = (names: Part[]) => Object.fromEntries(names.map(part => [part, value(part) || absent]));
+        return is_empty ? undefined : {...members(parts.filter(part => !is_postal(part))), ...has_address && {address: members([...address_parts])}};
+    };
+    const fields = (checked: boolean, locked: boolean) => (
+        <div class="row person">
+            {parts.map(part => <Field key={part} name={part} label={texts.parts[part]} value={text(part)} change={next => setTyped({...typed, [part]: next})}
+                hint={hint(part)} problem={checked ? problem(part) : undefined} locked={locked} />)}
+        </div>
+    );
+    return {is_valid: !parts.some(problem), country: value('country'), body, fields};
+}
