@@ -95,6 +95,11 @@ void set_sell_without_payment(Config& config, const std::string& text) {
     config.checkout.sell_without_payment = text == "yes";
 }
 
+void set_invoices(Config& config, const std::string& text) {
+    if (text != "on-request" && text != "always") throw std::invalid_argument(text);
+    config.checkout.always_invoices = text == "always";
+}
+
 void set_deliveries(Config& config, const Values& values) {
     const int decimals = base::decimals_of(config.currency);
     auto& deliveries = config.checkout.deliveries;
@@ -243,6 +248,8 @@ const std::array checkout_table{
         "The seller's name and address for pages, mails and receipts. May be repeated.", &set_text_lines<&Checkout::seller>},
     Key{"checkout", "tax-number", "TEXT", "", "", {}, "", "The seller's tax number for receipts.",
         SetText{[](Config& c, const std::string& v) { c.checkout.tax_number = printable_text(v, text_bytes_max); }}},
+    Key{"checkout", "invoices", "on-request|always", "on-request", "", {}, "on-request or always",
+        "Whether the staff issues invoices, or every order gets one when it is placed.", &set_invoices},
     Key{"checkout", "bank-details", "LINE", "", "", {}, "",
         "Where customers who pay later transfer the money. May be repeated.", &set_text_lines<&Checkout::bank_details>},
     Key{"checkout", "pickup", "LINE", "", "", {}, "",

@@ -146,11 +146,13 @@ bool read_object(const json::value& from, Refund& into) {
     into.amount = amount_of(from, "amount");
     const std::string status = text_of(from, "status");
     into.failed = status == "failed" || status == "canceled";
+    into.pending = status == "pending" || status == "requires_action";
     return !into.id.empty() && text_of(from, "object") == "refund";
 }
 
 bool read_object(const json::value& from, Dispute& into) {
-    into = {text_of(from, "id"), payment_of(from), text_of(from, "status"), time_of(from, "created")};
+    into = {text_of(from, "id"), payment_of(from), text_of(from, "status"), time_of(from, "created"),
+            amount_of(from, "amount")};
     return !into.id.empty() && text_of(from, "object") == "dispute";
 }
 
@@ -254,6 +256,9 @@ std::string_view shortened(std::string_view name) {
 /// The books and the shipping. Books beyond Stripe's limit share one line.
 std::vector<shop::SoldLine> line_items_of(std::vector<shop::SoldLine> lines,
                                           const shop::CheckoutTerms& terms) {
+    const std::vector<shop::OrderLine> facts = shop::lines_with_facts(lines, terms);
+    for (std::size_t i = 0; i < lines.size(); ++i)
+        if (!facts[i].variant.empty()) lines[i].title += " (" + facts[i].variant + ")";
     const std::size_t books_max = line_items_max - (terms.shipping > 0 ? 1 : 0);
     while (lines.size() > books_max) {
         const shop::SoldLine last = std::move(lines.back());
@@ -286,7 +291,7 @@ std::optional<Request> create_session(const shop::Reservation& checkout, std::st
     // Some accounts make Stripe the seller by default, which is only for digital goods.
     add_field(form, "managed_payments[enabled]", "false");
     add_field(form, "client_reference_id", id);
-    add_field(form, "customer_email", email);
+    if (!email.empty()) add_field(form, "customer_email", email);
     add_field(form, "expires_at",
               std::to_string(whole_seconds(checkout.expires_at) + session_margin_seconds));
     add_field(form, "success_url", page);

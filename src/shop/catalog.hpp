@@ -48,6 +48,7 @@ struct Catalog {
     Journal journal{tables, shop};
     record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
     Holdings holdings{tables, shop};
+    std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
 };
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command);
@@ -75,13 +76,23 @@ PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<
 
 // ---- checkout_rules.cpp ----
 
-/// The books of `lines` exist.
-Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff);
+/// The books of `lines` exist. Fills `facts`. Without them, as below account_level, the case of a class
+/// counts.
+Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
+                std::vector<LineFacts>* facts);
+bool decides_checkouts(const Catalog& catalog);
+/// Adds the delta to `entry`. A stock cannot grow beyond amount_max.
+void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies);
 CatalogOutcome decide(Catalog& catalog, const Reserve& command);
 CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command);
 CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment);
 CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command);
+
+// ---- order_rules.cpp ----
+
 CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry);
+/// Issues the invoice that the checkout of a published entry asks for, if the entry has placed its order.
+void invoice_new_order(Catalog& catalog, const Entry& placed);
 
 // ---- checkout_entries.cpp ----
 

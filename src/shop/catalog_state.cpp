@@ -143,7 +143,8 @@ CatalogOutcome CatalogState::quote(const std::vector<Line>& lines, const Tariff&
     if (problem_with(lines) || record::check(tariff)) return InvalidCommand{};
     PricedLines priced = price_lines(*impl_, lines);
     if (auto* refusal = std::get_if<CatalogOutcome>(&priced)) return std::move(*refusal);
-    return Quoted{quote_for(*impl_, std::get<std::vector<SoldLine>>(std::move(priced)), tariff)};
+    std::vector<LineFacts> facts;
+    return Quoted{quote_for(*impl_, std::get<std::vector<SoldLine>>(std::move(priced)), tariff, &facts)};
 }
 
 const Reservation* CatalogState::find_reservation(EntryNumber id) const {

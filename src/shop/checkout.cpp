@@ -4,10 +4,19 @@
 
 #include <bookstore/shop/commands.hpp>
 
+#include "shop/accounts.hpp"
 #include "shop/holdings.hpp"
 
 namespace bookstore::shop {
 namespace {
+
+void add_facts(std::vector<OrderLine>& lines, const SaleFacts& sale) {
+    for (std::size_t i = 0; i < std::min(lines.size(), sale.lines.size()); ++i) {
+        lines[i].variant = sale.lines[i].variant;
+        lines[i].isbn = sale.lines[i].isbn;
+        lines[i].tax_rate = sale.lines[i].tax_rate;
+    }
+}
 
 void place(OrderView& order, const Entry& entry) {
     if (!entry.checkout) return;
@@ -23,6 +32,14 @@ void place(OrderView& order, const Entry& entry) {
     order.refunded = 0;
     for (OrderLine& line : order.lines)
         line.returned = 0;
+    order.currency = entry.checkout->currency;
+    if (const auto& sale = entry.checkout->sale) {
+        add_facts(order.lines, *sale);
+        order.country = sale->country;
+        order.test = sale->test;
+        open_account(order);
+    }
+    order.derive();
 }
 
 /// `sign` is 1, or -1 to take the entry back.
@@ -40,10 +57,15 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
     const auto known = std::ranges::find(order.refunds, id, &Refund::id);
     if (entry.type == entry_type::refund_failed) {
         if (known != order.refunds.end()) known->failed = forwards;
+    } else if (entry.type == entry_type::refund_covered) {
+        Refund& refund = known != order.refunds.end() ? *known : order.refunds.emplace_back(Refund{id});
+        refund.amount += forwards ? -entry.refund : entry.refund;
+        std::erase_if(order.refunds, [](const Refund& one) { return one.amount <= 0; });
     } else if (known != order.refunds.end()) {
         if (!forwards) order.refunds.erase(known);
     } else if (forwards && entry.refund > 0) {
-        order.refunds.push_back({id, entry.refund});
+        order.refunds.push_back(
+            {.id = id, .amount = entry.refund, .lost = entry.booking && entry.booking->unexplained > 0});
     }
     std::uint64_t sum = 0; // wraps around only for a damaged entry
     for (const Refund& refund : order.refunds)
@@ -51,7 +73,119 @@ void count_refund(OrderView& order, const Entry& entry, bool forwards) {
     order.refunded = static_cast<std::int64_t>(sum);
 }
 
+template <typename T>
+void push_or_pop(std::vector<T>& list, bool push, T value) {
+    if (push)
+        list.push_back(std::move(value));
+    else if (!list.empty())
+        list.pop_back();
+}
+
+/// An empty `status` removes the dispute. One without an id is the same as the first that gets one.
+void set_dispute(OrderView& order, Dispute dispute, const std::string& status) {
+    std::erase_if(order.disputes, [&](const Dispute& one) { return one.id == dispute.id || one.id.empty(); });
+    order.dispute = dispute.status = status;
+    if (!status.empty()) order.disputes.push_back(std::move(dispute));
+}
+
+void set_taxation(OrderView& order, const Taxation& taxation) {
+    order.country = taxation.country.empty() ? std::nullopt : std::optional(taxation.country);
+    order.tax = taxation.tax;
+    for (std::size_t i = 0; i < std::min(order.lines.size(), taxation.rates.size()); ++i)
+        order.lines[i].tax_rate = taxation.rates[i];
+}
+
+/// The changes that only an account has.
+void book(OrderView& order, const Entry& entry, const Booking& booking, bool forwards) {
+    using namespace entry_type;
+    const std::int64_t sign = forwards ? 1 : -1;
+    const std::string& type = entry.type;
+    const auto at = forwards ? std::optional(entry.at) : std::nullopt;
+    order.charges = plus(std::move(order.charges), booking.charges, sign);
+    order.unexplained += sign * booking.unexplained;
+    if (entry.expires_at) order.pay_by = entry.expires_at;
+    if (type == order_paid || type == order_unpaid)
+        push_or_pop(order.payments, forwards == (type == order_paid), {entry.total, booking.method});
+    if (type == order_reopened) {
+        order.status = forwards ? order_status::open : order_status::cancelled;
+        order.lapsed = !forwards;
+    }
+    if (type == order_ready) order.ready_at = at;
+    if (type == order_withdrawn) order.withdrawn_at = at;
+    if (type == order_returned && order.withdrawn_at) order.returns_since_withdrawal += sign;
+    if (type == tracking_changed) order.tracking = forwards ? entry.tracking : booking.former;
+    if (type == refund_pending || type == refund_succeeded)
+        for (Refund& refund : order.refunds)
+            if (refund.id == entry.refund_id) refund.pending = forwards == (type == refund_pending);
+    if (entry.disputed) set_dispute(order, *entry.disputed, forwards ? entry.dispute : booking.former);
+    if (entry.tax_change) set_taxation(order, forwards ? entry.tax_change->to : entry.tax_change->from);
+    if (entry.invoice)
+        push_or_pop(order.invoices ? *order.invoices : order.invoices.emplace(), forwards, *entry.invoice);
+}
+
 } // namespace
+
+std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, const CheckoutTerms& terms) {
+    std::vector<OrderLine> all(lines.size());
+    std::ranges::transform(lines, all.begin(), [](const SoldLine& line) { return OrderLine{line}; });
+    if (terms.sale) add_facts(all, *terms.sale);
+    return all;
+}
+
+record::Problem OrderView::problem() const {
+    if (!has_account()) return std::nullopt;
+    const bool fits = charges.size() == lines.size() + 1 && std::ranges::min(charges) >= 0;
+    return fits ? std::nullopt : record::Problem("charges are not those of the lines");
+}
+
+const Invoice* OrderView::invoice() const {
+    const Invoice* last = nullptr;
+    for (const Invoice& one : issued())
+        if (!one.is_credit_note()) last = &one;
+    return last;
+}
+
+std::int64_t OrderView::received() const {
+    if (!has_account() && payments.empty()) return is_unpaid() ? 0 : total;
+    std::int64_t sum = 0;
+    for (const Payment& one : payments)
+        sum += one.amount.value_or(0);
+    return sum;
+}
+
+std::int64_t OrderView::charged_back() const {
+    std::int64_t sum = 0;
+    for (const Dispute& one : disputes)
+        sum += one.status == "lost" ? one.amount : 0;
+    return sum;
+}
+
+void OrderView::strip_derived() {
+    if (has_account()) return;
+    currency.clear();
+    balance.reset();
+    invoices.reset();
+    test.reset();
+    lapsed = false;
+}
+
+void OrderView::derive() {
+    if (!is_checkout()) return;
+    balance = balance_of(*this);
+    test = test.value_or(false);
+    if (!invoices) invoices.emplace();
+    if (has_account() && !is_cancelled())
+        payment = payment_id.empty() && balance > 0 ? payment_status::unpaid : payment_status::paid;
+}
+
+void open_account(OrderView& order) {
+    if (order.received() > 0)
+        order.payments = {
+            {order.total, std::string(order.payment_id.empty() ? money_method::bank : money_method::stripe)}};
+    if (order.dispute == "lost")
+        order.disputes = {{"", order.dispute, std::max<std::int64_t>(order.refundable(), 0)}};
+    order.charges = charges_of(order);
+}
 
 OrderView OrderView::of(const Order& order) {
     OrderView view{order.number, order.key, order.at, {}, order.total, std::string(order_status::completed)};
@@ -64,9 +198,13 @@ OrderView OrderView::of(const Order& order) {
 
 void advance(OrderView& order, const Entry& entry) {
     if (entry.type == entry_type::order_placed) return place(order, entry);
+    if (entry.booking && !order.has_account()) open_account(order);
     ++order.version;
     if (entry.type == entry_type::order_paid) order.payment = payment_status::paid;
-    if (entry.type == entry_type::order_cancelled) order.status = order_status::cancelled;
+    if (entry.type == entry_type::order_cancelled) {
+        order.status = order_status::cancelled;
+        order.lapsed = order.is_unpaid() && entry.reason == "unpaid";
+    }
     if (entry.type == entry_type::order_returned) count_returns(order, entry, 1);
     if (entry.type == entry_type::order_disputed) order.dispute = entry.dispute;
     if (entry.type == entry_type::order_shipped) {
@@ -74,6 +212,8 @@ void advance(OrderView& order, const Entry& entry) {
         order.tracking = entry.tracking;
     }
     count_refund(order, entry, true);
+    if (entry.booking) book(order, entry, *entry.booking, true);
+    order.derive();
 }
 
 void retreat(OrderView& order, const Entry& entry) {
@@ -83,8 +223,15 @@ void retreat(OrderView& order, const Entry& entry) {
     if (entry.type == entry_type::order_shipped || entry.type == entry_type::order_cancelled) {
         order.status = order_status::open;
         order.tracking.clear();
+        order.lapsed = false;
     }
     count_refund(order, entry, false);
+    if (entry.booking) book(order, entry, *entry.booking, false);
+    order.derive();
+    if (!entry.booking || !entry.booking->opens) return;
+    order.charges.clear();
+    order.payments.clear();
+    order.disputes.clear();
 }
 
 ChangeReservation ChangeReservation::of(Action action, const Reservation& reservation, Author author) {
@@ -125,6 +272,26 @@ Refusal Refused::refusal() const {
         return {429, "too-many", "The shop has too many checkouts or orders that are not paid. Try later."};
     case Reason::address_limit:
         return {429, "too-many", "This e-mail address has had too many checkouts today. Try tomorrow."};
+    case Reason::no_checkout:
+        return {409, "order-state", "This order is a plain purchase, which can only be returned."};
+    case Reason::cancelled:
+        return {409, "order-state", "The order is cancelled; nothing was changed."};
+    case Reason::no_payment:
+        return {409, "order-state", "The staff has entered no payment for this order."};
+    case Reason::payment_refunded:
+        return {409, "order-state",
+                "Money of this payment was refunded, so the payment cannot be taken back."};
+    case Reason::not_shipped:
+        return {409, "order-state", "The order is not shipped, so it has no tracking number."};
+    case Reason::no_collection:
+        return {409, "order-state", "The order is to be shipped, not collected."};
+    case Reason::ready_already:
+        return {409, "order-state", "The customer was told already that the order is ready."};
+    case Reason::last_copies:
+        return {409, "order-state", "No copy would be left in the order. Cancel it instead."};
+    case Reason::too_many_records:
+        return {409, "order-state",
+                "The order would exceed its limit of money, payments, disputes or credit notes."};
     }
     return {404, "", "There is no such reservation or payment, or the shop has forgotten it."};
 }

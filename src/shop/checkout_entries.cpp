@@ -48,13 +48,15 @@ void enact_reservation(Catalog& catalog, const Entry& entry) {
     move_copies(catalog, entry);
     if (entry.type == entry_type::reservation_created) {
         hold_copies(catalog, entry.lines, 1);
-        return catalog.holdings.put(reservation_of(entry));
+        Reservation made = reservation_of(entry);
+        made.client = catalog.client;
+        return catalog.holdings.put(std::move(made));
     }
     close_reservation(catalog, known != nullptr ? *known : reservation_of(entry), entry);
     if (entry.type != entry_type::order_placed || !entry.checkout) return;
     OrderView order = OrderView::of(entry.placed());
     advance(order, entry);
-    catalog.holdings.put(HeldOrder{entry.order, entry.number, 0, std::move(order)});
+    catalog.holdings.put(HeldOrder{entry.order, entry.number, catalog.client, std::move(order)});
 }
 
 void undo_reservation(Catalog& catalog, const Entry& entry) {
@@ -90,7 +92,17 @@ void change_held_order(Catalog& catalog, const Entry& entry, void (*step)(OrderV
     catalog.holdings.put(std::move(changed));
 }
 
+void count_gone(Catalog& catalog, const Entry& entry, std::int64_t sign) {
+    const StrayPayment* known = catalog.holdings.payment(entry.payment_id);
+    if (known == nullptr) return;
+    StrayPayment payment = *known;
+    payment.gone -= sign * entry.total.value_or(0);
+    payment.entry = entry.number;
+    catalog.holdings.put(std::move(payment));
+}
+
 void enact_payment(Catalog& catalog, const Entry& entry) {
+    if (entry.type == entry_type::payment_adjusted) return count_gone(catalog, entry, 1);
     const StrayPayment* known = catalog.holdings.payment(entry.payment_id);
     StrayPayment payment =
         known != nullptr ? *known
@@ -108,6 +120,7 @@ void enact_payment(Catalog& catalog, const Entry& entry) {
 }
 
 void undo_payment(Catalog& catalog, const Entry& entry) {
+    if (entry.type == entry_type::payment_adjusted) return count_gone(catalog, entry, -1);
     const StrayPayment* known = catalog.holdings.payment(entry.payment_id);
     if (known == nullptr) return;
     if (known->id == entry.number) return catalog.holdings.erase_payment(entry.number);

@@ -1,7 +1,6 @@
-// The decisions about reservations, payments and orders. checkout_entries.cpp makes their changes.
+// The decisions about reservations and payments. checkout_entries.cpp makes their changes.
 
 #include <algorithm>
-#include <array>
 
 #include "shop/catalog.hpp"
 
@@ -9,10 +8,6 @@ namespace bookstore::shop {
 namespace {
 
 using Reason = Refused::Reason;
-
-bool decides_checkouts(const Catalog& catalog) {
-    return catalog.is_open() && !catalog.is_waiting() && catalog.shop.journal;
-}
 
 Entry entry_by(const Author& author, std::string_view type) {
     Entry entry;
@@ -25,12 +20,6 @@ Entry entry_by(const Author& author, std::string_view type) {
 void take_copies(Entry& entry) {
     for (const SoldLine& line : entry.lines)
         entry.stock.push_back({line.item, -line.quantity});
-}
-
-/// A stock cannot grow beyond amount_max.
-void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies) {
-    if (const StoredBook* book = catalog.inventory.find(item))
-        entry.stock.push_back({item, std::min(copies, amount_max - book->stock)});
 }
 
 // ---- Reservations ----
@@ -69,6 +58,7 @@ void place_order(Catalog& catalog, const Reservation& reservation, const std::st
     }
     if (!reservation.is_open()) take_copies(entry);
     publish(catalog, entry);
+    invoice_new_order(catalog, entry);
 }
 
 std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout& checkout) {
@@ -83,7 +73,7 @@ std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout&
 }
 
 /// Publishes the entry that takes the copies, and returns the id of the reservation.
-EntryNumber reserve(Catalog& catalog, const Reserve& command, Quote quote) {
+EntryNumber reserve(Catalog& catalog, const Reserve& command, Quote quote, std::optional<SaleFacts> sale) {
     Entry entry = entry_by(command.author, entry_type::reservation_created);
     entry.key = command.key;
     entry.request = request_hash(command);
@@ -92,25 +82,19 @@ EntryNumber reserve(Catalog& catalog, const Reserve& command, Quote quote) {
     entry.expires_at = later_by(entry.at, command.checkout ? command.checkout->seconds : command.expires_in);
     take_copies(entry);
     if (const auto& wanted = command.checkout) {
-        entry.checkout = {wanted->method,   wanted->delivery, quote.shipping,  std::move(quote.tax),
-                          wanted->currency, wanted->url,      wanted->customer};
-        if (wanted->method == payment_method::later) {
+        const bool is_free = sale && quote.total == 0;
+        if (is_free) entry.expires_at.reset();
+        catalog.client = wanted->quota.client;
+        entry.checkout = {wanted->method,   wanted->delivery, quote.shipping,   std::move(quote.tax),
+                          wanted->currency, wanted->url,      wanted->customer, std::move(sale)};
+        if (wanted->method == payment_method::later || is_free) {
             entry.type = entry_type::order_placed;
             entry.order = OrderNumber{number(catalog.shop.orders) + 1};
         }
     }
     publish(catalog, entry, true);
-    if (!command.checkout) return entry.reservation;
-
-    // The journal does not get the client.
-    if (const HeldOrder* order = catalog.holdings.order(entry.order)) {
-        HeldOrder row = *order;
-        row.client = command.checkout->quota.client;
-        catalog.holdings.put(std::move(row));
-    }
-    Reservation row = *catalog.holdings.reservation(entry.reservation);
-    row.client = command.checkout->quota.client;
-    catalog.holdings.put(std::move(row));
+    catalog.client = 0;
+    invoice_new_order(catalog, entry);
     return entry.reservation;
 }
 
@@ -120,7 +104,7 @@ CatalogOutcome note_payment(Catalog& catalog, const StrayPayment& payment, std::
                             const Author& author) {
     Entry entry = entry_by(author, type);
     entry.payment_id = payment.payment_id;
-    entry.total = payment.amount;
+    entry.total = payment.amount - payment.gone;
     entry.currency = payment.currency;
     entry.reason = payment.reason;
     if (type == entry_type::payment_refunded || type == entry_type::refund_failed)
@@ -129,6 +113,20 @@ CatalogOutcome note_payment(Catalog& catalog, const StrayPayment& payment, std::
     publish(catalog, entry);
     const StrayPayment* noted = catalog.holdings.payment(entry.payment_id);
     return noted == nullptr ? CatalogOutcome(InvalidCommand{}) : PaymentNoted{*noted};
+}
+
+CatalogOutcome adjust_payment(Catalog& catalog, const StrayPayment& payment,
+                              const ChangeStrayPayment& command) {
+    const std::int64_t gone = std::clamp<std::int64_t>(command.gone, 0, payment.amount);
+    if (payment.status == stray_status::refunded || gone == payment.gone) return PaymentNoted{payment};
+    if (catalog.journal.is_full()) return MemoryFull{};
+    Entry entry = entry_by(command.author, entry_type::payment_adjusted);
+    entry.payment_id = payment.payment_id;
+    entry.total = payment.gone - gone;
+    entry.currency = payment.currency;
+    entry.reason = payment.status;
+    publish(catalog, entry);
+    return Done{};
 }
 
 bool can_order_late(const Catalog& catalog, const Reservation& reservation, base::WallTime now) {
@@ -140,119 +138,31 @@ bool can_order_late(const Catalog& catalog, const Reservation& reservation, base
            std::ranges::all_of(reservation.lines, is_free);
 }
 
-// ---- Orders ----
-
-/// The decision about an order: nothing when `entry` is to be published.
-using OrderDecision = std::optional<CatalogOutcome>;
-
-OrderDecision cancel_order(const Catalog& catalog, const OrderView& order, Entry& entry) {
-    if (!order.is_open()) return Refused{Reason::not_open};
-    entry.type = entry_type::order_cancelled;
-    entry.refund = std::max<std::int64_t>(order.refundable(), 0);
-    for (const SoldLine& line : order.lines)
-        put_back(catalog, entry, line.item, line.quantity);
-    return std::nullopt;
-}
-
-/// The last refund is kept for a cancellation.
-bool has_room_for_refund(const OrderView& order) {
-    return std::cmp_less(order.refunds.size() + 1, Refund::count_max);
-}
-
-OrderDecision take_return(const Catalog& catalog, const OrderView& order, const Return& wanted,
-                          Entry& entry) {
-    const auto left = [](const OrderLine& line) { return line.quantity - line.returned.value_or(0); };
-    entry.type = entry_type::order_returned;
-    entry.refund = wanted.refund;
-    entry.returned = wanted.lines.value_or(std::vector<Line>());
-    for (const Line& line : entry.returned)
-        if (std::ranges::count(order.lines, line.item, &SoldLine::item) == 0)
-            return Refused{Reason::not_in_order};
-    // The refund of a cancelled order may have failed.
-    const bool money_only = wanted.lines && wanted.lines->empty();
-    if (order.is_open() || (order.status == order_status::cancelled && !money_only))
-        return Refused{Reason::not_completed};
-    for (const OrderLine& line : order.lines) {
-        if (!wanted.lines && left(line) > 0) entry.returned.push_back({line.item, left(line)});
-        const auto back = std::ranges::find(entry.returned, line.item, &Line::item);
-        if (back == entry.returned.end()) continue;
-        if (back->quantity > left(line)) return Refused{Reason::too_many_copies};
-        if (wanted.restock) put_back(catalog, entry, line.item, back->quantity);
-    }
-    if (entry.returned.empty() && entry.refund == 0) return Refused{Reason::too_many_copies};
-    if (entry.refund > 0 && entry.refund > order.refundable()) return Refused{Reason::too_much_money};
-    if (entry.refund > 0 && !has_room_for_refund(order)) return Refused{Reason::too_many_refunds};
-    return std::nullopt;
-}
-
-/// A refund that is new and has failed gets order.refunded first, so that a late event cannot add it.
-OrderDecision note_refund(const OrderView& order, const Refund& refund, Entry& entry) {
-    const auto known = std::ranges::find(order.refunds, refund.id, &Refund::id);
-    entry.refund_id = refund.id;
-    if (known != order.refunds.end()) {
-        if (known->failed || !refund.failed) return OrderChanged{};
-        entry.type = entry_type::refund_failed;
-        entry.refund = known->amount;
-        return std::nullopt;
-    }
-    // The shop may have decided on a refund that Stripe will refuse, so the sum may exceed the total.
-    if (refund.amount > order.total || order.refunded > 2 * order.total)
-        return Refused{Reason::too_much_money};
-    if (!has_room_for_refund(order)) return Refused{Reason::too_many_refunds};
-    entry.type = entry_type::order_refunded;
-    entry.refund = refund.amount;
-    return std::nullopt;
-}
-
-bool is_closed_dispute(std::string_view status) {
-    constexpr std::array<std::string_view, 4> closed{"won", "lost", "warning_closed", "prevented"};
-    return std::ranges::count(closed, status) > 0;
-}
-
-OrderDecision decide_order(const Catalog& catalog, const ChangeOrder& command, const OrderView& order,
-                           Entry& entry) {
-    using enum ChangeOrder::Action;
-    switch (command.action) {
-    case pay:
-        if (!order.is_unpaid() || order.status == order_status::cancelled) return Refused{Reason::not_unpaid};
-        entry.type = entry_type::order_paid;
-        entry.total = order.total;
-        return std::nullopt;
-    case ship:
-        if (!order.is_open()) return Refused{Reason::not_open};
-        entry.type = entry_type::order_shipped;
-        entry.tracking = command.text;
-        return std::nullopt;
-    case cancel:
-        entry.reason = command.text;
-        return cancel_order(catalog, order, entry);
-    case expire:
-        if (!order.is_unpaid() || !order.pay_by || entry.at < *order.pay_by) return OrderChanged{};
-        entry.reason = "unpaid";
-        return cancel_order(catalog, order, entry);
-    case take_back:
-        return take_return(catalog, order, command.returned, entry);
-    case ChangeOrder::Action::note_refund:
-        if (!command.refund || command.refund->id.empty()) break;
-        return shop::note_refund(order, *command.refund, entry);
-    case note_dispute:
-        if (command.text.empty()) break;
-        if (command.text == order.dispute ||
-            (is_closed_dispute(order.dispute) && !is_closed_dispute(command.text)))
-            return OrderChanged{};
-        entry.type = entry_type::order_disputed;
-        entry.dispute = command.text;
-        return std::nullopt;
-    }
-    return InvalidCommand{};
-}
-
 } // namespace
 
-Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff) {
+bool decides_checkouts(const Catalog& catalog) {
+    return catalog.is_open() && !catalog.is_waiting() && catalog.shop.journal;
+}
+
+void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies) {
+    if (const StoredBook* book = catalog.inventory.find(item))
+        entry.stock.push_back({item, std::min(copies, amount_max - book->stock)});
+}
+
+Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
+                std::vector<LineFacts>* facts) {
     std::vector<std::string> classes(lines.size());
-    for (std::size_t i = 0; i < lines.size() && tariff.rates.size() > 1; ++i)
-        classes[i] = catalog.inventory.find(lines[i].item)->book().tax_class;
+    if (facts != nullptr) facts->assign(lines.size(), {});
+    for (std::size_t i = 0; i < lines.size() && (tariff.rates.size() > 1 || facts != nullptr); ++i) {
+        Book book = catalog.inventory.find(lines[i].item)->book();
+        classes[i] = std::move(book.tax_class);
+        if (facts == nullptr) continue;
+        (*facts)[i] = {std::move(book.variant), std::move(book.isbn)};
+        if (tariff.rates.empty()) continue;
+        const TaxRate& rate = rate_of(classes[i], tariff.rates);
+        classes[i] = rate.tax_class;
+        (*facts)[i].tax_rate = percent_text(rate.rate);
+    }
     return make_quote(std::move(lines), classes, tariff);
 }
 
@@ -277,10 +187,13 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
         return MemoryFull{};
     if (checkout != nullptr) {
         if (const auto refusal = exceeded_quota(catalog, *checkout)) return *refusal;
-        if (checkout->customer == 0) return CustomerNeeded{};
+        if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
     }
-    Quote quote = quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(lines)), tariff);
-    return Reserved{*catalog.holdings.reservation(reserve(catalog, command, std::move(quote)))};
+    std::optional<SaleFacts> sale = checkout != nullptr ? checkout->sale : std::nullopt;
+    Quote quote = quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(lines)), tariff,
+                            sale ? &sale->lines : nullptr);
+    return Reserved{
+        *catalog.holdings.reservation(reserve(catalog, command, std::move(quote), std::move(sale)))};
 }
 
 // A full journal stops neither a release nor a payment: the number of reservations limits their entries.
@@ -370,6 +283,7 @@ CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command) {
     const StrayPayment* found = catalog.holdings.payment(command.payment_id);
     if (found == nullptr) return Refused{Reason::unknown};
     const StrayPayment payment = *found;
+    if (command.action == note_gone) return adjust_payment(catalog, payment, command);
     const bool is_last_refund = command.refund == payment.refund || command.refund == EntryNumber{};
     const bool allowed = command.action == refund_failed
                              ? payment.status == stray_status::refunded && is_last_refund
@@ -380,33 +294,6 @@ CatalogOutcome decide(Catalog& catalog, const ChangeStrayPayment& command) {
                                   : command.action == settle ? entry_type::payment_settled
                                                              : entry_type::refund_failed;
     return note_payment(catalog, payment, type, command.author);
-}
-
-CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry) {
-    if (!decides_checkouts(catalog)) return NotReady{};
-    if (record::check(command) || command.known.number != command.order) return InvalidCommand{};
-    const HeldOrder* held = catalog.holdings.order(command.order);
-    if (held == nullptr &&
-        (command.seen < catalog.shop.dropped || command.action == ChangeOrder::Action::expire))
-        return Outdated{};
-    const OrderView order = held != nullptr ? held->state : command.known;
-    if (!std::ranges::equal(order.lines, command.known.lines, {}, &SoldLine::item, &SoldLine::item))
-        return InvalidCommand{}; // the caches were told about other books
-    const auto& expected = command.terms.expected;
-    if (expected && std::ranges::count(*expected, order.version) == 0) return Refused{Reason::other_version};
-
-    if (auto outcome = decide_order(catalog, command, order, entry)) return std::move(*outcome);
-    entry.order = command.order;
-    if (entry.refund > 0) entry.payment_id = order.payment_id;
-    if (held == nullptr)
-        catalog.holdings.put(HeldOrder{command.order, catalog.journal.head().number, 0, order});
-    publish(catalog, entry);
-    if (entry.type == entry_type::order_refunded && command.refund && command.refund->failed) {
-        entry.number = {};
-        entry.type = entry_type::refund_failed;
-        publish(catalog, entry);
-    }
-    return OrderChanged{entry.number};
 }
 
 } // namespace bookstore::shop

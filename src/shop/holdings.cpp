@@ -87,6 +87,7 @@ void Holdings::put(Reservation row) {
 }
 
 void Holdings::put(HeldOrder row) {
+    row.state.strip_derived();
     if (record::check(row)) return;
     if (!row.state.is_open() || !row.state.is_unpaid()) row.client = 0;
     erase_order(row.number);
@@ -155,10 +156,14 @@ void Holdings::index(const Reservation& row, std::int64_t sign) {
 
 void Holdings::index(const HeldOrder& row, std::int64_t sign) {
     const OrderView& order = row.state;
-    bytes_ += sign * bytes_with(order.lines, order.key.size() + order.refunds.size() * holding_line_bytes);
+    std::size_t records =
+        order.refunds.size() + order.payments.size() + order.disputes.size() + order.charges.size();
+    for (const Invoice& invoice : order.issued())
+        records += holding_bytes / holding_line_bytes + invoice.lines.size();
+    bytes_ += sign * bytes_with(order.lines, order.key.size() + records * holding_line_bytes);
     if (!order.is_open()) return enter_or_leave(closed_orders_, std::pair(row.entry, row.number), sign);
-    for (const SoldLine& line : order.lines)
-        add_to(ordered_copies_, line.item, sign * line.quantity);
+    for (const OrderLine& line : order.lines)
+        add_to(ordered_copies_, line.item, sign * line.left());
     if (!order.is_unpaid()) return;
     unpaid_orders_.add(row.client, sign);
     if (order.pay_by) enter_or_leave(unpaid_, std::pair(*order.pay_by, row.number), sign);

@@ -12,7 +12,8 @@
 
 namespace bookstore::shop {
 
-/// The opposite of advance(), for an entry that was never committed. A dispute stays.
+/// The opposite of advance(), for an entry that was never committed. A later `pay_by` stays, and so does
+/// the dispute of an order without an account.
 void retreat(OrderView& order, const Entry& entry);
 
 struct HeldOrder {

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include <bookstore/base/money.hpp>
+#include <bookstore/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -13,19 +14,34 @@ __extension__ using Wide = __int128;
 
 constexpr std::int64_t whole_rate = 100 * TaxRate::per_percent;
 
+std::int64_t rounded_tax(std::int64_t rate, std::int64_t gross) {
+    const Wide divisor = whole_rate + rate;
+    return static_cast<std::int64_t>((2 * Wide{gross} * rate + (gross < 0 ? -divisor : divisor)) /
+                                     (2 * divisor));
+}
+
+TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
+    return {percent_text(rate), rounded_tax(rate, gross), gross};
+}
+
+} // namespace
+
 std::string percent_text(std::int64_t rate) {
     std::string fraction = std::to_string(TaxRate::per_percent + rate % TaxRate::per_percent).substr(1);
     fraction.erase(fraction.find_last_not_of('0') + 1);
     return std::to_string(rate / TaxRate::per_percent) + (fraction.empty() ? "" : "." + fraction);
 }
 
-TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
-    const Wide divisor = whole_rate + rate;
-    return {percent_text(rate), static_cast<std::int64_t>((2 * Wide{gross} * rate + divisor) / (2 * divisor)),
-            gross};
+std::int64_t tax_at(std::string_view rate, std::int64_t gross) {
+    return rounded_tax(base::parse_amount(rate, 3).value_or(0), gross);
 }
 
-} // namespace
+const TaxRate& rate_of(std::string_view tax_class, const std::vector<TaxRate>& rates) {
+    const auto lowered = [](const TaxRate& rate) { return base::lower_ascii(rate.tax_class); };
+    auto own = std::ranges::find(rates, tax_class, &TaxRate::tax_class);
+    if (own == rates.end()) own = std::ranges::find(rates, base::lower_ascii(tax_class), lowered);
+    return own == rates.end() ? rates.front() : *own;
+}
 
 std::vector<std::int64_t> apportion(std::int64_t amount, const std::vector<std::int64_t>& weights) {
     std::vector<std::int64_t> parts(weights.size());

@@ -54,6 +54,8 @@ struct ShopRow {
     std::uint64_t opening_change = 0;
     std::uint64_t descriptions_digest = 0;
     EntryNumber dropped{};
+    EntryNumber invoice_restore{};
+    std::int64_t invoice_year = 0, invoice_count = 0;
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -75,7 +77,10 @@ struct ShopRow {
             field("confirmed", &S::confirmed, counter), field("confirmed_hash", &S::confirmed_hash),
             field("forgotten", &S::forgotten, counter), field("restored", &S::restored, counter),
             field("opening", &S::opening, item_rules), field("opening_change", &S::opening_change, counter),
-            field("descriptions_digest", &S::descriptions_digest), field("dropped", &S::dropped, counter));
+            field("descriptions_digest", &S::descriptions_digest), field("dropped", &S::dropped, counter),
+            field("invoice_restore", &S::invoice_restore, counter),
+            field("invoice_year", &S::invoice_year, counter),
+            field("invoice_count", &S::invoice_count, counter));
     }
 };
 

@@ -29,7 +29,8 @@ IN_A_GROUP = {
     'DELETE /v1/backup/{backup}': 'cluster',
 }
 CHANGES_OF_A_CHECKOUT = ('POST /v1/orders/{number}/payment', 'POST /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/cancellation',
-                         'PATCH /v1/orders/{number}/customer')
+                         'DELETE /v1/orders/{number}/payment', 'PATCH /v1/orders/{number}/shipment', 'POST /v1/orders/{number}/ready',
+                         'POST /v1/orders/{number}/invoices', 'PATCH /v1/orders/{number}/customer')
 # In a shop without a checkout. openapi_test.py tries the routes that a checkout closes.
 ACCESS = {
     'catalog': {**EVERYWHERE, **IN_A_GROUP,
@@ -69,6 +70,10 @@ ACCESS = {
                  **dict.fromkeys(CHANGES_OF_A_CHECKOUT, 'administrator'),
                  'POST /v1/orders/{number}/returns': 'administrator',
                  'DELETE /v1/orders/{number}/customer': 'administrator',
+                 'POST /v1/orders/{number}/withdrawal': 'public',
+                 'GET /v1/orders/{number}/papers/{paper}': 'public',
+                 'GET /v1/papers/slips': 'administrator',
+                 'GET /v1/ledger': 'administrator',
                  'POST /v1/reservations': 'public',
                  'DELETE /v1/reservations/{key}': 'public',
                  'POST /v1/quotes': 'public',
@@ -99,11 +104,13 @@ QUERIES = {'/search': 'topic=ds', '/crashed': 'id=0', '/v1/backup/{backup}/bytes
 BODIES = {'POST /v1/books': BOOK, 'PATCH /v1/books/{id}': {'delta': 1}, 'POST /v1/orders': LINES, 'POST /update': {'delta': 1},
           'POST /v1/members': {'slot': 0}, 'POST /v1/stock-changes': {'changes': [{'item': 1, 'delta': 1}]},
           'POST /v1/book-batches': {'books': [{'id': 1}]}, 'POST /v1/book-files': b'title,topic,price\nA,b,1\n',
+          'PATCH /v1/orders/{number}/shipment': {'tracking': 'A'},
           'POST /v1/reservations': LINES, 'POST /v1/quotes': LINES, 'PATCH /v1/orders/{number}/customer': {'name': 'A'}}
 # Allowed, but there is no such thing.
 NOT_THERE = {'DELETE /v1/members/{node}': [404], 'GET /v1/backup/{backup}': [404], 'GET /v1/backup/{backup}/bytes': [404],
              'POST /v1/members': [409], ('frontend', 'GET /v1/orders/{number}'): [404], 'GET /web/{file}': [404],
              **dict.fromkeys(CHANGES_OF_A_CHECKOUT, [409]), 'POST /v1/stripe/events': [400],
+             'POST /v1/orders/{number}/withdrawal': [404], 'GET /v1/orders/{number}/papers/{paper}': [404],
              **dict.fromkeys(('DELETE /v1/reservations/{key}', 'POST /v1/checkouts', 'GET /v1/checkouts/{id}', 'DELETE /v1/checkouts/{id}',
                               'POST /v1/payments/{payment_id}/refund', 'POST /v1/payments/{payment_id}/settlement'), [404])}
 
@@ -125,7 +132,7 @@ class Credentials(unittest.TestCase):
     def ask(self, role, operation, headers, address=None):
         method, path = operation.split(' ')
         target = path.replace('{id}', '1').replace('{number}', '1').replace('{node}', NODE).replace('{backup}', 'none')
-        target = target.replace('{key}', 'none').replace('{payment_id}', 'none')
+        target = target.replace('{key}', 'none').replace('{payment_id}', 'none').replace('{paper}', 'receipt')
         if path in QUERIES:
             target += '?' + QUERIES[path]
         return http.request(address or self.shop[role, 0].address, method, target, BODIES.get(operation), headers, repeat=True)

@@ -150,6 +150,10 @@ void add_checkout(Places& places) {
     places.request<json::NewCheckout>("/v1/checkouts post").at("properties").at("customer") =
         schema_of<shop::Customer>(Source::own);
     places.response<json::CheckoutPage>("/v1/checkouts get");
+    places.request<json::Payment>("/v1/orders/{number}/payment post");
+    places.request<json::Tracking>("/v1/orders/{number}/shipment patch");
+    places.request<json::NewInvoice>("/v1/orders/{number}/invoices post");
+    places.response<roles::LedgerPage>("/v1/ledger get");
     places.request<json::Shipment>("/v1/orders/{number}/shipment post");
     places.request<json::Cancellation>("/v1/orders/{number}/cancellation post");
     places.request<shop::Return>("/v1/orders/{number}/returns post");

@@ -32,6 +32,7 @@ struct CheckoutSettings {
     std::string url;              ///< without a slash at its end
     base::Duration hold = base::seconds(1'800);
     base::Duration unpaid_time = std::chrono::days(14);
+    bool always_invoices = false; ///< otherwise on request
 
     // Texts for pages, mails and receipts. A list has one element for each line.
     std::vector<std::string> seller, bank_details, pickup;

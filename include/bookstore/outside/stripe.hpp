@@ -62,7 +62,8 @@ struct Refund {
     shop::EntryNumber entry{}; ///< that asked for it; 0: it was made at Stripe
     std::string currency;
     std::int64_t amount = 0;
-    bool failed = false; ///< a pending refund has not failed
+    bool failed = false;  ///< a pending refund has not failed
+    bool pending = false; ///< it waits, for example for funds
 };
 
 struct Dispute {
@@ -70,6 +71,7 @@ struct Dispute {
 
     std::string id, payment_id, status;
     base::WallTime created{};
+    std::int64_t amount = 0;
 };
 
 /// Newest first.

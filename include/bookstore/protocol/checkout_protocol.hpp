@@ -3,7 +3,9 @@
 /// \file
 /// The messages between roles for checkouts and orders. They need shop::checkout_level.
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/protocol/protocol.hpp>
+#include <bookstore/shop/ledger.hpp>
 
 namespace bookstore::roles {
 
@@ -30,6 +32,8 @@ inline constexpr rpc::Method edit_seen_customer{0x2021};
 inline constexpr rpc::Method unsent_mails{0x2040};
 // frontend → any order replica: shop::NoteStripeAccount → shop::OrderOutcome
 inline constexpr rpc::Method note_stripe_account{0x2041};
+// frontend → any order replica: a customer's id → optional shop::Billing
+inline constexpr rpc::Method read_billing{0x206f};
 } // namespace method
 
 /// One reservation by `id` or by `key`. With neither: the open ones that have a session, by id.
@@ -86,11 +90,13 @@ struct ReadOrder {
     std::string payment_id = {};
     shop::EntryNumber until{}; ///< leaves out later entries; 0: none
     bool with_customer = false;
-    bool with_mails = false; ///< only with `with_customer`
+    bool with_mails = false;   ///< only with `with_customer`
+    bool with_account = false; ///< without it, see OrderView::strip_derived()
     static constexpr auto fields() {
         using R = ReadOrder;
         return list(&R::number, &R::payment_id, &R::until, &R::with_customer,
-                    field(&R::with_mails, {.since = shop::outbox_level}));
+                    field(&R::with_mails, {.since = shop::outbox_level}),
+                    field(&R::with_account, {.since = shop::account_level}));
     }
 };
 struct ReadOrderAnswer {
@@ -112,12 +118,40 @@ struct ShownOrder : shop::OrderView {
     /// For a receipt with several rates: the part of the total for each element of `tax`.
     std::vector<std::int64_t> gross_by_rate = {};
     std::vector<shop::UnsentMail> unsent_mails = {};
+    // Frontends set the rest.
+    std::optional<std::int64_t> decimals = {}, paid = {}, refund_max = {};
+    std::optional<std::vector<std::string>> actions = {};
+    std::vector<std::string> flags = {};
+    std::vector<std::string> address_lines = {};
+    std::string tracking_url = {}, delivery_label = {};
     static constexpr auto fields() {
-        return OrderView::fields() +
-               list(field("customer", &ShownOrder::person, {.optional = true}),
-                    field("gross_by_rate", &ShownOrder::gross_by_rate, {.optional = true}),
-                    field("unsent_mails", &ShownOrder::unsent_mails,
-                          {.since = shop::outbox_level, .optional = true}));
+        using S = ShownOrder;
+        constexpr std::size_t original = record::original_count<OrderView>;
+        constexpr record::Rules added = shop::account_rules;
+        return record::slice<0, original>(OrderView::fields()) +
+               list(
+                   field("customer", &S::person, {.optional = true}),
+                   field("gross_by_rate", &S::gross_by_rate, {.optional = true}),
+                   field("unsent_mails", &S::unsent_mails, {.since = shop::outbox_level, .optional = true})) +
+               record::slice<original>(OrderView::fields()) +
+               list(field("decimals", &S::decimals, added), field("paid", &S::paid, added),
+                    field("refundable", &S::refund_max, added), field("actions", &S::actions, added),
+                    field("flags", &S::flags, added), field("address_lines", &S::address_lines, added),
+                    field("tracking_url", &S::tracking_url, added),
+                    field("delivery_label", &S::delivery_label, added));
+    }
+
+    /// Adds what follows from the account. `accounts`: the shop has shop::account_level.
+    void complete(const std::string& shop_currency, bool for_staff, bool accounts) {
+        if (!is_checkout()) return;
+        derive();
+        if (currency.empty()) currency = shop_currency;
+        decimals = base::decimals_of(currency);
+        paid = received();
+        if (!for_staff) return;
+        refund_max = shop::refund_max(*this);
+        actions = shop::actions_of(*this, accounts);
+        flags = shop::flags_of(*this);
     }
 
     static ShownOrder of(shop::OrderView order, std::optional<shop::Customer> person,
@@ -134,7 +168,10 @@ struct ShownOrder : shop::OrderView {
 struct MailsRequest {
     shop::OrderNumber order{};                            ///< 0: all mails
     std::optional<shop::ChangeMails::Action> action = {}; ///< retry or dismiss, before the read
-    static constexpr auto fields() { return list(&MailsRequest::order, &MailsRequest::action); }
+    std::uint64_t key_hash = 0;
+    static constexpr auto fields() {
+        return list(&MailsRequest::order, &MailsRequest::action, &MailsRequest::key_hash);
+    }
 };
 /// Also the document of GET /v1/mails.
 struct UnsentMails {
@@ -142,8 +179,10 @@ struct UnsentMails {
 
     std::vector<shop::UnsentMail> mails; ///< the oldest ones
     std::uint64_t total = 0;
+    bool key_reused = false;
     static constexpr auto fields() {
-        return list(field("mails", &UnsentMails::mails), field("total", &UnsentMails::total));
+        return list(field("mails", &UnsentMails::mails), field("total", &UnsentMails::total),
+                    &UnsentMails::key_reused);
     }
 };
 

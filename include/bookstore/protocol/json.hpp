@@ -81,16 +81,19 @@ struct CheckoutChoices {
     bool test_mode = false; ///< payments with Stripe move no money
     std::vector<std::string> seller = {}, bank_details = {}, pickup = {};
     std::string tax_number = {}, terms_url = {}, privacy_url = {}, url = {};
+    std::vector<std::string> tax_classes = {}; ///< the first one is the default
+    bool accounts = false;                     ///< the shop has shop::account_level
     static constexpr auto fields() {
         using C = CheckoutChoices;
         constexpr record::Rules optional{.optional = true};
-        return list(field("payments", &C::payments), field("deliveries", &C::deliveries),
-                    field("copies_max", &C::copies_max, optional),
-                    field("test_mode", &C::test_mode, optional), field("seller", &C::seller, optional),
-                    field("bank_details", &C::bank_details, optional), field("pickup", &C::pickup, optional),
-                    field("tax_number", &C::tax_number, optional),
-                    field("terms_url", &C::terms_url, optional),
-                    field("privacy_url", &C::privacy_url, optional), field("url", &C::url, optional));
+        return list(
+            field("payments", &C::payments), field("deliveries", &C::deliveries),
+            field("copies_max", &C::copies_max, optional), field("test_mode", &C::test_mode, optional),
+            field("seller", &C::seller, optional), field("bank_details", &C::bank_details, optional),
+            field("pickup", &C::pickup, optional), field("tax_number", &C::tax_number, optional),
+            field("terms_url", &C::terms_url, optional), field("privacy_url", &C::privacy_url, optional),
+            field("url", &C::url, optional), field("tax_classes", &C::tax_classes, optional),
+            field("accounts", &C::accounts, optional));
     }
 };
 

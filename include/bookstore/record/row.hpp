@@ -94,7 +94,7 @@ void flatten(const T& value, base::Row& row) {
         return;
     } else if constexpr (Record<T>) {
         for_each_field<T>([&]<typename F>(F) {
-            if constexpr (F::rules.since > 0) {
+            if constexpr (F::rules.since > 0 && !F::rules.read_only) {
                 if (F::is_default(value)) return;
                 row.emplace_back(static_cast<std::int64_t>(F::index));
             }

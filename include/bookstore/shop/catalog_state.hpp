@@ -92,6 +92,7 @@ struct Catalog;
 ///       restored  the last shop.restored
 ///       opening, opening_change   books from this id on with at most this version lack their stock.opened
 ///       descriptions_digest   the part of the digest that the table `descriptions` has
+///       invoice_restore, invoice_year, invoice_count   the series of the last invoice, and its number
 ///       dropped   the last entry of any row that has left the next three tables
 ///   reservations(id, key, at, expires_at, lines, total, checkout, status, session, ...)
 ///       the open ones, and the others of the retention time

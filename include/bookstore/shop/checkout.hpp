@@ -4,11 +4,11 @@
 /// Reservations, orders with their state, and payments without an order (docs/architecture/checkout.md).
 /// None of them has personal data.
 
-#include <bookstore/shop/pricing.hpp>
+#include <span>
+
+#include <bookstore/shop/account.hpp>
 
 namespace bookstore::shop {
-
-using record::Word;
 
 /// 1, 2, 3, ... After a restore or a recovery, numbers continue above all that were ever used.
 enum class EntryNumber : std::uint64_t {};
@@ -36,9 +36,10 @@ struct CheckoutTerms {
     std::string delivery; ///< its name in the configuration
     std::int64_t shipping = 0;
     std::vector<TaxPart> tax = {};
-    std::string currency = {};  ///< ISO 4217
-    std::string url = {};       ///< of the shop; Stripe sends the customer back there
-    std::uint64_t customer = 0; ///< the id of the personal data in the order group
+    std::string currency = {};          ///< ISO 4217
+    std::string url = {};               ///< of the shop; Stripe sends the customer back there
+    std::uint64_t customer = 0;         ///< the id of the personal data in the order group; 0: there is none
+    std::optional<SaleFacts> sale = {}; ///< from account_level on
     static constexpr auto fields() {
         using T = CheckoutTerms;
         constexpr record::Rules hidden{.optional = true, .hidden = true};
@@ -46,7 +47,7 @@ struct CheckoutTerms {
             field("payment_method", &T::method, {.level_of = record::level_in<payment_method::words>}),
             field("delivery", &T::delivery), field("shipping", &T::shipping, amount_rules),
             field("tax", &T::tax), field("currency", &T::currency), field("url", &T::url, hidden),
-            field("customer", &T::customer, hidden));
+            field("customer", &T::customer, hidden), field("sale", &T::sale, account_rules));
     }
     bool operator==(const CheckoutTerms&) const = default;
 };
@@ -104,14 +105,22 @@ inline constexpr std::string_view paid = word(words, "paid");
 } // namespace payment_status
 
 struct OrderLine : SoldLine {
-    std::optional<std::int64_t> returned = {}; ///< absent in a plain purchase without returns
+    std::optional<std::int64_t> returned = {};          ///< absent in a plain purchase without returns
+    std::string variant = {}, isbn = {}, tax_rate = {}; ///< see LineFacts
     static constexpr auto fields() {
         return SoldLine::fields() +
                list(field("returned", &OrderLine::returned,
-                          {.min = 0, .max = base::limits::quantity_max, .optional = true}));
+                          {.min = 0, .max = base::limits::quantity_max, .optional = true}),
+                    field("variant", &OrderLine::variant, account_rules),
+                    field("isbn", &OrderLine::isbn, account_rules),
+                    field("tax_rate", &OrderLine::tax_rate, account_rules));
     }
     bool operator==(const OrderLine&) const = default;
+    std::int64_t left() const { return quantity - returned.value_or(0); }
 };
+
+/// The lines of a checkout with the facts that `terms` records.
+std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, const CheckoutTerms& terms);
 
 struct Refund {
     static constexpr std::int64_t count_max = 100; ///< of one order
@@ -119,10 +128,14 @@ struct Refund {
     /// The number of the entry that decided it, or Stripe's id for one that was made there.
     std::string id;
     std::int64_t amount = 0;
-    bool failed = false; ///< the money did not reach the customer
+    bool failed = false;  ///< the money did not reach the customer
+    bool pending = false; ///< it waits at Stripe
+    bool lost = false;    ///< the shop has made it, but a restore has lost its entry
     static constexpr auto fields() {
         return list(field("id", &Refund::id), field("amount", &Refund::amount, {.min = 1}),
-                    field("failed", &Refund::failed, {.optional = true}));
+                    field("failed", &Refund::failed, {.optional = true}),
+                    field("pending", &Refund::pending, account_rules),
+                    field("lost", &Refund::lost, hidden_account_rules));
     }
     bool operator==(const Refund&) const = default;
 };
@@ -149,31 +162,75 @@ struct OrderView {
     std::uint64_t version = 1; ///< one more with each entry; the entity tag
     std::uint64_t customer = 0;
 
+    // Every checkout has these, but see strip_derived().
+    std::string currency = {};
+    std::optional<std::int64_t> balance = {}; ///< above 0: the customer owes; below: the shop owes
+    std::optional<std::vector<Invoice>> invoices = {};
+    std::optional<bool> test = {};
+    bool lapsed = false; ///< cancelled for lack of payment
+
+    // The account. An order has one from its first entry of account_level on.
+    std::vector<std::int64_t> charges = {}; ///< the present price of each line, and then of the shipping
+    std::vector<Payment> payments = {};
+    std::vector<Dispute> disputes = {};
+    /// The part of the lost refunds that no return or cancellation has used yet.
+    std::int64_t unexplained = 0;
+    std::optional<std::string> country = {}; ///< of tax; empty for a collection; nothing: not recorded
+    std::optional<base::WallTime> ready_at = {}, withdrawn_at = {};
+    std::int64_t returns_since_withdrawal = 0;
+
     static constexpr auto fields() {
         using O = OrderView;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
-        return list(field("order", &O::number, {.min = 1, .max = order_number_max}), field("key", &O::key),
-                    field("at", &O::at), field("lines", &O::lines, lines_rules),
-                    field("total", &O::total, {.min = 0}),
-                    field("status", &O::status, {.level_of = record::level_in<order_status::words>}),
-                    field("payment", &O::payment,
-                          {.optional = true, .level_of = record::level_in<payment_status::words>}),
-                    field("payment_method", &O::method,
-                          {.optional = true, .level_of = record::level_in<payment_method::words>}),
-                    field("delivery", &O::delivery, optional), field("shipping", &O::shipping, optional),
-                    field("tax", &O::tax, optional), field("pay_by", &O::pay_by, optional),
-                    field("payment_id", &O::payment_id, optional),
-                    field("refunded", &O::refunded, {.min = 0, .optional = true}),
-                    field("refunds", &O::refunds, {.max = Refund::count_max, .optional = true}),
-                    field("tracking", &O::tracking, optional), field("dispute", &O::dispute, optional),
-                    field("version", &O::version, hidden), field("customer_id", &O::customer, hidden));
+        return list(
+            field("order", &O::number, {.min = 1, .max = order_number_max}), field("key", &O::key),
+            field("at", &O::at), field("lines", &O::lines, lines_rules),
+            field("total", &O::total, {.min = 0}),
+            field("status", &O::status, {.level_of = record::level_in<order_status::words>}),
+            field("payment", &O::payment,
+                  {.optional = true, .level_of = record::level_in<payment_status::words>}),
+            field("payment_method", &O::method,
+                  {.optional = true, .level_of = record::level_in<payment_method::words>}),
+            field("delivery", &O::delivery, optional), field("shipping", &O::shipping, optional),
+            field("tax", &O::tax, optional), field("pay_by", &O::pay_by, optional),
+            field("payment_id", &O::payment_id, optional),
+            field("refunded", &O::refunded, {.min = 0, .optional = true}),
+            field("refunds", &O::refunds, {.max = Refund::count_max, .optional = true}),
+            field("tracking", &O::tracking, optional), field("dispute", &O::dispute, optional),
+            field("version", &O::version, hidden), field("customer_id", &O::customer, hidden),
+            field("currency", &O::currency, account_rules), field("balance", &O::balance, account_rules),
+            field("invoices", &O::invoices, account_rules), field("test", &O::test, account_rules),
+            field("lapsed", &O::lapsed, hidden_account_rules),
+            field("charges", &O::charges, hidden_account_rules),
+            field("payments", &O::payments, account_rules), field("disputes", &O::disputes, account_rules),
+            field("unexplained", &O::unexplained, account_rules),
+            field("country", &O::country, account_rules), field("ready_at", &O::ready_at, account_rules),
+            field("withdrawn_at", &O::withdrawn_at, account_rules),
+            field("returns_since_withdrawal", &O::returns_since_withdrawal, hidden_account_rules));
     }
     bool operator==(const OrderView&) const = default;
+    record::Problem problem() const;
 
     bool is_open() const { return status == order_status::open; }
     bool is_unpaid() const { return payment == payment_status::unpaid; }
-    /// The money that the shop has received and not refunded.
-    std::int64_t refundable() const { return is_unpaid() ? 0 : total - refunded.value_or(0); }
+    bool is_cancelled() const { return status == order_status::cancelled; }
+    bool is_checkout() const { return !method.empty(); }
+    bool has_account() const { return !charges.empty(); }
+    std::span<const Invoice> issued() const {
+        return invoices ? std::span(*invoices) : std::span<const Invoice>();
+    }
+    /// The last one that is no credit note, or null.
+    const Invoice* invoice() const;
+
+    std::int64_t received() const;     ///< the sum of the payments
+    std::int64_t charged_back() const; ///< the sum of the lost disputes
+    /// The money that the shop has received and still has.
+    std::int64_t refundable() const { return received() - refunded.value_or(0) - charged_back(); }
+
+    /// Gives an order without an account the bytes that it had below account_level.
+    void strip_derived();
+    /// Sets `balance`, `invoices` and `test` of a checkout.
+    void derive();
 
     /// A plain purchase, or any order before its entry order.placed.
     static OrderView of(const Order& order);
@@ -193,10 +250,11 @@ struct StrayPayment {
     std::string payment_id;
     std::int64_t amount = 0;
     std::string currency;
-    std::string status;   ///< a stray_status
-    std::string reason;   ///< late, other_amount, unknown_checkout or refund_failed
-    EntryNumber refund{}; ///< the entry that decided its last refund
-    EntryNumber entry{};  ///< its last one
+    std::string status;    ///< a stray_status
+    std::string reason;    ///< late, other_amount, unknown_checkout or refund_failed
+    EntryNumber refund{};  ///< the entry that decided its last refund
+    EntryNumber entry{};   ///< its last one
+    std::int64_t gone = 0; ///< refunded at Stripe without an entry's decision, or charged back
 
     static constexpr auto fields() {
         using P = StrayPayment;
@@ -205,7 +263,7 @@ struct StrayPayment {
                     field("amount", &P::amount, {.min = 0}), field("currency", &P::currency),
                     field("status", &P::status, {.level_of = record::level_in<stray_status::words>}),
                     field("reason", &P::reason), field("refund", &P::refund, hidden),
-                    field("entry", &P::entry, hidden));
+                    field("entry", &P::entry, hidden), field("gone", &P::gone, account_rules));
     }
     bool operator==(const StrayPayment&) const = default;
 };

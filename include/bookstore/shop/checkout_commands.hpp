@@ -18,6 +18,8 @@ struct Quota {
 
 /// Read-only members follow from the configuration, so they may differ when a request is repeated.
 struct NewCheckout {
+    static constexpr std::int64_t seconds_max = std::int64_t{366} * 86'400;
+
     std::string method, delivery;
     Tariff tariff = {};
     std::string currency = {}, url = {};
@@ -26,6 +28,8 @@ struct NewCheckout {
     std::uint64_t customer = 0;
     std::int64_t seconds = 0; ///< the time to pay
     Quota quota = {};
+    std::optional<SaleFacts> sale = {}; ///< the order gets an account
+    bool anonymous = false;             ///< it needs no `customer`
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules own{.read_only = true};
@@ -33,8 +37,9 @@ struct NewCheckout {
             field("payment", &C::method, {.level_of = record::level_in<payment_method::words>}),
             field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
             field("currency", &C::currency, own), field("url", &C::url, own), field(&C::customer, own),
-            field("seconds", &C::seconds, {.min = 1, .max = std::int64_t{366} * 86'400, .read_only = true}),
-            field(&C::quota, own));
+            field("seconds", &C::seconds, {.min = 1, .max = seconds_max, .read_only = true}),
+            field(&C::quota, own), field("sale", &C::sale, {.since = account_level, .read_only = true}),
+            field(&C::anonymous, {.since = account_level}));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -127,16 +132,18 @@ struct ChangeStrayPayment {
         refund,        ///< an unmatched one
         settle,        ///< an unmatched one
         refund_failed, ///< the refund of the entry `refund`, or with 0 any; the payment is unmatched again
+        note_gone,     ///< sets `gone` of an unmatched or settled one
     };
-    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u}; }
+    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u, 10u}; }
 
     Action action = Action::refund;
     std::string payment_id = {};
     EntryNumber refund{};
     Author author = {};
+    std::int64_t gone = 0;
     static constexpr auto fields() {
         using C = ChangeStrayPayment;
-        return list(&C::action, &C::payment_id, &C::refund, &C::author);
+        return list(&C::action, &C::payment_id, &C::refund, &C::author, field(&C::gone, account_rules));
     }
     bool operator==(const ChangeStrayPayment&) const = default;
 };
@@ -167,26 +174,53 @@ struct ChangeOrder {
         take_back,
         expire,       ///< cancels it if it is still open and unpaid after OrderView::pay_by
         note_refund,  ///< Stripe has `refund`, or has refused it
-        note_dispute, ///< `text` is its status
+        note_dispute, ///< `text` is its status; an account needs `dispute`
+        undo_payment,
+        correct_tracking,
+        ready,
+        withdraw,
+        invoice,      ///< by `issuer`
+        change_tax,   ///< `text` is the country, and `rates` has its rates
+        cover_refund, ///< OrderView::unexplained replaces the refund with the id `text`, which is not paid
+                      ///< out yet
     };
-    friend constexpr auto levels_of(Action) { return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u}; }
+    friend constexpr auto levels_of(Action) {
+        return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u, 10u, 10u, 10u, 10u, 10u, 10u, 10u};
+    }
 
     Action action = Action::pay;
     OrderNumber order{};
     std::string text = {}; ///< the tracking number, the reason of a cancellation, or the dispute's status
-    Return returned = {};
+    Return returned = {};  ///< a cancellation uses only `restock`
     std::optional<Refund> refund = {};
     OrderView known = {};
     EntryNumber seen{};
     ChangeTerms terms = {};
+    /// Gives a checkout from below account_level an account. Without one, the rules of that time apply.
+    bool opens_account = false;
+    std::optional<Payment> payment = {};
+    std::optional<Dispute> dispute = {};
+    std::optional<Issuer> issuer = {};
+    std::vector<TaxRate> rates = {};
+    std::uint64_t billing = 0; ///< see Invoice
     static constexpr auto fields() {
         using C = ChangeOrder;
-        constexpr record::Rules read{.read_only = true};
+        constexpr record::Rules read{.read_only = true}, own{.since = account_level, .read_only = true};
         return list(&C::action, &C::order, field("text", &C::text, {.max = 200}),
                     field("returned", &C::returned), field("refund", &C::refund),
-                    field("known", &C::known, read), field(&C::seen, read), &C::terms);
+                    field("known", &C::known, read), field(&C::seen, read), &C::terms,
+                    field(&C::opens_account, own), field("payment", &C::payment, account_rules),
+                    field("dispute", &C::dispute, account_rules), field("issuer", &C::issuer, own),
+                    field("rates", &C::rates, own), field(&C::billing, own));
     }
     bool operator==(const ChangeOrder&) const = default;
+
+    /// Whether a second copy of the command changes nothing.
+    bool is_repeatable() const {
+        using enum Action;
+        constexpr std::array by_state{note_refund, note_dispute, withdraw, invoice, change_tax, cover_refund};
+        return !terms.key.empty() || std::ranges::count(by_state, action) > 0;
+    }
 
     static void code(auto& codec, auto& self) {
         codec(self.action, self.order, self.text, self.returned, self.refund, self.known, self.seen,

@@ -42,6 +42,17 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"payment.unmatched", 8}, Subject::payment},
     {{"payment.refunded", 8}, Subject::payment},
     {{"payment.settled", 8}, Subject::payment},
+    {{"order.unpaid", 10}, Subject::order},
+    {{"order.reopened", 10}, Subject::order},
+    {{"order.ready", 10}, Subject::order},
+    {{"order.withdrawn", 10}, Subject::order},
+    {{"tracking.changed", 10}, Subject::order},
+    {{"tax.changed", 10}, Subject::order},
+    {{"invoice.issued", 10}, Subject::order},
+    {{"refund.pending", 10}, Subject::order},
+    {{"refund.succeeded", 10}, Subject::order},
+    {{"refund.covered", 10}, Subject::order},
+    {{"payment.adjusted", 10}, Subject::payment},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -62,6 +73,17 @@ inline constexpr std::string_view refund_failed = word(words, "refund.failed");
 inline constexpr std::string_view payment_unmatched = word(words, "payment.unmatched");
 inline constexpr std::string_view payment_refunded = word(words, "payment.refunded");
 inline constexpr std::string_view payment_settled = word(words, "payment.settled");
+inline constexpr std::string_view order_unpaid = word(words, "order.unpaid");
+inline constexpr std::string_view order_reopened = word(words, "order.reopened");
+inline constexpr std::string_view order_ready = word(words, "order.ready");
+inline constexpr std::string_view order_withdrawn = word(words, "order.withdrawn");
+inline constexpr std::string_view tracking_changed = word(words, "tracking.changed");
+inline constexpr std::string_view tax_changed = word(words, "tax.changed");
+inline constexpr std::string_view invoice_issued = word(words, "invoice.issued");
+inline constexpr std::string_view refund_pending = word(words, "refund.pending");
+inline constexpr std::string_view refund_succeeded = word(words, "refund.succeeded");
+inline constexpr std::string_view refund_covered = word(words, "refund.covered");
+inline constexpr std::string_view payment_adjusted = word(words, "payment.adjusted");
 } // namespace entry_type
 
 struct StockDelta {
@@ -77,9 +99,11 @@ struct StockDelta {
 struct EntryDetails {
     static constexpr std::int64_t stock_max = 1'000;
 
-    std::optional<std::int64_t> total; ///< of the order, the reservation or the stray payment
-    std::string by;                    ///< the administrator
-    std::vector<StockDelta> stock;     ///< each item once
+    /// Of the order, the reservation or the payment. For a stray one, the part that is not gone; for
+    /// payment.adjusted, the change of that part.
+    std::optional<std::int64_t> total;
+    std::string by;                ///< the administrator
+    std::vector<StockDelta> stock; ///< each item once
     /// After the change; absent when only its stock changed. Has the description only if that is new.
     std::optional<Book> book;
     std::vector<std::string> changed; ///< members of `book`
@@ -101,6 +125,10 @@ struct EntryDetails {
     std::string refund_id;      ///< Refund::id, for order.refunded and refund.failed
     std::vector<Line> returned; ///< of order.returned
     std::string tracking, dispute;
+    std::optional<Booking> booking;      ///< of every change to an order with an account
+    std::optional<Invoice> invoice;      ///< of invoice.issued
+    std::optional<TaxChange> tax_change; ///< of tax.changed
+    std::optional<Dispute> disputed;     ///< of order.disputed
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -123,7 +151,10 @@ struct EntryDetails {
             field("refund_id", &E::refund_id, added),
             field("returned", &E::returned,
                   {.max = lines_rules.max, .since = checkout_level, .optional = true}),
-            field("tracking", &E::tracking, added), field("dispute", &E::dispute, added));
+            field("tracking", &E::tracking, added), field("dispute", &E::dispute, added),
+            field("booking", &E::booking, account_rules), field("invoice", &E::invoice, account_rules),
+            field("tax_change", &E::tax_change, account_rules),
+            field("disputed", &E::disputed, account_rules));
     }
     bool operator==(const EntryDetails&) const = default;
 };

@@ -281,9 +281,19 @@ struct Refused {
         client_limit,
         shop_limit,
         address_limit,
+        no_checkout,
+        cancelled,
+        no_payment,
+        payment_refunded,
+        not_shipped,
+        no_collection,
+        ready_already,
+        last_copies,
+        too_many_records,
     };
     friend constexpr auto levels_of(Reason) {
-        return std::array{8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u, 8u};
+        return std::array{8u, 8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u,  8u, 8u,
+                          8u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u, 10u};
     }
     Reason reason = Reason::unknown;
     static constexpr auto fields() { return list(&Refused::reason); }

@@ -43,6 +43,19 @@ struct TaxPart {
     bool operator==(const TaxPart&) const = default;
 };
 
+/// What a line of a checkout records besides its title and price.
+struct LineFacts {
+    std::string variant = {}, isbn = {};
+    std::string tax_rate = {}; ///< as in TaxPart; empty: the shop has no tax
+    static constexpr auto fields() {
+        constexpr record::Rules optional{.optional = true};
+        return list(field("variant", &LineFacts::variant, optional),
+                    field("isbn", &LineFacts::isbn, optional),
+                    field("tax_rate", &LineFacts::tax_rate, optional));
+    }
+    bool operator==(const LineFacts&) const = default;
+};
+
 struct Quote {
     std::vector<SoldLine> lines;
     std::int64_t shipping = 0;
@@ -57,6 +70,13 @@ struct Quote {
 
 /// `classes` has the tax class of each line. Shipping is divided among the rates in proportion to the books.
 Quote make_quote(std::vector<SoldLine> lines, const std::vector<std::string>& classes, const Tariff& tariff);
+
+/// The rate of a book's class, whatever its case. `rates` is not empty.
+const TaxRate& rate_of(std::string_view tax_class, const std::vector<TaxRate>& rates);
+/// 5'500 is "5.5".
+std::string percent_text(std::int64_t rate);
+/// The tax in `gross` at the `rate` of a TaxPart, rounded half up.
+std::int64_t tax_at(std::string_view rate, std::int64_t gross);
 
 /// Divides `amount` in proportion to `weights`, which are not negative, by largest remainders. The parts add
 /// up to `amount`. When all weights are 0, the first part gets all.

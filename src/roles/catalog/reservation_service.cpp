@@ -2,6 +2,7 @@
 
 #include <prometheus/gauge.h>
 
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 
 namespace bookstore::roles::catalog {
@@ -112,6 +113,8 @@ ReservationService::Due ReservationService::find_due() {
         else
             due.expiries.push_back(std::move(command));
     }
+    if (MUTANT("repeats-invoice-number") && mutated_term_ != replica_.term())
+        due.expiries.emplace_back(shop::ChangeOrder{.terms = {.author = {"", due.overdue.at}}});
     return due;
 }
 
@@ -141,6 +144,7 @@ awaitable<void> ReservationService::expire() {
         else
             unstored_note_ = *found.note;
     }
+    mutated_term_ = replica_.term();
     if (due.empty()) co_return schedule(expiry_interval);
     replication::PackedStrings commands;
     std::size_t bytes = 0;

@@ -51,6 +51,7 @@ private:
     prometheus::Gauge& overdue_orders_;
     base::LogLimit log_limit_{std::chrono::hours(1)};
     std::unique_ptr<base::Timer> timer_;
+    std::uint64_t mutated_term_ = 0; ///< only for a MUTANT
     bool stopped_ = false;
 };
 

@@ -79,21 +79,20 @@ ShopLink::Call<shop::Reservation> ShopLink::change(shop::ChangeReservation comma
 }
 
 ShopLink::Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
+    wanted.with_account = feature_level() >= shop::account_level;
     co_return decode_answer<ReadOrderAnswer>(
         co_await ask_orders(method::read_order, encode(wanted), deadline));
 }
 
 ShopLink::Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
-    using Action = shop::ChangeOrder::Action;
-    const bool is_note = command.action == Action::note_refund || command.action == Action::note_dispute;
-    const auto repeat =
-        is_note || !command.terms.key.empty() ? cluster::Repeat::always : cluster::Repeat::if_refused;
+    const auto repeat = command.is_repeatable() ? cluster::Repeat::always : cluster::Repeat::if_refused;
     const ReadOrder wanted{command.order};
     for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
         auto found = co_await read(wanted, deadline);
         if (!found) co_return base::outcome_is_unknown(found.error()) ? base::Errc::not_ready : found.error();
         if (!found->order) co_return base::Errc::not_found;
         command.known = std::move(found->order).value_or(shop::OrderView());
+        if (!command.opens_account) command.known.strip_derived();
         command.seen = found->seen;
         shop::CatalogCommand proposed = command;
         auto outcome = co_await propose(std::move(proposed), deadline, repeat);

@@ -11,11 +11,20 @@ using State = stripe::Session::State;
 
 namespace {
 
+const shop::Refund* refund_of(const shop::OrderView& order, shop::EntryNumber entry) {
+    const auto found = std::ranges::find(order.refunds, std::to_string(number(entry)), &shop::Refund::id);
+    return found == order.refunds.end() ? nullptr : &*found;
+}
+
 /// Whether the order has marked the refund of this entry as failed.
 bool is_given_up(const std::optional<shop::OrderView>& order, shop::EntryNumber entry) {
-    const std::string id = std::to_string(number(entry));
-    const auto has_failed = [&](const shop::Refund& one) { return one.id == id && one.failed; };
-    return order && std::ranges::any_of(order->refunds, has_failed);
+    const shop::Refund* refund = order ? refund_of(*order, entry) : nullptr;
+    return refund != nullptr && refund->failed;
+}
+
+/// Whether the shop has asked for `refund` in an entry that the order does not have.
+bool is_lost(const shop::OrderView& order, const stripe::Refund& refund) {
+    return refund.entry != shop::EntryNumber{} && refund_of(order, refund.entry) == nullptr;
 }
 
 } // namespace
@@ -47,6 +56,7 @@ StripeLink::Call<shop::JournalStatus> StripeLink::journal_status(base::TimePoint
         co_await shop_.ask_catalog(method::fetch_journal, std::move(request), deadline));
     if (!answer) co_return answer.error();
     if (answer->waiting || answer->level < shop::checkout_level) co_return Errc::not_ready;
+    accounts_ = std::min(answer->level, shop_.feature_level()) >= shop::account_level;
     co_return answer->journal;
 }
 
@@ -155,6 +165,10 @@ StripeLink::Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment
                                                              base::TimePoint deadline) {
     const auto known = co_await find_payment(payment_id, deadline);
     if (!known || !known->payment_known) co_return known;
+    if (!accounts_ && shop_.feature_level() >= shop::account_level) {
+        const auto status = co_await journal_status(deadline);
+        if (!status) co_return status.error();
+    }
     const stripe::Filter filter{payment_id};
     auto refunds = co_await client_.all<stripe::Refund>(filter, deadline);
     if (!refunds) co_return refunds.error();
@@ -179,19 +193,47 @@ StripeLink::Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment
     co_return current;
 }
 
+StripeLink::Call<void> StripeLink::review_stray(std::string payment_id, base::TimePoint deadline) {
+    const stripe::Filter filter{payment_id};
+    const auto disputes = co_await client_.all<stripe::Dispute>(filter, deadline);
+    if (!disputes) co_return disputes.error();
+    const auto refunds = co_await client_.all<stripe::Refund>(filter, deadline);
+    if (!refunds) co_return refunds.error();
+    shop::ChangeStrayPayment note{shop::ChangeStrayPayment::Action::note_gone, payment_id, {}, author()};
+    for (const stripe::Dispute& dispute : *disputes)
+        note.gone += dispute.status == "lost" ? dispute.amount : 0;
+    for (const stripe::Refund& refund : *refunds)
+        note.gone += refund.failed ? 0 : refund.amount;
+    shop::CatalogCommand command = std::move(note);
+    const auto outcome = co_await shop_.propose(std::move(command), deadline);
+    co_return outcome ? base::result<void>() : outcome.error();
+}
+
 StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
     const auto known = co_await review_refunds(payment_id, deadline);
     if (!known) co_return known.error();
     const std::optional<shop::OrderView>& order = known->order;
+    if (!order && known->payment_known && accounts_) co_return co_await review_stray(payment_id, deadline);
     if (!order) co_return base::result<void>();
     const stripe::Filter filter{payment_id};
     const auto disputes = co_await client_.page<stripe::Dispute>(filter, deadline);
     if (!disputes) co_return disputes.error();
-    if (disputes->objects.empty()) co_return base::result<void>();
-    const std::string& status = disputes->objects.front().status;
-    if (status.empty() || status == order->dispute) co_return base::result<void>();
-    shop::ChangeOrder command{shop::ChangeOrder::Action::note_dispute, order->number, status};
-    co_return co_await change_order(std::move(command), deadline);
+    // Oldest first. Without an account, an order has only the status of the newest.
+    const std::size_t count = std::min(disputes->objects.size(), accounts_ ? shop::Dispute::count_max : 1);
+    const shop::OrderView before = *order;
+    for (std::size_t i = count; i-- > 0;) {
+        const stripe::Dispute& theirs = disputes->objects[i];
+        const shop::Dispute dispute{theirs.id, theirs.status,
+                                    theirs.amount > 0 ? theirs.amount : before.total};
+        const bool is_known =
+            accounts_ ? std::ranges::count(before.disputes, dispute) > 0 : dispute.status == before.dispute;
+        if (is_known || dispute.status.empty()) continue;
+        shop::ChangeOrder command{shop::ChangeOrder::Action::note_dispute, before.number, dispute.status};
+        if (accounts_) command.dispute = dispute;
+        const auto noted = co_await change_order(std::move(command), deadline);
+        if (!noted) co_return noted;
+    }
+    co_return base::result<void>();
 }
 
 StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
@@ -211,9 +253,12 @@ StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> or
     else if (known == order->refunds.end() && refund.failed)
         co_return base::result<void>();
     const bool is_new = known == order->refunds.end();
-    if (refund.amount == 0 || (!is_new && (known->failed || !refund.failed))) co_return base::result<void>();
+    const bool pending = accounts_ && refund.pending;
+    if (refund.amount == 0 || (!is_new && (known->failed || (!refund.failed && known->pending == pending))))
+        co_return base::result<void>();
     shop::ChangeOrder command{shop::ChangeOrder::Action::note_refund, order->number};
-    command.refund = shop::Refund{is_new ? refund.id : known->id, refund.amount, refund.failed};
+    command.refund = shop::Refund{is_new ? refund.id : known->id, refund.amount, refund.failed, pending,
+                                  accounts_ && is_lost(*order, refund)};
     co_return co_await change_order(std::move(command), deadline);
 }
 
@@ -221,6 +266,7 @@ StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> or
 StripeLink::Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint deadline) {
     const shop::OrderNumber order = command.order;
     command.terms.author = author();
+    command.opens_account = accounts_;
     const auto outcome = co_await shop_.change(std::move(command), deadline);
     if (!outcome) co_return outcome.error();
     if (const auto* refused = std::get_if<shop::Refused>(&*outcome))
@@ -235,11 +281,12 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
     if (!known) co_return known.error();
     // The staff returns the money of a failed refund, so a new leader must not try it again.
     if (!is_given_up(known->order, entry.number)) {
-        const auto refund = co_await make_refund(entry, deadline);
+        const auto refund = co_await make_refund(entry, known->order, deadline);
         if (!refund) co_return refund.error();
-        if (!refund->failed) co_return base::result<void>();
-        base::log::warning("Stripe has refused a refund; the staff has to return the money",
-                           {{"entry", number(entry.number)}, {"reason", client_.problem()}});
+        if (!refund->failed && !refund->pending) co_return base::result<void>();
+        if (refund->failed)
+            base::log::warning("Stripe has refused a refund; the staff has to return the money",
+                               {{"entry", number(entry.number)}, {"reason", client_.problem()}});
         const auto noted = co_await note_refund(known->order, *refund, deadline);
         if (!noted) co_return noted;
     }
@@ -249,13 +296,39 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
                                                                      : reviewed.error();
 }
 
-StripeLink::Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, base::TimePoint deadline) {
+StripeLink::Call<std::int64_t> StripeLink::uncovered(shop::Entry entry, std::optional<shop::OrderView> order,
+                                                     std::vector<stripe::Refund> earlier,
+                                                     base::TimePoint deadline) {
+    if (!order || !order->has_account()) co_return entry.refund;
+    shop::OrderView current = std::move(*order);
+    const auto covers = [&](const stripe::Refund& one) {
+        return !one.failed && one.entry < entry.number && is_lost(current, one);
+    };
+    if (std::ranges::any_of(earlier, covers)) {
+        const auto reviewed = co_await review_refunds(entry.payment_id, deadline);
+        if (!reviewed) co_return reviewed.error();
+        shop::ChangeOrder command{shop::ChangeOrder::Action::cover_refund, entry.order,
+                                  std::to_string(number(entry.number))};
+        const auto covered = co_await change_order(std::move(command), deadline);
+        if (!covered) co_return covered.error();
+        const ReadOrder wanted{entry.order};
+        const auto found = co_await shop_.read(wanted, deadline);
+        if (!found) co_return found.error();
+        current = found->order.value_or(current);
+    }
+    const shop::Refund* refund = refund_of(current, entry.number);
+    co_return refund == nullptr ? 0 : refund->amount;
+}
+
+StripeLink::Call<stripe::Refund>
+StripeLink::make_refund(shop::Entry entry, std::optional<shop::OrderView> order, base::TimePoint deadline) {
     const bool is_stray = entry.order == shop::OrderNumber{};
     stripe::Refund refund{};
     refund.id = std::to_string(number(entry.number));
     refund.payment_id = entry.payment_id;
     refund.entry = entry.number;
     refund.currency = is_stray ? entry.currency : shop_.context().config.currency;
+    if (order && !order->currency.empty()) refund.currency = order->currency;
     refund.amount = entry.refund;
 
     // Stripe forgets idempotency keys after a day, but not the metadata.
@@ -266,7 +339,11 @@ StripeLink::Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, base
     const auto made = std::ranges::find(*earlier, entry.number, &stripe::Refund::entry);
     if (made != earlier->end()) {
         refund.failed = made->failed;
+        refund.pending = made->pending;
     } else {
+        const auto amount = co_await uncovered(entry, std::move(order), *earlier, deadline);
+        if (!amount) co_return amount.error();
+        refund.amount = *amount;
         // The shop does not record the dashboard's refunds of a stray payment.
         for (const stripe::Refund& other : *earlier)
             if (is_stray && !other.failed) refund.amount -= other.amount;
@@ -278,6 +355,7 @@ StripeLink::Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, base
         const auto created = answer ? stripe::parse_refund(*answer) : std::nullopt;
         if (answer && !created) co_return Errc::protocol_error;
         refund.failed = !created || created->failed;
+        refund.pending = created && created->pending;
     }
     co_return refund;
 }

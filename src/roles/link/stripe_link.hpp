@@ -52,8 +52,15 @@ private:
                                   base::TimePoint deadline);
     /// Returns the payment's order as it was before.
     Call<ReadOrderAnswer> review_refunds(std::string payment_id, base::TimePoint deadline);
+    /// Commits the money of a stray payment that has left the account.
+    Call<void> review_stray(std::string payment_id, base::TimePoint deadline);
+    /// The part of the entry's refund that is still to be paid out: refunds in `earlier` whose entries a
+    /// restore has lost cover the rest.
+    Call<std::int64_t> uncovered(shop::Entry entry, std::optional<shop::OrderView> order,
+                                 std::vector<stripe::Refund> earlier, base::TimePoint deadline);
     /// Finds or creates it at Stripe. The result has the entry's number as its id.
-    Call<stripe::Refund> make_refund(shop::Entry entry, base::TimePoint deadline);
+    Call<stripe::Refund> make_refund(shop::Entry entry, std::optional<shop::OrderView> order,
+                                     base::TimePoint deadline);
     /// `order`: nothing for a stray payment.
     Call<void> note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
                            base::TimePoint deadline);
@@ -62,6 +69,7 @@ private:
 
     ShopLink& shop_;
     stripe::Client client_;
+    bool accounts_ = false; ///< both groups are known to have shop::account_level
 };
 
 } // namespace bookstore::roles::payments

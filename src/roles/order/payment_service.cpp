@@ -8,6 +8,7 @@
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/order_queries.hpp>
 #include <bookstore/shop/outbox.hpp>
 
 #include "roles/order/journal_follower.hpp"
@@ -64,7 +65,8 @@ private:
     static constexpr base::Duration call_spacing = base::milliseconds(80);
     static constexpr std::size_t polls_per_round_max = 10; ///< checkouts whose time is over have no limit
     static constexpr base::Duration sweep_pause = std::chrono::minutes(30),
-                                    check_pause_max = std::chrono::hours(2);
+                                    check_pause_max = std::chrono::hours(2),
+                                    review_pause = std::chrono::hours(12);
     static constexpr unsigned stuck_failures = JournalFollower::stuck_failures;
 
     /// An open checkout that can be paid.
@@ -111,7 +113,7 @@ private:
             watched_.clear();
             sweep_.reset();
             sweep_failures_ = 0;
-            next_sweep_ = next_round_ = now();
+            next_sweep_ = next_round_ = next_review_ = now();
         }
         base::TimePoint failing_since = now();
         for (const auto& [id, one] : watched_)
@@ -240,12 +242,36 @@ private:
         if (MUTANT("trusts-webhooks-alone")) co_return;
         if (!sweep_) sweep_ = std::make_unique<payments::Sweep>(node_, stripe_);
         const std::function<bool()> goes_on = [this] { return active(); };
-        const auto swept = co_await sweep_->run(goes_on);
+        auto swept = co_await sweep_->run(goes_on);
+        if (swept && now() >= next_review_) swept = co_await review_undecided();
         sweep_failures_ = swept ? 0 : sweep_failures_ + 1;
         if (!swept) sweep_reason_ = stripe_.describe(swept.error());
         const base::seconds retry(sweep_failures_ < stuck_failures ? 5 : 60);
         next_sweep_ =
             now() + (swept ? idle_pause(sweep_pause) : slowed(retry, sweep_failing_since_, sweep_pause));
+    }
+
+    /// Refunds and disputes can stay undecided for longer than a sweep looks back.
+    ShopLink::Call<void> review_undecided() {
+        const auto waits = [](const shop::Refund& refund) { return refund.pending && !refund.failed; };
+        ListOrders wanted{.flagged = true, .limit = 100};
+        for (bool more = replica_.feature_level() >= shop::account_level; more && active();) {
+            const auto page = decode_answer<OrderList>(
+                co_await shop_.ask_orders(method::list_orders, encode(wanted), deadline()));
+            if (!page) co_return page.error();
+            for (const ShownOrder& order : page->orders) {
+                const bool is_decided =
+                    std::ranges::none_of(order.refunds, waits) &&
+                    std::ranges::all_of(order.disputes, &shop::is_closed_dispute, &shop::Dispute::status);
+                if (is_decided || !active()) continue;
+                const auto reviewed = co_await stripe_.review(order.payment_id, deadline());
+                if (!reviewed && reviewed.error() != base::Errc::invalid_argument) co_return reviewed;
+            }
+            more = page->next.has_value();
+            wanted.after = page->next.value_or(wanted.after);
+        }
+        next_review_ = now() + idle_pause(review_pause);
+        co_return base::result<void>();
     }
 
     // The journal
@@ -313,7 +339,7 @@ private:
     std::unique_ptr<base::Timer> timer_;
     bool stopped_ = false, watching_ = false, sweeping_ = false;
     std::uint64_t term_ = 0;
-    base::TimePoint next_round_{}, next_sweep_{};
+    base::TimePoint next_round_{}, next_sweep_{}, next_review_{};
 
     std::map<shop::EntryNumber, Watched> watched_;
     std::string reason_; ///< of the last failure for a checkout whose time is over

@@ -12,7 +12,7 @@ std::uint64_t hash_with_state(const stripe::Session& session) {
 }
 
 std::uint64_t hash_with_state(const stripe::Refund& refund) {
-    return base::hash64(refund.id + (refund.failed ? " failed" : ""));
+    return base::hash64(refund.id + (refund.failed ? " failed" : refund.pending ? " pending" : ""));
 }
 
 std::uint64_t hash_with_state(const stripe::Dispute& dispute) {

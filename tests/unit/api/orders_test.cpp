@@ -74,8 +74,9 @@ TEST_CASE_METHOD(SixOrders, "the list has each order as it is, and replicas leav
     int number = 0;
     for (Json& order : orders.as_array()) {
         CHECK(staff.get(filled("/v1/orders/$", ++number)).json() == order);
-        order.as_object().erase("customer");
-        order.as_object().erase("gross_by_rate");
+        for (const char* name : {"customer", "gross_by_rate", "decimals", "paid", "refundable", "actions",
+                                 "address_lines", "delivery_label"})
+            order.as_object().erase(name);
     }
     CHECK(shop.peer.at("order-0").get("/v1/orders").json("/orders") == orders);
     CHECK(shop.peer.at("order-0").get("/v1/orders/3").json() == orders.at(2));

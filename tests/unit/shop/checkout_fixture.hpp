@@ -73,6 +73,7 @@ struct CheckoutShop {
             if (entry.type == entry_type::order_placed) view = OrderView::of(entry.placed());
             advance(view, entry);
         }
+        view.strip_derived();
         return view;
     }
     ChangeOrder command(OrderAction action, OrderNumber number, Return returned = {}) {

@@ -52,14 +52,14 @@ struct NewCheckout {
     std::vector<shop::Line> lines;
     std::string delivery = {}, payment = {};
     std::optional<std::int64_t> expected_total = {};
-    shop::Customer customer = {};
+    std::optional<shop::Customer> customer = {}; ///< only the staff may leave it out
     static constexpr auto fields() {
         using C = NewCheckout;
         constexpr record::Rules name{.max = 100, .optional = true};
         return list(field("lines", &C::lines, shop::lines_rules), field("delivery", &C::delivery, name),
                     field("payment", &C::payment, name),
                     field("expected_total", &C::expected_total, {.min = 0, .optional = true}),
-                    field("customer", &C::customer));
+                    field("customer", &C::customer, {.optional = true}));
     }
     record::Problem problem() const { return shop::problem_with(lines); }
 };
@@ -70,7 +70,7 @@ struct ShownCheckout : shop::CheckoutTerms {
     shop::OrderNumber order{};
     std::string payment_url;
     std::optional<base::WallTime> expires_at;
-    std::vector<shop::SoldLine> lines;
+    std::vector<shop::OrderLine> lines;
     std::int64_t total = 0;
     static constexpr auto fields() {
         using C = ShownCheckout;
@@ -79,7 +79,7 @@ struct ShownCheckout : shop::CheckoutTerms {
                     field("order", &C::order, optional), field("payment_url", &C::payment_url, optional),
                     field("expires_at", &C::expires_at, optional), field("lines", &C::lines),
                     field("total", &C::total)) +
-               CheckoutTerms::fields();
+               record::slice<0, record::original_count<CheckoutTerms>>(CheckoutTerms::fields());
     }
 };
 
@@ -91,9 +91,45 @@ struct CheckoutPage {
     }
 };
 
-/// POST /v1/orders/{number}/payment.
-struct Payment {
+// The bodies of changes to an order. fill() enters one into its command.
+
+struct NoMembers {
     static constexpr auto fields() { return list(); }
+    void fill(shop::ChangeOrder& /*command*/) const {}
+};
+
+struct Payment {
+    std::optional<std::int64_t> amount;
+    std::string method{shop::money_method::bank};
+    static constexpr auto fields() {
+        return list(field("amount", &Payment::amount, {.min = 1, .optional = true}),
+                    field("method", &Payment::method, {.optional = true}));
+    }
+    record::Problem problem() const {
+        using namespace shop::money_method;
+        return method == bank || method == cash || method == card ? record::Problem()
+                                                                  : "method must be bank, cash or card";
+    }
+    void fill(shop::ChangeOrder& command) const {
+        if (amount || method != shop::money_method::bank) command.payment = shop::Payment{amount, method};
+    }
+};
+
+struct NewReturn : shop::Return {
+    void fill(shop::ChangeOrder& command) const { command.returned = *this; }
+};
+
+struct NewInvoice {
+    std::optional<shop::Billing> billing;
+    static constexpr auto fields() {
+        return list(field("billing", &NewInvoice::billing, {.optional = true}));
+    }
+};
+
+struct Tracking {
+    std::string tracking; ///< empty: none
+    static constexpr auto fields() { return list(field("tracking", &Tracking::tracking, {.max = 200})); }
+    void fill(shop::ChangeOrder& command) const { command.text = tracking; }
 };
 
 struct Shipment {
@@ -101,12 +137,20 @@ struct Shipment {
     static constexpr auto fields() {
         return list(field("tracking", &Shipment::tracking, {.max = 200, .optional = true}));
     }
+    void fill(shop::ChangeOrder& command) const { command.text = tracking; }
 };
 
 struct Cancellation {
     std::string reason;
+    bool restock = true;
     static constexpr auto fields() {
-        return list(field("reason", &Cancellation::reason, {.max = 200, .optional = true}));
+        return list(field("reason", &Cancellation::reason, {.max = 200, .optional = true}),
+                    field("restock", &Cancellation::restock, {.optional = true}));
+    }
+    void fill(shop::ChangeOrder& command) const {
+        command.text = reason;
+        command.returned.restock = restock;
+        command.opens_account = !restock;
     }
 };
 

@@ -8,6 +8,7 @@
 #include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/client_address.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/outside/stripe.hpp>
@@ -35,8 +36,9 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
                               checkout.order,
                               {},
                               {},
-                              checkout.lines,
+                              {},
                               checkout.total};
+    shown.lines = shop::lines_with_facts(checkout.lines, shown);
     if (checkout.is_open()) {
         shown.payment_url = checkout.payment_url;
         shown.expires_at = checkout.expires_at;
@@ -69,23 +71,57 @@ std::uint32_t client_number(const cluster::Config& config, const http::Request& 
         1 + base::hash64(config.credentials.cluster + http::network_of(request.client)) % numbers);
 }
 
+/// Papers name the day by which to pay, so the time ends in that day's last second.
+std::int64_t seconds_to_pay(const cluster::Config& config, base::WallTime now) {
+    using namespace std::chrono;
+    const auto whole_days = floor<days>(config.checkout.unpaid_time);
+    if (whole_days == days(0)) return config.checkout.unpaid_time / seconds(1);
+    const sys_days today(
+        floor<days>(milliseconds(static_cast<std::int64_t>(base::local_time(now, config.time_zone)))));
+    const base::WallTime end = base::start_of_day(today + whole_days + days(1), config.time_zone);
+    return std::min((static_cast<std::int64_t>(end) - 1 - static_cast<std::int64_t>(now)) / 1'000,
+                    shop::NewCheckout::seconds_max);
+}
+
+shop::SaleFacts sale_facts(const cluster::Config& config, const json::NewCheckout& wanted,
+                           const std::string& country, base::WallTime now) {
+    shop::SaleFacts sale{is_shipped(config.checkout, wanted.delivery) ? country : ""};
+    sale.test = wanted.payment == shop::payment_method::stripe && is_test_mode(config);
+    if (config.checkout.always_invoices) sale.invoice = issuer_of(config, now);
+    return sale;
+}
+
+/// The circumstances of a request for a checkout.
+struct Caller {
+    std::uint32_t client = 0; ///< see shop::Quota
+    bool is_staff = false;
+    bool accounts = false; ///< the shop has shop::account_level
+    base::WallTime now{};
+};
+
 /// The command, without its key and its customer.
 record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, json::NewCheckout wanted,
-                                               std::uint32_t client) {
+                                               const Caller& caller) {
     const cluster::CheckoutSettings& settings = config.checkout;
+    const std::uint32_t client = caller.client;
+    if (!caller.is_staff && (!wanted.customer || wanted.customer->email.empty()))
+        return {std::nullopt, wanted.customer ? "email is missing" : "customer is missing"};
     if (wanted.payment.empty() && settings.payments.size() == 1) wanted.payment = settings.payments.front();
-    if (std::ranges::count(settings.payments, wanted.payment) == 0)
+    const bool later = wanted.payment == shop::payment_method::later;
+    if (std::ranges::count(settings.payments, wanted.payment) == 0 && !(later && client == 0))
         return {std::nullopt, "payment must be one of " + boost::join(settings.payments, ", ")};
     if (wanted.delivery.empty() && settings.deliveries.size() == 1)
         wanted.delivery = settings.deliveries.front().name;
     if (wanted.delivery.empty()) return {std::nullopt, "delivery is missing"};
-    const auto& address = wanted.customer.address;
-    const auto tariff = tariff_for(settings, wanted.delivery, address ? address->country : "");
+    const std::string country =
+        wanted.customer ? wanted.customer->address.value_or(shop::Address()).country : "";
+    const auto tariff = tariff_for(settings, wanted.delivery, country);
     if (!tariff.value) return {std::nullopt, tariff.problem};
 
-    const bool later = wanted.payment == shop::payment_method::later;
     shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency, settings.url};
-    checkout.seconds = (later ? settings.unpaid_time : settings.hold) / base::seconds(1);
+    checkout.seconds = later ? seconds_to_pay(config, caller.now) : settings.hold / base::seconds(1);
+    checkout.anonymous = !wanted.customer;
+    if (caller.accounts) checkout.sale = sale_facts(config, wanted, country, caller.now);
     if (client != 0)
         checkout.quota = later ? shop::Quota{client, settings.unpaid_per_client_max, settings.unpaid_max}
                                : shop::Quota{client, settings.open_per_client_max, settings.open_max};
@@ -117,7 +153,7 @@ awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reser
     shop::NewCheckout& terms = command.checkout.value();
     shop::CatalogCommand proposed = command;
     auto outcome = co_await context.link.propose(proposed, deadline);
-    customer.compare_only = outcome && std::holds_alternative<shop::Reserved>(*outcome);
+    customer.compare_only = !terms.anonymous && outcome && std::holds_alternative<shop::Reserved>(*outcome);
     if (customer.compare_only || (outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome))) {
         auto stored = co_await store_customer(context.link, customer, deadline);
         if (auto* refusal = std::get_if<http::Response>(&stored)) co_return std::move(*refusal);
@@ -164,9 +200,11 @@ awaitable<http::Response> create_checkout(const RouteContext& context, http::Req
             "bad-idempotency-key");
     const auto body = record::parse_json<json::NewCheckout>(request.body);
     if (!body.value) co_return http::problem(400, body.problem);
-    const bool trusted = !node.config.credentials.administrators.empty() && is_staff(node.config, request);
-    auto command =
-        checkout_command(node.config, *body.value, trusted ? 0 : client_number(node.config, request));
+    const bool staff = is_staff(node.config, request);
+    const bool trusted = staff && !node.config.credentials.administrators.empty();
+    const Caller caller{trusted ? 0 : client_number(node.config, request), staff,
+                        context.selector.has_level(shop::account_level), node.scheduler.wall_now()};
+    auto command = checkout_command(node.config, *body.value, caller);
     if (!command.value) co_return http::problem(400, command.problem);
     const auto add = [](std::int64_t sum, const shop::Line& line) { return sum + line.quantity; };
     const std::int64_t copies =
@@ -177,9 +215,15 @@ awaitable<http::Response> create_checkout(const RouteContext& context, http::Req
             "too-many");
 
     command.value->key = key;
-    command.value->author.at = node.scheduler.wall_now();
-    shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)), body.value->customer,
-                                 command.value->author.at, trusted ? 0 : settings.mails_per_address_max};
+    command.value->author.at = caller.now;
+    shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
+                                 body.value->customer.value_or(shop::Customer()), command.value->author.at,
+                                 trusted ? 0 : settings.mails_per_address_max};
+    if (!caller.accounts &&
+        record::feature_level_of<shop::Customer>(record::encode(customer.customer)) >= shop::account_level)
+        co_return context.selector.level_refusal(shop::account_level);
+    if (caller.accounts && settings.always_invoices)
+        customer.customer.billing = customer.customer.as_billing();
     auto response =
         co_await make_checkout(context, std::move(*command.value), std::move(customer), request.deadline);
     co_return std::move(response).with("Idempotency-Key", key);

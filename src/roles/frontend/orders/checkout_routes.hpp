@@ -25,7 +25,7 @@ std::vector<http::Route> checkout_routes(const RouteContext& context);
 std::vector<http::Route> reservation_routes(const RouteContext& context);
 /// POST /v1/orders for a body that names a reservation.
 http::Route reserved_order_route(const RouteContext& context);
-/// Payment, shipment, cancellation and returns; stray payments.
+/// Changes to orders; stray payments.
 std::vector<http::Route> order_change_routes(const RouteContext& context);
 /// GET /v1/orders and the reports.
 std::vector<http::Route> order_list_routes(const RouteContext& context);
@@ -52,6 +52,13 @@ http::Response shop_closed();
 /// The answer to any outcome of shop::Reserve but Reserved.
 http::Response reservation_refusal(const shop::CatalogOutcome& outcome, std::int64_t shipping);
 /// The order that `found` has, with its entity tag.
-http::Response shown_order(ReadOrderAnswer found, int status = 200);
+http::Response shown_order(const cluster::Config& config, const ReplicaSelector& selector,
+                           ReadOrderAnswer found, bool for_staff, int status = 200);
+/// Gives the order in `found` the tax of its corrected customer's country. Returns a failure, after which the
+/// request can be repeated.
+boost::asio::awaitable<std::optional<http::Response>> follow_country(const RouteContext& context,
+                                                                     const http::Request& request,
+                                                                     ReadOrderAnswer& found,
+                                                                     std::string former_country);
 
 } // namespace bookstore::roles::frontend

@@ -1,4 +1,4 @@
-// The staff's changes to orders, stray payments and unsent mails.
+// Changes to orders and stray payments.
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/http_api.hpp>
@@ -6,6 +6,8 @@
 
 #include "roles/frontend/orders/checkout_json.hpp"
 #include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/orders/paper_routes.hpp"
+#include "roles/frontend/settings/tariff.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -21,45 +23,113 @@ http::Response order_change_failure(boost::system::error_code failure, bool has_
                               "repeating the request, or send an Idempotency-Key.");
 }
 
-/// `command` has its action and the members of the body.
-awaitable<http::Response> propose_order_change(const RouteContext& context, http::Request request,
-                                               record::Parsed<shop::ChangeOrder> command) {
+/// A value, or the answer that ends the request.
+template <typename T>
+using OrAnswer = std::variant<T, http::Response>;
+
+/// Adds the order and the terms of `request` to `command`, or returns the refusal.
+std::optional<http::Response> address_change(const RouteContext& context, const http::Request& request,
+                                             shop::ChangeOrder& command) {
     const auto number = parse_find_order(request);
-    if (const auto* refusal = std::get_if<http::Response>(&number)) co_return *refusal;
-    if (!command.value) co_return http::problem(400, command.problem);
+    if (const auto* refusal = std::get_if<http::Response>(&number)) return *refusal;
     const shop::Author author = author_of(context.link.context(), request);
     auto terms = parse_change_terms(request, author.at);
-    if (auto* refusal = std::get_if<http::Response>(&terms)) co_return std::move(*refusal);
+    if (auto* refusal = std::get_if<http::Response>(&terms)) return std::move(*refusal);
     if (request.header("If-None-Match"))
-        co_return http::problem(400, "A change to an order takes If-Match, but not If-None-Match.");
-    shop::ChangeOrder& change = *command.value;
-    change.order = shop::OrderNumber{std::get<FindOrderRequest>(number).number};
-    change.terms = std::get<shop::ChangeTerms>(std::move(terms));
-    change.terms.author = author;
+        return http::problem(400, "A change to an order takes If-Match, but not If-None-Match.");
+    command.order = shop::OrderNumber{std::get<FindOrderRequest>(number).number};
+    command.terms = std::get<shop::ChangeTerms>(std::move(terms));
+    command.terms.author = author;
+    if (context.selector.has_level(shop::account_level))
+        command.opens_account = true;
+    else if (const auto level = context.link.missing_level(shop::encode(command)))
+        return context.selector.level_refusal(*level);
+    return std::nullopt;
+}
 
-    const bool has_key = !change.terms.key.empty();
-    const auto outcome = co_await context.link.change(change, request.deadline);
-    if (!outcome) co_return order_change_failure(outcome.error(), has_key);
+/// Returns the order as the command has left it.
+awaitable<OrAnswer<ReadOrderAnswer>> make_order_change(const RouteContext& context, shop::ChangeOrder command,
+                                                       base::TimePoint deadline) {
+    const bool repeatable = command.is_repeatable();
+    const auto outcome = co_await context.link.change(command, deadline);
+    if (!outcome) co_return order_change_failure(outcome.error(), repeatable);
     const auto* changed = std::get_if<shop::OrderChanged>(&*outcome);
     if (changed == nullptr) co_return change_response(*outcome, 0);
-    const ReadOrder wanted{change.order, "", changed->entry, true};
-    auto found = co_await context.link.read(wanted, request.deadline);
-    if (!found || !found->order) co_return order_change_failure(base::Errc::outcome_unknown, has_key);
-    co_return shown_order(std::move(*found),
-                          change.action == shop::ChangeOrder::Action::take_back ? 201 : 200);
+    const ReadOrder wanted{command.order, "", changed->entry, true};
+    auto found = co_await context.link.read(wanted, deadline);
+    if (!found || !found->order) co_return order_change_failure(base::Errc::outcome_unknown, repeatable);
+    co_return std::move(*found);
+}
+
+/// `command` has its action and the members of the body, unless there is a `problem` with that.
+awaitable<http::Response> propose_order_change(const RouteContext& context, http::Request request,
+                                               shop::ChangeOrder command, std::string problem) {
+    using enum shop::ChangeOrder::Action;
+    const cluster::Config& config = context.link.context().config;
+    if (!problem.empty()) co_return http::problem(400, problem);
+    if (auto refusal = address_change(context, request, command)) co_return std::move(*refusal);
+    if (command.action == withdraw) {
+        const ReadOrder wanted{command.order};
+        const auto found = co_await context.link.read(wanted, request.deadline);
+        if (!found) co_return http::problem_from(found.error());
+        if (const auto& order = found->order; !order || !may_read(config, request, order->key))
+            co_return http::problem(
+                404, "There is no such order, or it is somebody else's. Send its Idempotency-Key.",
+                "unknown-order");
+        command.terms.key.clear(); // the checkout has used it
+    }
+    const int status = command.action == take_back || command.action == withdraw ? 201 : 200;
+    auto made = co_await make_order_change(context, std::move(command), request.deadline);
+    if (auto* refusal = std::get_if<http::Response>(&made)) co_return std::move(*refusal);
+    co_return shown_order(config, context.selector, std::get<ReadOrderAnswer>(std::move(made)),
+                          is_staff(config, request), status);
 }
 
 template <typename Body, shop::ChangeOrder::Action action>
 awaitable<http::Response> change_order(const RouteContext& context, http::Request request) {
     const auto body = record::parse_json<Body>(request.body.empty() ? "{}" : request.body);
-    record::Parsed<shop::ChangeOrder> command{std::nullopt, body.problem};
-    if (body.value) {
-        shop::ChangeOrder& change = command.value.emplace(shop::ChangeOrder{action});
-        if constexpr (std::is_same_v<Body, json::Shipment>) change.text = body.value->tracking;
-        if constexpr (std::is_same_v<Body, json::Cancellation>) change.text = body.value->reason;
-        if constexpr (std::is_same_v<Body, shop::Return>) change.returned = *body.value;
-    }
-    return propose_order_change(context, std::move(request), std::move(command));
+    shop::ChangeOrder command{action};
+    if (body.value) body.value->fill(command);
+    return propose_order_change(context, std::move(request), std::move(command), body.problem);
+}
+
+awaitable<http::Response> issue_invoice(const RouteContext& context, http::Request request) {
+    const auto body = record::parse_json<json::NewInvoice>(request.body.empty() ? "{}" : request.body);
+    if (!body.value) co_return http::problem(400, body.problem);
+    const std::optional<shop::Billing> given = body.value->billing;
+    shop::ChangeOrder command{shop::ChangeOrder::Action::invoice};
+    if (auto refusal = address_change(context, request, command)) co_return std::move(*refusal);
+    auto billing = co_await store_billing(context, command.order, given, request.deadline);
+    if (auto* refusal = std::get_if<http::Response>(&billing)) co_return std::move(*refusal);
+    command.billing = std::get<std::uint64_t>(billing);
+    command.issuer = issuer_of(context.link.context().config, command.terms.author.at);
+
+    auto made = co_await make_order_change(context, command, request.deadline);
+    if (auto* refusal = std::get_if<http::Response>(&made)) co_return std::move(*refusal);
+    const auto& order = std::get<ReadOrderAnswer>(made).order;
+    const shop::Invoice* invoice = order ? order->invoice() : nullptr;
+    if (invoice == nullptr) co_return order_change_failure(base::Errc::outcome_unknown, true);
+    co_return http::json_response(record::to_json(*invoice), 201)
+        .with("Location",
+              "/v1/orders/" + std::to_string(number(command.order)) + "/papers/" + invoice->number);
+}
+
+/// The recipient for the invoice that replaces the one of `order`: the corrected customer if the invoice
+/// names that person in the former country, and otherwise 0.
+awaitable<OrAnswer<std::uint64_t>> corrected_billing(const RouteContext& context,
+                                                     const shop::OrderView& order,
+                                                     const shop::Customer& customer,
+                                                     std::string former_country, base::TimePoint deadline) {
+    if (order.invoice() == nullptr) co_return std::uint64_t{0};
+    const auto stored = decode_answer<std::optional<shop::Billing>>(co_await context.link.ask_orders(
+        method::read_billing, record::encode(order.invoice()->billing), deadline));
+    if (!stored) co_return http::problem_from(stored.error());
+    shop::Billing billing = stored->value_or(shop::Billing());
+    if (billing.name != customer.name || !billing.address || billing.address->country != former_country)
+        co_return std::uint64_t{0};
+    billing.address = customer.address;
+    const std::optional<shop::Billing> corrected = std::move(billing);
+    co_return co_await store_billing(context, order.number, corrected, deadline);
 }
 
 awaitable<http::Response> list_stray_payments(const RouteContext& context, http::Request request) {
@@ -88,27 +158,6 @@ awaitable<http::Response> change_stray_payment(const RouteContext& context, http
     co_return http::json_response(record::to_json(noted->payment));
 }
 
-/// Lists the unsent mails, after a retry or a dismissal.
-awaitable<http::Response> handle_mails(const RouteContext& context, http::Request request) {
-    if (!context.selector.has_level(shop::outbox_level))
-        co_return context.selector.level_refusal(shop::outbox_level);
-    if (!request.body.empty() && request.body != "{}")
-        co_return http::problem(400,
-                                R"(This request has no body. Name an order with the parameter "order".)");
-    MailsRequest wanted;
-    if (const auto order = request.parameter("order")) {
-        wanted.order = shop::OrderNumber{json::parse_positive(*order).value_or(0)};
-        if (number(wanted.order) == 0)
-            co_return http::problem(400, R"(The parameter "order" must be an order number.)");
-    }
-    if (request.verb == http::Verb::post) wanted.action = shop::ChangeMails::Action::retry;
-    if (request.verb == http::Verb::delete_) wanted.action = shop::ChangeMails::Action::dismiss;
-    const auto found = decode_answer<UnsentMails>(
-        co_await context.link.ask_orders(method::unsent_mails, encode(wanted), request.deadline));
-    if (!found) co_return http::problem_from(found.error());
-    co_return http::json_response(record::to_json(*found)).with("Cache-Control", "no-store");
-}
-
 } // namespace
 
 std::vector<http::Route> order_change_routes(const RouteContext& context) {
@@ -119,19 +168,59 @@ std::vector<http::Route> order_change_routes(const RouteContext& context) {
         checkout_route(context, post, "/v1/orders/{number}/shipment", &change_order<json::Shipment, ship>),
         checkout_route(context, post, "/v1/orders/{number}/cancellation",
                        &change_order<json::Cancellation, cancel>),
-        checkout_route(context, post, "/v1/orders/{number}/returns", &change_order<shop::Return, take_back>),
+        checkout_route(context, post, "/v1/orders/{number}/returns",
+                       &change_order<json::NewReturn, take_back>),
+        checkout_route(context, delete_, "/v1/orders/{number}/payment",
+                       &change_order<json::NoMembers, undo_payment>),
+        checkout_route(context, patch, "/v1/orders/{number}/shipment",
+                       &change_order<json::Tracking, correct_tracking>),
+        checkout_route(context, post, "/v1/orders/{number}/ready", &change_order<json::NoMembers, ready>),
+        checkout_route(context, post, "/v1/orders/{number}/withdrawal",
+                       &change_order<json::NoMembers, withdraw>, http::Access::open),
+        checkout_route(context, post, "/v1/orders/{number}/invoices", &issue_invoice),
         checkout_route(context, get, "/v1/payments?after", &list_stray_payments),
         checkout_route(context, post, "/v1/payments/{id}/refund", &change_stray_payment),
         checkout_route(context, post, "/v1/payments/{id}/settlement", &change_stray_payment),
-        checkout_route(context, get, "/v1/mails?order", &handle_mails),
-        checkout_route(context, post, "/v1/mails/retry?order", &handle_mails),
-        checkout_route(context, delete_, "/v1/mails?order", &handle_mails),
     };
 }
 
-http::Response shown_order(ReadOrderAnswer found, int status) {
-    const auto order = ShownOrder::of(std::move(found.order).value_or(shop::OrderView()),
-                                      std::move(found.customer), std::move(found.unsent_mails));
+awaitable<std::optional<http::Response>> follow_country(const RouteContext& context,
+                                                        const http::Request& request, ReadOrderAnswer& found,
+                                                        std::string former_country) {
+    const cluster::CheckoutSettings& settings = context.link.context().config.checkout;
+    const shop::OrderView order = found.order.value_or(shop::OrderView());
+    const shop::Customer customer = found.customer.value_or(shop::Customer());
+    const std::string from =
+        order.country.value_or(is_shipped(settings, order.delivery) ? former_country : "");
+    const std::string to = customer.address ? customer.address->country : from;
+    if (from.empty() || from == to || !context.selector.has_level(shop::account_level))
+        co_return std::nullopt;
+
+    auto billing = co_await corrected_billing(context, order, customer, from, request.deadline);
+    if (auto* refusal = std::get_if<http::Response>(&billing)) co_return std::move(*refusal);
+    shop::ChangeOrder command{shop::ChangeOrder::Action::change_tax, order.number, to};
+    command.terms.author = author_of(context.link.context(), request);
+    command.terms.expected.emplace(1, order.version); // a late copy must not undo a later correction
+    command.opens_account = true;
+    command.rates = tariff_for(settings, "", to).value.value_or(shop::Tariff()).rates;
+    command.billing = std::get<std::uint64_t>(billing);
+    auto made = co_await make_order_change(context, std::move(command), request.deadline);
+    if (auto* refusal = std::get_if<http::Response>(&made)) {
+        if (refusal->status == 409) co_return std::move(*refusal);
+        co_return http::problem_from(
+            base::Errc::outcome_unknown,
+            "The address is corrected, but perhaps not the tax. Repeat the request.");
+    }
+    found.order = std::get<ReadOrderAnswer>(std::move(made)).order;
+    co_return std::nullopt;
+}
+
+http::Response shown_order(const cluster::Config& config, const ReplicaSelector& selector,
+                           ReadOrderAnswer found, bool for_staff, int status) {
+    auto order = ShownOrder::of(std::move(found.order).value_or(shop::OrderView()), std::move(found.customer),
+                                std::move(found.unsent_mails));
+    order.complete(config.currency, for_staff, selector.has_level(shop::account_level));
+    add_paper_fields(config, order);
     return http::json_response(record::to_json(order), status).with("ETag", entity_tag(order.version));
 }
 

@@ -172,8 +172,10 @@ awaitable<http::Response> PurchaseHandler::find_order(http::Request request) {
     const auto parsed = parse_find_order(request);
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
     const auto wanted = std::get<FindOrderRequest>(parsed);
-    const bool with_mails = selector_.has_level(shop::outbox_level) && is_staff(context_.config, request);
-    const ReadOrder read{shop::OrderNumber{wanted.number}, "", {}, true, with_mails};
+    const bool staff = is_staff(context_.config, request);
+    const bool with_mails = selector_.has_level(shop::outbox_level) && staff;
+    const ReadOrder read{shop::OrderNumber{wanted.number},        "", {}, true, with_mails,
+                         selector_.has_level(shop::account_level)};
     auto answer = decode_answer<ReadOrderAnswer>(
         co_await ask_orders(method::read_order, encode(read), request.deadline));
     // A replica of an earlier release does not know the method. No order changes while its group has one.
@@ -185,7 +187,7 @@ awaitable<http::Response> PurchaseHandler::find_order(http::Request request) {
     }
     if (!answer) co_return http::problem_from(answer.error());
     if (answer->order && may_read(context_.config, request, answer->order->key))
-        co_return shown_order(std::move(*answer));
+        co_return shown_order(context_.config, selector_, std::move(*answer), staff);
     co_return http::problem(404,
                             "There is no such order, or it is somebody else's. To read an order, send "
                             "the Idempotency-Key of its purchase or an administrator's credential.",

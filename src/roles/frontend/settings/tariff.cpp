@@ -5,6 +5,7 @@
 #include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/money.hpp>
+#include <bookstore/base/time_zone.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {
@@ -44,13 +45,38 @@ record::Parsed<shop::Tariff> tariff_for(const cluster::CheckoutSettings& setting
                               " needs an address in one of these countries: " + boost::join(countries, ", ")};
 }
 
+bool is_shipped(const cluster::CheckoutSettings& settings, const std::string& delivery) {
+    const auto option = std::ranges::find(settings.deliveries, delivery, &cluster::DeliveryOption::name);
+    return option != settings.deliveries.end() && !option->countries.empty();
+}
+
+shop::Issuer issuer_of(const cluster::Config& config, base::WallTime now) {
+    using namespace std::chrono;
+    const year_month_day today(
+        floor<days>(sys_time<milliseconds>(milliseconds(static_cast<std::int64_t>(now)))));
+    const sys_days new_year((today.year() + years(1)) / January / 1);
+    const milliseconds start(static_cast<std::int64_t>(base::start_of_day(new_year, config.time_zone)));
+    const cluster::CheckoutSettings& settings = config.checkout;
+    return {config.shop_name,
+            settings.seller,
+            settings.tax_number,
+            settings.bank_details,
+            config.locale,
+            config.time_zone,
+            floor<seconds>(new_year.time_since_epoch() - start).count()};
+}
+
+bool is_test_mode(const cluster::Config& config) {
+    return config.stripe.secret_key.find("_test_") == 2;
+}
+
 json::Shop describe_shop(const cluster::Config& config, bool closed) {
     json::Shop shop{config.shop_name, config.currency, base::decimals_of(config.currency), config.locale,
                     config.cover_origins};
     if (config.time_zone != "UTC") shop.time_zone = config.time_zone;
     const cluster::CheckoutSettings& settings = config.checkout;
     if (!settings.enabled() && !closed) return shop; // the orders of a closed shop need these, too
-    const bool test_mode = config.stripe.secret_key.find("_test_") == 2;
+    const bool test_mode = is_test_mode(config);
     json::CheckoutChoices& choices = shop.checkout.emplace(json::CheckoutChoices{settings.payments,
                                                                                  {},
                                                                                  settings.copies_max,
@@ -64,6 +90,8 @@ json::Shop describe_shop(const cluster::Config& config, bool closed) {
                                                                                  settings.url});
     for (const cluster::DeliveryOption& option : settings.deliveries)
         choices.deliveries.push_back({option.name, option.price, option.countries});
+    for (const shop::TaxRate& rate : rates_in(settings.taxes, ""))
+        choices.tax_classes.push_back(rate.tax_class);
     return shop;
 }
 

@@ -1,0 +1,175 @@
+#pragma once
+
+/// \file
+/// The records that make an order an account (docs/architecture/accounts.md). ledger.hpp has their sums.
+
+#include <bookstore/shop/pricing.hpp>
+
+namespace bookstore::shop {
+
+using record::Word;
+
+inline constexpr std::uint64_t account_level = 10;
+inline constexpr record::Rules account_rules{.since = account_level, .optional = true};
+inline constexpr record::Rules hidden_account_rules{.since = account_level, .optional = true, .hidden = true};
+
+/// Where money arrives and leaves.
+namespace money_method {
+inline constexpr std::array words{Word("stripe", 10), Word("bank", 10), Word("cash", 10), Word("card", 10)};
+inline constexpr std::string_view stripe = word(words, "stripe");
+inline constexpr std::string_view bank = word(words, "bank");
+inline constexpr std::string_view cash = word(words, "cash");
+inline constexpr std::string_view card = word(words, "card"); ///< the shop's own terminal
+inline constexpr record::Rules rules{.optional = true, .level_of = record::level_in<words>};
+} // namespace money_method
+
+struct Payment {
+    static constexpr std::size_t count_max = 100; ///< of one order
+
+    std::optional<std::int64_t> amount = {}; ///< only a request may lack it, and then means the balance
+    std::string method = {};                 ///< a money_method
+    static constexpr auto fields() {
+        return list(field("amount", &Payment::amount, {.min = 0, .optional = true}),
+                    field("method", &Payment::method, money_method::rules));
+    }
+    bool operator==(const Payment&) const = default;
+};
+
+struct Dispute {
+    static constexpr std::size_t count_max = 20; ///< of one order
+
+    std::string id; ///< Stripe's; empty for one from below account_level
+    std::string status;
+    std::int64_t amount = 0;
+    static constexpr auto fields() {
+        return list(field("id", &Dispute::id, {.max = 255}), field("status", &Dispute::status, {.max = 200}),
+                    field("amount", &Dispute::amount, {.min = 0}));
+    }
+    bool operator==(const Dispute&) const = default;
+};
+
+/// The seller as an invoice names it.
+struct Issuer {
+    std::string name = {};
+    std::vector<std::string> seller = {};
+    std::string tax_number = {};
+    std::vector<std::string> bank_details = {};
+    std::string locale = {}, time_zone = {};
+    std::int64_t utc_offset_seconds = 0; ///< of the shop's time zone at New Year, when a series ends
+    static constexpr auto fields() {
+        constexpr record::Rules text{.optional = true, .free_text = true};
+        return list(field("name", &Issuer::name, text), field("seller", &Issuer::seller, text),
+                    field("tax_number", &Issuer::tax_number, text),
+                    field("bank_details", &Issuer::bank_details, text),
+                    field("locale", &Issuer::locale, text), field("time_zone", &Issuer::time_zone, text),
+                    field("utc_offset_seconds", &Issuer::utc_offset_seconds,
+                          {.min = -86'400, .max = 86'400, .optional = true, .hidden = true}));
+    }
+    bool operator==(const Issuer&) const = default;
+};
+
+struct InvoiceLine {
+    ItemId item{};             ///< the order's line has its title, variant and price
+    std::int64_t quantity = 0; ///< 0: only the price is reduced
+    std::int64_t amount = 0;   ///< of all these copies, with tax
+    std::string tax_rate = {}; ///< empty: there is no tax, or the order does not record the rate
+    static constexpr auto fields() {
+        using L = InvoiceLine;
+        return list(field("item", &L::item), field("quantity", &L::quantity), field("amount", &L::amount),
+                    field("tax_rate", &L::tax_rate, {.optional = true}));
+    }
+    bool operator==(const InvoiceLine&) const = default;
+};
+
+struct InvoiceTax {
+    std::string rate;
+    std::int64_t net = 0, amount = 0, gross = 0;
+    static constexpr auto fields() {
+        using T = InvoiceTax;
+        return list(field("rate", &T::rate), field("net", &T::net), field("amount", &T::amount),
+                    field("gross", &T::gross));
+    }
+    bool operator==(const InvoiceTax&) const = default;
+};
+
+/// An invoice or a credit note. It never changes. The figures of a credit note are negative, so those of an
+/// order add up to its charges.
+struct Invoice {
+    static constexpr std::size_t count_max = 100; ///< with so many, an order takes no more returns
+
+    std::string number;
+    base::WallTime at{};
+    std::string corrects = {}; ///< of a credit note: the number of its invoice
+    std::vector<InvoiceLine> lines = {};
+    std::int64_t shipping = 0;
+    std::vector<InvoiceTax> tax = {};
+    std::int64_t total = 0;
+    Issuer issuer = {};
+    std::uint64_t billing = 0; ///< the id of its address in the order group; 0: it has none
+    static constexpr auto fields() {
+        using I = Invoice;
+        return list(field("number", &I::number), field("at", &I::at),
+                    field("corrects", &I::corrects, {.optional = true}),
+                    field("lines", &I::lines, {.max = lines_rules.max}), field("shipping", &I::shipping),
+                    field("tax", &I::tax), field("total", &I::total), field("issuer", &I::issuer),
+                    field("billing", &I::billing, {.optional = true, .hidden = true}));
+    }
+    bool operator==(const Invoice&) const = default;
+    bool is_credit_note() const { return !corrects.empty(); }
+};
+
+/// The facts of a checkout that its account needs.
+struct SaleFacts {
+    std::string country = {};           ///< of tax; empty: the customer collects the books
+    bool test = false;                  ///< paid in Stripe's test mode
+    std::optional<Issuer> invoice = {}; ///< the order gets an invoice when it is placed
+    std::vector<LineFacts> lines = {};  ///< one for each line; the catalog sets them
+    static constexpr auto fields() {
+        using S = SaleFacts;
+        return list(field("country", &S::country, {.max = 2, .optional = true}),
+                    field("test", &S::test, {.optional = true}),
+                    field("invoice", &S::invoice, {.optional = true, .hidden = true}),
+                    field("lines", &S::lines, {.max = lines_rules.max}));
+    }
+    bool operator==(const SaleFacts&) const = default;
+};
+
+/// The change that an entry makes to an account, with all that its reversal needs.
+struct Booking {
+    /// Added to OrderView::charges; empty: they stay.
+    std::vector<std::int64_t> charges = {};
+    std::string method = {};      ///< the money_method of the money that moves
+    std::int64_t unexplained = 0; ///< added to OrderView::unexplained
+    bool opens = false;           ///< the order had only entries from below account_level
+    std::string former = {};      ///< the tracking number or the dispute's status that the entry replaces
+    static constexpr auto fields() {
+        using B = Booking;
+        constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};
+        return list(field("charges", &B::charges, {.max = lines_rules.max + 1, .optional = true}),
+                    field("method", &B::method, money_method::rules),
+                    field("unexplained", &B::unexplained, optional), field("opens", &B::opens, hidden),
+                    field("former", &B::former, hidden));
+    }
+    bool operator==(const Booking&) const = default;
+};
+
+struct Taxation {
+    std::string country;
+    std::vector<std::string> rates = {}; ///< of the lines
+    std::vector<TaxPart> tax = {};       ///< of the total
+    static constexpr auto fields() {
+        return list(field("country", &Taxation::country), field("rates", &Taxation::rates),
+                    field("tax", &Taxation::tax));
+    }
+    bool operator==(const Taxation&) const = default;
+};
+
+struct TaxChange {
+    Taxation from, to;
+    static constexpr auto fields() {
+        return list(field("from", &TaxChange::from), field("to", &TaxChange::to));
+    }
+    bool operator==(const TaxChange&) const = default;
+};
+
+} // namespace bookstore::shop

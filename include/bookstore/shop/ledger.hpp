@@ -1,0 +1,64 @@
+#pragma once
+
+/// \file
+/// All that follows from an order's account: sums, postings, and what the staff can and should do. Pure. The
+/// functions also take plain purchases and orders from below account_level.
+
+#include <bookstore/shop/journal.hpp>
+
+namespace bookstore::shop {
+
+enum class Basis : bool {
+    charged, ///< the present charges, as in the ledger and on invoices
+    paid,    ///< the money that the shop has, as in reports
+};
+
+/// A part of an order.
+struct Share {
+    ItemId item{};           ///< of by_line()
+    std::string rate;        ///< empty: no tax, or for a line, not recorded
+    std::int64_t copies = 0; ///< neither returned nor cancelled; Basis::paid: 0 while the order is unpaid
+    std::int64_t gross = 0, tax = 0;
+    std::int64_t shipping = 0, shipping_tax = 0; ///< of by_rate(): the parts of `gross` and `tax`
+    bool operator==(const Share&) const = default;
+};
+
+// With Basis::paid, `gross` adds up to OrderView::refundable(). Money beyond the charges has no tax: it is
+// in a last share without a rate, or in the share of the shipping.
+
+/// One share for each of the order's rates.
+std::vector<Share> by_rate(const OrderView& order, Basis basis);
+/// One share for each line, and a last one for the shipping.
+std::vector<Share> by_line(const OrderView& order, Basis basis);
+
+/// OrderView::charges, also for an order without an account.
+std::vector<std::int64_t> charges_of(const OrderView& order);
+/// Above 0: the customer owes. Below 0: the shop owes. A lost dispute is the shop's loss, not a debt.
+std::int64_t balance_of(const OrderView& order);
+/// The most that a return can refund.
+std::int64_t refund_max(const OrderView& order);
+/// The money_method of the money that `entry` moves. Orders that record none count as paid to the bank.
+std::string method_of(const OrderView& order, const Entry& entry);
+
+struct Posting {
+    std::string account;     ///< such as "assets:stripe" or "income:sales:DE:7"
+    std::int64_t amount = 0; ///< a debit is positive
+    bool operator==(const Posting&) const = default;
+};
+
+/// The postings of an order's next entry, by account. They add up to 0, and none is 0. For order.placed,
+/// `order` is OrderView::of() its row; for a stray payment it is ignored. `first`: no earlier entry has this
+/// stray payment.
+std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first = true);
+
+/// The changes that the rules allow now: pay, undo_payment, ship, correct_tracking, ready, cancel, return,
+/// refund, invoice, withdraw. `accounts`: the shop has account_level.
+std::vector<std::string> actions_of(const OrderView& order, bool accounts);
+
+/// The reasons why the order needs the staff now: disputed, refund_failed, refund_waiting,
+/// refund_unexplained, refunded_open, withdrawn, overpaid.
+std::vector<std::string> flags_of(const OrderView& order);
+
+bool is_closed_dispute(std::string_view status);
+
+} // namespace bookstore::shop

@@ -1,0 +1,287 @@
+#include <bookstore/shop/ledger.hpp>
+
+#include <map>
+#include <numeric>
+
+#include "shop/accounts.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+std::int64_t kept_copies(const OrderView& order, const OrderLine& line, Basis basis = Basis::charged) {
+    return order.is_cancelled() || (basis == Basis::paid && order.is_unpaid()) ? 0 : line.left();
+}
+
+Charges ordered_prices(const OrderView& order) {
+    Charges prices;
+    prices.reserve(order.lines.size() + 1);
+    for (const OrderLine& line : order.lines)
+        prices.push_back(line.quantity * line.cost);
+    prices.push_back(order.shipping.value_or(0));
+    return prices;
+}
+
+/// An order without an account does not record what a refund was for. Its refunds go to the returned copies,
+/// up to their price, and beyond that to the rest.
+Charges prices_after(const OrderView& order, std::int64_t refunded) {
+    const Charges ordered = ordered_prices(order);
+    Charges kept = prices_of_rest(order);
+    if (order.is_cancelled()) std::fill(kept.begin(), kept.end() - 1, 0);
+    const Charges returned = plus(ordered, kept, -1);
+    const std::int64_t for_returns = std::min(refunded, sum_of(returned));
+    return plus(plus(ordered, apportion(for_returns, returned), -1), apportion(refunded - for_returns, kept),
+                -1);
+}
+
+/// Leaves out money beyond the charges, except that of failed refunds.
+Charges amounts_on(const OrderView& order, Basis basis) {
+    if (basis == Basis::charged) return charges_of(order);
+    const std::int64_t money = order.refundable(), charged = sum_of(order.charges);
+    if (!order.has_account()) return prices_after(order, order.total - money);
+    if (money <= charged) return apportion(money, money < 0 ? ordered_prices(order) : order.charges);
+    std::int64_t failed = 0;
+    for (const Refund& refund : order.refunds)
+        if (refund.failed) failed = std::min(failed + refund.amount, order.total - charged);
+    return plus(order.charges,
+                apportion(std::min(money - charged, failed), plus(ordered_prices(order), order.charges, -1)));
+}
+
+bool records_rates(const OrderView& order) {
+    return !order.lines.empty() && !order.lines.front().tax_rate.empty();
+}
+
+std::vector<Share> by_recorded_rate(const OrderView& order, const std::vector<TaxPart>& parts,
+                                    const Charges& amounts, Basis basis) {
+    std::vector<Share> shares(parts.size());
+    Charges shipping(parts.size());
+    for (std::size_t r = 0; r < parts.size(); ++r) {
+        shipping[r] = parts[r].gross;
+        for (std::size_t i = 0; i < order.lines.size(); ++i) {
+            const OrderLine& line = order.lines[i];
+            if (line.tax_rate != parts[r].rate) continue;
+            shares[r].copies += kept_copies(order, line, basis);
+            shares[r].gross += amounts[i];
+            shipping[r] = std::max<std::int64_t>(shipping[r] - line.quantity * line.cost, 0);
+        }
+    }
+    shipping = apportion(amounts.back(), shipping);
+    for (std::size_t r = 0; r < parts.size(); ++r) {
+        shares[r].shipping = shipping[r];
+        shares[r].gross += shipping[r];
+        shares[r].tax = tax_at(parts[r].rate, shares[r].gross);
+    }
+    return shares;
+}
+
+/// Without the rates of the lines, all is divided in proportion.
+std::vector<Share> by_estimated_rate(const OrderView& order, const std::vector<TaxPart>& parts,
+                                     const Charges& amounts, Basis basis) {
+    Charges weights(parts.size());
+    std::ranges::transform(parts, weights.begin(), &TaxPart::gross);
+    std::int64_t kept = 0;
+    for (const OrderLine& line : order.lines)
+        kept += kept_copies(order, line, basis);
+    const Charges copies = apportion(kept, weights), shipping = apportion(amounts.back(), weights);
+    const std::vector<TaxPart> gone = tax_in(order.total - sum_of(amounts), parts);
+    std::vector<Share> shares(parts.size());
+    for (std::size_t r = 0; r < parts.size(); ++r)
+        shares[r] = {
+            {}, "", copies[r], parts[r].gross - gone[r].gross, parts[r].amount - gone[r].amount, shipping[r]};
+    return shares;
+}
+
+using Accounts = std::map<std::string, std::int64_t>;
+
+std::string subaccount(const OrderView& order, const std::string& rate) {
+    const std::string country = order.country.value_or("");
+    if (rate.empty()) return country.empty() ? "" : ":" + country;
+    return ":" + (!order.country ? "unknown" : country.empty() ? "home" : country) + ":" + rate;
+}
+
+/// Adds the order's position, whose amounts add up to 0.
+void add_position(Accounts& accounts, const OrderView& order, const std::string& method, std::int64_t sign) {
+    const std::int64_t balance = balance_of(order), money = order.refundable();
+    std::int64_t charged = 0;
+    for (const Share& share : by_rate(order, Basis::charged)) {
+        const std::string where = subaccount(order, share.rate);
+        const std::int64_t shipping = share.shipping - share.shipping_tax;
+        accounts["income:sales" + where] -= sign * (share.gross - share.tax - shipping);
+        accounts["income:shipping" + where] -= sign * shipping;
+        accounts["liabilities:tax" + where] -= sign * share.tax;
+        charged += share.gross;
+    }
+    accounts["assets:" + method] += sign * money;
+    accounts["assets:receivable"] += sign * balance;
+    accounts["expenses:disputes"] += sign * (charged - money - balance);
+}
+
+Accounts stray_accounts(const Entry& entry, bool first) {
+    const std::int64_t amount = entry.total.value_or(0);
+    if (entry.type == entry_type::payment_adjusted)
+        return {{"assets:stripe", amount},
+                {entry.reason == stray_status::settled ? "income:sales" : "liabilities:unmatched", -amount}};
+    const std::int64_t arrives = first || entry.type == entry_type::refund_failed ? amount : 0;
+    const std::int64_t leaves = entry.type == entry_type::payment_refunded ? amount : 0;
+    const std::int64_t earned = entry.type == entry_type::payment_settled ? amount : 0;
+    return {{"assets:stripe", arrives - leaves},
+            {"income:sales", -earned},
+            {"liabilities:unmatched", leaves + earned - arrives}};
+}
+
+} // namespace
+
+std::int64_t sum_of(const Charges& amounts) {
+    return std::reduce(amounts.begin(), amounts.end());
+}
+
+Charges plus(Charges amounts, const Charges& more, std::int64_t sign) {
+    for (std::size_t i = 0; i < std::min(amounts.size(), more.size()); ++i)
+        amounts[i] += sign * more[i];
+    return amounts;
+}
+
+Charges prices_of_rest(const OrderView& order) {
+    Charges prices(order.lines.size() + 1, order.shipping.value_or(0));
+    std::ranges::transform(order.lines, prices.begin(), [](const OrderLine& line) {
+        return std::clamp<std::int64_t>(line.left(), 0, line.quantity) * line.cost;
+    });
+    return prices;
+}
+
+Charges charges_of(const OrderView& order) {
+    if (order.has_account()) return order.charges;
+    if (order.is_cancelled()) return Charges(order.lines.size() + 1);
+    if (order.is_unpaid() || order.version == 1) return prices_of_rest(order);
+    return prices_after(order, std::min(order.refunded.value_or(0), order.total));
+}
+
+std::int64_t balance_of(const OrderView& order) {
+    const std::int64_t missing = sum_of(charges_of(order)) - order.refundable();
+    return missing - std::min(std::max<std::int64_t>(missing - order.unexplained, 0), order.charged_back());
+}
+
+std::vector<Share> by_rate(const OrderView& order, Basis basis) {
+    std::vector<TaxPart> parts = order.tax.value_or(std::vector<TaxPart>());
+    if (parts.empty()) parts.push_back({"", 0, order.total});
+    const Charges amounts = amounts_on(order, basis);
+    auto shares = (records_rates(order) ? by_recorded_rate : by_estimated_rate)(order, parts, amounts, basis);
+    for (std::size_t r = 0; r < parts.size(); ++r) {
+        Share& share = shares[r];
+        share.rate = parts[r].rate;
+        share.shipping_tax = share.shipping == share.gross ? share.tax : tax_at(share.rate, share.shipping);
+    }
+    if (const std::int64_t surplus = order.refundable() - sum_of(amounts);
+        basis == Basis::paid && surplus != 0)
+        (shares.back().rate.empty() ? shares.back() : shares.emplace_back()).gross += surplus;
+    return shares;
+}
+
+std::vector<Share> by_line(const OrderView& order, Basis basis) {
+    const Charges amounts = amounts_on(order, basis);
+    Charges taxes(amounts.size()), weights(amounts.size());
+    std::int64_t unassigned = 0;
+    for (const Share& share : by_rate(order, basis)) {
+        if (!records_rates(order)) {
+            unassigned += share.tax;
+            continue;
+        }
+        for (std::size_t i = 0; i < order.lines.size(); ++i)
+            weights[i] = order.lines[i].tax_rate == share.rate ? std::abs(amounts[i]) : 0;
+        taxes = plus(std::move(taxes), apportion(share.tax - share.shipping_tax, weights));
+        taxes.back() += share.shipping_tax;
+    }
+    std::ranges::transform(amounts, weights.begin(),
+                           [](std::int64_t n) { return std::max<std::int64_t>(n, 0); });
+    taxes = plus(std::move(taxes), apportion(unassigned, weights));
+
+    const std::string only_rate = order.tax && order.tax->size() == 1 ? order.tax->front().rate : "";
+    std::vector<Share> shares(amounts.size());
+    for (std::size_t i = 0; i < order.lines.size(); ++i) {
+        const OrderLine& line = order.lines[i];
+        shares[i] = {line.item, line.tax_rate.empty() ? only_rate : line.tax_rate,
+                     kept_copies(order, line, basis), amounts[i], taxes[i]};
+    }
+    shares.back().gross = amounts.back() + (basis == Basis::paid ? order.refundable() - sum_of(amounts) : 0);
+    shares.back().tax = taxes.back();
+    return shares;
+}
+
+std::string method_of(const OrderView& order, const Entry& entry) {
+    if (entry.booking && !entry.booking->method.empty()) return entry.booking->method;
+    if (!entry.payment_id.empty() || !order.payment_id.empty()) return std::string(money_method::stripe);
+    return order.payments.empty() ? std::string(money_method::bank) : order.payments.back().method;
+}
+
+std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first) {
+    Accounts accounts;
+    if (entry.subject() == Subject::payment) {
+        accounts = stray_accounts(entry, first);
+    } else if (entry.order != OrderNumber{}) {
+        OrderView after = order;
+        advance(after, entry);
+        const std::string method = method_of(order, entry);
+        if (entry.type != entry_type::order_placed) add_position(accounts, order, method, -1);
+        add_position(accounts, after, method, 1);
+    }
+    std::vector<Posting> found;
+    for (const auto& [account, amount] : accounts)
+        if (amount != 0) found.push_back({account, amount});
+    return found;
+}
+
+Invoice invoice_between(const OrderView& before, const OrderView& after) {
+    Invoice invoice;
+    auto former = by_line(before, Basis::charged), present = by_line(after, Basis::charged);
+    for (std::size_t i = 0; i + 1 < present.size(); ++i) {
+        const InvoiceLine line{present[i].item, present[i].copies - former[i].copies,
+                               present[i].gross - former[i].gross, present[i].rate};
+        if (line.quantity != 0 || line.amount != 0) invoice.lines.push_back(line);
+    }
+    invoice.shipping = present.back().gross - former.back().gross;
+    former = by_rate(before, Basis::charged);
+    present = by_rate(after, Basis::charged);
+    for (std::size_t r = 0; r < present.size(); ++r) {
+        const std::int64_t gross = present[r].gross - former[r].gross, tax = present[r].tax - former[r].tax;
+        if (gross != 0 && !present[r].rate.empty())
+            invoice.tax.push_back({present[r].rate, gross - tax, tax, gross});
+        invoice.total += gross;
+    }
+    return invoice;
+}
+
+bool is_closed_dispute(std::string_view status) {
+    constexpr std::array<std::string_view, 4> closed{"won", "lost", "warning_closed", "prevented"};
+    return std::ranges::count(closed, status) > 0;
+}
+
+std::vector<std::string> flags_of(const OrderView& order) {
+    if (!order.is_checkout()) return {};
+    const auto matters = [&](const std::string& status) {
+        return !status.empty() && (!is_closed_dispute(status) || (status == "lost" && order.is_open()));
+    };
+    const auto waits = [](const Refund& refund) { return refund.pending && !refund.failed; };
+    const auto is_from_dashboard = [](const Refund& refund) {
+        return !refund.failed && !refund.lost &&
+               refund.id.find_first_not_of("0123456789") != std::string::npos;
+    };
+    const bool owes = balance_of(order) < 0, failed = std::ranges::any_of(order.refunds, &Refund::failed);
+    // Below account_level, a failed refund raised the charges again.
+    const bool failed_earlier =
+        failed && !order.country && order.refunds.back().failed && order.refundable() > 0;
+
+    std::vector<std::string> flags;
+    if (matters(order.dispute) || std::ranges::any_of(order.disputes, matters, &Dispute::status))
+        flags.emplace_back("disputed");
+    if ((failed && owes) || failed_earlier) flags.emplace_back("refund_failed");
+    if (std::ranges::any_of(order.refunds, waits)) flags.emplace_back("refund_waiting");
+    if (order.unexplained > 0) flags.emplace_back("refund_unexplained");
+    if (order.is_open() && std::ranges::any_of(order.refunds, is_from_dashboard))
+        flags.emplace_back("refunded_open");
+    if (order.withdrawn_at && !order.is_cancelled() && order.returns_since_withdrawal == 0 &&
+        has_copies(order))
+        flags.emplace_back("withdrawn");
+    if (owes && !failed) flags.emplace_back("overpaid");
+    return flags;
+}
+
+} // namespace bookstore::shop

@@ -1,0 +1,505 @@
+// The decisions about an order that exists (docs/architecture/accounts.md). checkout.cpp makes their changes.
+// An order without an account keeps the rules from below account_level, because logs have such commands.
+
+#include "shop/accounts.hpp"
+#include "shop/catalog.hpp"
+
+namespace bookstore::shop {
+namespace {
+
+using Reason = Refused::Reason;
+using OrderAction = ChangeOrder::Action;
+
+// ---- What the state allows ----
+
+/// The last refund is kept for a cancellation.
+bool has_room_for_refund(const OrderView& order) {
+    return std::cmp_less(order.refunds.size() + 1, Refund::count_max);
+}
+
+std::optional<Reason> refuse_if(bool condition, Reason reason) {
+    return condition ? std::optional(reason) : std::nullopt;
+}
+
+/// `names_amount`: money that has really arrived is booked even when the order is paid.
+std::optional<Reason> obstacle_to(OrderAction action, const OrderView& order, bool names_amount = false) {
+    using enum OrderAction;
+    if (action >= undo_payment && !order.has_account()) return Reason::no_checkout;
+    const bool is_full = order.issued().size() >= Invoice::count_max;
+    switch (action) {
+    case pay:
+        if (order.is_cancelled() && !(order.has_account() && order.lapsed)) return Reason::not_unpaid;
+        if (!order.is_unpaid() &&
+            !(names_amount && order.has_account() && order.method == payment_method::later))
+            return Reason::not_unpaid;
+        return refuse_if(order.payments.size() >= Payment::count_max || (order.is_cancelled() && is_full),
+                         Reason::too_many_records);
+    case undo_payment:
+        if (order.payments.empty() || !order.payment_id.empty()) return Reason::no_payment;
+        return refuse_if(order.payments.back().amount > order.refundable(), Reason::payment_refunded);
+    case ship:
+    case cancel:
+        return refuse_if(!order.is_open(), Reason::not_open);
+    case correct_tracking:
+        return refuse_if(order.status != order_status::completed, Reason::not_shipped);
+    case ready:
+        if (!order.is_open()) return Reason::not_open;
+        if (!order.country.value_or("").empty()) return Reason::no_collection;
+        return refuse_if(order.ready_at.has_value(), Reason::ready_already);
+    case withdraw:
+        return refuse_if(order.is_cancelled() && !order.withdrawn_at, Reason::cancelled);
+    case invoice:
+        return refuse_if(order.is_cancelled() && order.invoice() == nullptr, Reason::cancelled);
+    case take_back:
+    case change_tax:
+        return refuse_if(is_full && !order.is_cancelled(), Reason::too_many_records);
+    default:
+        return std::nullopt;
+    }
+}
+
+std::int64_t copies_left(const OrderView& order) {
+    std::int64_t copies = 0;
+    for (const OrderLine& line : order.lines)
+        copies += line.left();
+    return copies;
+}
+
+// ---- Charges ----
+
+/// The money that the shop owes, apart from lost refunds.
+std::int64_t shop_debt(const OrderView& order) {
+    return std::max<std::int64_t>(order.unexplained - balance_of(order), 0);
+}
+
+/// The charges after a return. In a paid order they fall by the refund: first those of the returned copies,
+/// then the shipping, then all in proportion. Money that the shop owed already lowers none.
+Charges charges_after(const OrderView& order, const std::vector<Line>& returned, std::int64_t refund) {
+    Charges charges = order.charges, prices(charges.size()), shipping(charges.size());
+    for (std::size_t i = 0; i < order.lines.size(); ++i)
+        if (const auto back = std::ranges::find(returned, order.lines[i].item, &Line::item);
+            back != returned.end())
+            prices[i] = std::min(back->quantity * order.lines[i].cost, charges[i]);
+    if (order.is_unpaid()) return plus(charges, prices, -1);
+
+    const auto lower = [&](const Charges& limits) {
+        const std::int64_t part = std::min(refund, sum_of(limits));
+        charges = plus(charges, apportion(part, limits), -1);
+        refund -= part;
+    };
+    if (!MUTANT("refunds-at-average-rate")) lower(prices);
+    refund -= std::min(refund, shop_debt(order));
+    shipping.back() = returned.empty() ? 0 : charges.back();
+    lower(shipping);
+    lower(charges);
+    return charges;
+}
+
+OrderView without_charges(OrderView order) {
+    order.status = order_status::cancelled;
+    std::ranges::fill(order.charges, 0);
+    return order;
+}
+
+// ---- Invoice numbers ----
+
+/// Each year and each shop.restored begins a series. A takeover ends with that entry, so the counter need not
+/// follow from entries. The entry's number is its time in microseconds, at least a second after the last one.
+std::string next_invoice_number(ShopRow& shop, base::WallTime local_time) {
+    const std::int64_t year =
+        std::max<std::int64_t>(std::stoi(base::to_iso8601(local_time)),
+                               shop.invoice_restore == shop.restored ? shop.invoice_year : 0);
+    if (year != shop.invoice_year || shop.invoice_restore != shop.restored) shop.invoice_count = 0;
+    shop.invoice_year = year;
+    shop.invoice_restore = shop.restored;
+
+    std::string series = std::to_string(year) + "-";
+    if (shop.restored != EntryNumber{}) {
+        std::string time = base::to_iso8601(base::WallTime{static_cast<std::int64_t>(shop.restored) / 1'000});
+        time.erase(time.find('.'));
+        std::erase_if(time, [](char c) { return c < '0' || c > '9'; });
+        series += "R" + time + "-";
+    }
+    constexpr std::size_t digits_min = 4;
+    const std::string count = std::to_string(++shop.invoice_count);
+    return series + std::string(digits_min - std::min(count.size(), digits_min), '0') + count;
+}
+
+// ---- Decisions ----
+
+/// Decides one command. It may publish several entries, but none before a refusal.
+class OrderDecision {
+public:
+    /// `terms` has the author and the key for all entries.
+    OrderDecision(Catalog& catalog, OrderView order, Entry terms, bool opens_account)
+        : catalog_(catalog), order_(std::move(order)), terms_(std::move(terms)) {
+        if (!opens_account || order_.has_account() || !order_.is_checkout()) return;
+        without_account_ = order_;
+        open_account(order_);
+    }
+
+    CatalogOutcome decide(const ChangeOrder& command) {
+        if (const auto reason =
+                obstacle_to(command.action, order_, command.payment && command.payment->amount))
+            return Refused{*reason};
+        switch (command.action) {
+        case OrderAction::pay:
+            return pay(command.payment.value_or(Payment()));
+        case OrderAction::undo_payment:
+            return undo_payment();
+        case OrderAction::ship:
+            return track(entry_type::order_shipped, command.text);
+        case OrderAction::correct_tracking:
+            return command.text == order_.tracking ? done()
+                                                   : track(entry_type::tracking_changed, command.text);
+        case OrderAction::ready:
+            return commit(entry(entry_type::order_ready));
+        case OrderAction::withdraw:
+            return order_.withdrawn_at ? done() : commit(entry(entry_type::order_withdrawn));
+        case OrderAction::cancel:
+            return cancel(command.text, command.returned.restock || !order_.has_account(),
+                          order_.refundable());
+        case OrderAction::expire: // nobody is there to pay a part payment back
+            if (!order_.is_unpaid() || !order_.pay_by || terms_.at < *order_.pay_by) return done();
+            return order_.is_open() ? cancel("unpaid", true, 0) : Refused{Reason::not_open};
+        case OrderAction::take_back:
+            return take_back(command.returned);
+        case OrderAction::note_refund:
+            return command.refund && !command.refund->id.empty() ? note_refund(*command.refund)
+                                                                 : InvalidCommand{};
+        case OrderAction::cover_refund:
+            return cover_refund(command.text);
+        case OrderAction::note_dispute:
+            return command.text.empty() ? InvalidCommand{} : note_dispute(command.text, command.dispute);
+        case OrderAction::invoice:
+            return order_.invoice() != nullptr ? done()
+                                               : invoice(command.issuer.value_or(Issuer()), command.billing);
+        case OrderAction::change_tax:
+            return command.text.size() == 2 ? change_tax(command.text, command.rates, command.billing)
+                                            : InvalidCommand{};
+        }
+        return InvalidCommand{};
+    }
+
+    CatalogOutcome invoice(const Issuer& issuer, std::uint64_t billing) {
+        issue(invoice_between(without_charges(order_), order_), issuer, billing);
+        return done();
+    }
+
+private:
+    Entry entry(std::string_view type) const {
+        Entry made = terms_;
+        made.type = type;
+        made.order = order_.number;
+        return made;
+    }
+
+    CatalogOutcome done() const { return OrderChanged{last_}; }
+
+    /// The change from the present charges.
+    Charges change_to(const Charges& charges) const {
+        return charges == order_.charges ? Charges() : plus(charges, order_.charges, -1);
+    }
+
+    /// Publishes the entry, and the credit note that it needs.
+    CatalogOutcome commit(Entry made, Booking booking = {}) {
+        const OrderView before = order_;
+        if (catalog_.holdings.order(order_.number) == nullptr)
+            catalog_.holdings.put(HeldOrder{order_.number, catalog_.journal.head().number, 0,
+                                            without_account_.value_or(order_)});
+        if (made.refund > 0) {
+            made.payment_id = order_.payment_id;
+            booking.method = method_of(order_, made);
+        }
+        booking.opens = std::exchange(without_account_, {}).has_value();
+        if (order_.has_account()) made.booking = std::move(booking);
+        publish(catalog_, made);
+        advance(order_, made);
+        last_ = made.number;
+        if (sum_of(order_.charges) < sum_of(before.charges)) credit(before, order_);
+        return done();
+    }
+
+    void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing) {
+        paper.number = next_invoice_number(catalog_.shop, later_by(terms_.at, issuer.utc_offset_seconds));
+        paper.at = terms_.at;
+        paper.issuer = issuer;
+        paper.billing = billing;
+        Entry made = entry(entry_type::invoice_issued);
+        made.invoice = std::move(paper);
+        commit(std::move(made));
+    }
+
+    void credit(const OrderView& before, const OrderView& after) {
+        const Invoice* corrected = order_.invoice();
+        if (corrected == nullptr) return;
+        Invoice note = invoice_between(before, after);
+        note.corrects = corrected->number;
+        issue(std::move(note), corrected->issuer, corrected->billing);
+    }
+
+    /// After a credit note for the whole invoice. Without `billing` the recipient stays.
+    void invoice_again(std::uint64_t billing = 0) {
+        if (const Invoice* former = order_.invoice())
+            invoice(former->issuer, billing != 0 ? billing : former->billing);
+    }
+
+    /// An order that becomes unpaid near or after its deadline gets a day, so that the staff can correct it.
+    std::optional<base::WallTime> later_deadline() const {
+        const base::WallTime pay_by = order_.pay_by.value_or(order_.at), later = later_by(terms_.at, 86'400);
+        return order_.pay_by && later > pay_by ? std::optional(later) : std::nullopt;
+    }
+
+    CatalogOutcome pay(const Payment& payment) {
+        if (payment.method == money_method::stripe) return InvalidCommand{};
+        if (payment.amount > order_.total + amount_max - order_.received())
+            return Refused{Reason::too_many_records};
+        if (order_.is_cancelled())
+            if (OutOfStock missing = reopen(); !missing.items.empty()) return missing;
+        Entry made = entry(entry_type::order_paid);
+        made.total = order_.has_account()
+                         ? payment.amount.value_or(std::max<std::int64_t>(balance_of(order_), 0))
+                         : order_.total;
+        return commit(std::move(made),
+                      {.method = payment.method.empty() ? std::string(money_method::bank) : payment.method});
+    }
+
+    /// Changes nothing when copies are missing.
+    OutOfStock reopen() {
+        Entry made = entry(entry_type::order_reopened);
+        OutOfStock missing;
+        for (const OrderLine& line : order_.lines) {
+            const StoredBook* book = catalog_.inventory.find(line.item);
+            const std::int64_t stock = book == nullptr ? 0 : book->stock;
+            if (stock < line.left()) missing.items.push_back({line.item, stock});
+            if (line.left() > 0) made.stock.push_back({line.item, -line.left()});
+        }
+        if (!missing.items.empty()) return missing;
+        made.checkout = CheckoutTerms{.method = order_.method,
+                                      .delivery = order_.delivery,
+                                      .shipping = order_.shipping.value_or(0),
+                                      .tax = order_.tax.value_or(std::vector<TaxPart>()),
+                                      .currency = order_.currency,
+                                      .customer = order_.customer};
+        made.expires_at = later_deadline();
+        commit(std::move(made), {change_to(prices_of_rest(order_))});
+        invoice_again();
+        return missing;
+    }
+
+    /// Copies that came back without a refund leave the debt, as in an order that was never paid.
+    CatalogOutcome undo_payment() {
+        Entry made = entry(entry_type::order_unpaid);
+        made.total = order_.payments.back().amount;
+        Charges charges = order_.charges;
+        if (made.total > -balance_of(order_)) {
+            std::ranges::transform(charges, prices_of_rest(order_), charges.begin(), std::ranges::min);
+            if (order_.is_open()) made.expires_at = later_deadline();
+        }
+        return commit(std::move(made), {change_to(charges), order_.payments.back().method});
+    }
+
+    CatalogOutcome track(std::string_view type, const std::string& tracking) {
+        Entry made = entry(type);
+        made.tracking = tracking;
+        return commit(std::move(made), {.former = order_.tracking});
+    }
+
+    CatalogOutcome cancel(const std::string& reason, bool restock, std::int64_t refund) {
+        Entry made = entry(entry_type::order_cancelled);
+        made.reason = reason;
+        made.refund = std::max<std::int64_t>(refund, 0);
+        for (const OrderLine& line : order_.lines)
+            if (restock && line.left() > 0) put_back(catalog_, made, line.item, line.left());
+        // Money that has gone back twice belongs to an earlier refund, which cover_refund() will lower.
+        const std::int64_t twice = std::min(made.refund - refund, order_.unexplained);
+        return commit(std::move(made), {.charges = change_to(Charges(order_.charges.size())),
+                                        .unexplained = twice - order_.unexplained});
+    }
+
+    /// Enters the copies of a return into `made`.
+    std::optional<Reason> take_copies_back(const Return& wanted, Entry& made) const {
+        made.returned = wanted.lines.value_or(std::vector<Line>());
+        for (const Line& line : made.returned)
+            if (std::ranges::count(order_.lines, line.item, &SoldLine::item) == 0)
+                return Reason::not_in_order;
+        if (order_.is_open() && !order_.has_account()) return Reason::not_completed;
+        // The refund of a cancelled order may have failed.
+        const bool money_only = wanted.lines && wanted.lines->empty();
+        if (order_.is_cancelled() && !money_only)
+            return order_.has_account() ? Reason::cancelled : Reason::not_completed;
+        std::int64_t left = copies_left(order_);
+        for (const OrderLine& line : order_.lines) {
+            if (!wanted.lines && line.left() > 0) made.returned.push_back({line.item, line.left()});
+            const auto back = std::ranges::find(made.returned, line.item, &Line::item);
+            if (back == made.returned.end()) continue;
+            if (back->quantity > line.left()) return Reason::too_many_copies;
+            if (wanted.restock) put_back(catalog_, made, line.item, back->quantity);
+            left -= back->quantity;
+        }
+        if (made.returned.empty() && wanted.refund == 0) return Reason::too_many_copies;
+        return refuse_if(order_.is_open() && left == 0, Reason::last_copies);
+    }
+
+    CatalogOutcome take_back(const Return& wanted) {
+        Entry made = entry(entry_type::order_returned);
+        if (const auto reason = take_copies_back(wanted, made)) return Refused{*reason};
+        if (wanted.refund > refund_max(order_)) return Refused{Reason::too_much_money};
+        Booking booking{.unexplained = -std::min(wanted.refund, order_.unexplained)};
+        made.refund = wanted.refund + booking.unexplained;
+        if (made.refund > 0 && !has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
+        if (order_.has_account())
+            booking.charges = change_to(charges_after(order_, made.returned, wanted.refund));
+        return commit(std::move(made), std::move(booking));
+    }
+
+    Entry refund_entry(std::string_view type, const std::string& id, std::int64_t amount) const {
+        Entry made = entry(type);
+        made.refund_id = id;
+        made.refund = amount;
+        return made;
+    }
+
+    /// A refund that is new and has failed gets order.refunded first, so that a late event cannot add it.
+    CatalogOutcome note_refund(const Refund& refund) {
+        if (std::ranges::count(order_.refunds, refund.id, &Refund::id) == 0) {
+            // The shop may have decided on a refund that Stripe will refuse, so the sum may exceed the total.
+            if (refund.amount > order_.total || order_.refunded > 2 * order_.total)
+                return Refused{Reason::too_much_money};
+            if (!has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
+            Booking booking{.unexplained = refund.lost ? refund.amount : 0};
+            if (order_.has_account() && !refund.lost)
+                booking.charges = change_to(charges_after(order_, {}, refund.amount));
+            commit(refund_entry(entry_type::order_refunded, refund.id, refund.amount), std::move(booking));
+        }
+        const Refund known = *std::ranges::find(order_.refunds, refund.id, &Refund::id);
+        if (known.failed) return done();
+        if (refund.failed)
+            return commit(refund_entry(entry_type::refund_failed, known.id, known.amount),
+                          {.unexplained = known.lost ? -std::min(known.amount, order_.unexplained) : 0});
+        if (refund.pending == known.pending || !order_.has_account()) return done();
+        return commit(refund_entry(refund.pending ? entry_type::refund_pending : entry_type::refund_succeeded,
+                                   known.id, 0));
+    }
+
+    CatalogOutcome cover_refund(const std::string& id) {
+        const auto known = std::ranges::find(order_.refunds, id, &Refund::id);
+        if (known == order_.refunds.end() || known->failed || order_.unexplained <= 0) return done();
+        const std::int64_t covered = std::min(known->amount, order_.unexplained);
+        return commit(refund_entry(entry_type::refund_covered, id, covered), {.unexplained = -covered});
+    }
+
+    CatalogOutcome note_dispute(const std::string& status, const std::optional<Dispute>& dispute) {
+        Entry made = entry(entry_type::order_disputed);
+        made.dispute = status;
+        std::string former = order_.dispute;
+        if (dispute && order_.has_account()) {
+            const auto known = std::ranges::find(order_.disputes, dispute->id, &Dispute::id);
+            const bool is_new = known == order_.disputes.end();
+            if (is_new && order_.disputes.size() >= Dispute::count_max)
+                return Refused{Reason::too_many_records};
+            if (dispute->amount > order_.total + amount_max - (is_new ? order_.charged_back() : 0))
+                return Refused{Reason::too_many_records};
+            former = is_new ? "" : known->status;
+            made.disputed = {dispute->id, status, dispute->amount};
+        }
+        if (status == former || (is_closed_dispute(former) && !is_closed_dispute(status))) return done();
+        return commit(std::move(made), {.former = std::move(former)});
+    }
+
+    CatalogOutcome change_tax(const std::string& country, const std::vector<TaxRate>& rates,
+                              std::uint64_t billing) {
+        if (order_.country == country || order_.country == "") return done();
+        const std::vector<SoldLine> lines(order_.lines.begin(), order_.lines.end());
+        for (const SoldLine& line : lines)
+            if (catalog_.inventory.find(line.item) == nullptr) return UnknownItem{line.item};
+        std::vector<LineFacts> facts;
+        TaxChange change{
+            {order_.country.value_or(""), {}, order_.tax.value_or(std::vector<TaxPart>())},
+            {country, {}, quote_for(catalog_, lines, {order_.shipping.value_or(0), rates}, &facts).tax}};
+        for (std::size_t i = 0; i < lines.size(); ++i) {
+            change.from.rates.push_back(order_.lines[i].tax_rate);
+            change.to.rates.push_back(facts[i].tax_rate);
+        }
+        Entry made = entry(entry_type::tax_changed);
+        made.tax_change = std::move(change);
+        const OrderView before = order_;
+        commit(std::move(made));
+        if (sum_of(order_.charges) == 0) return done();
+        credit(before, without_charges(before));
+        invoice_again(billing);
+        return done();
+    }
+
+    Catalog& catalog_;
+    OrderView order_; ///< after the entries that are published so far
+    const Entry terms_;
+    std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
+    EntryNumber last_{};
+};
+
+} // namespace
+
+std::int64_t refund_max(const OrderView& order) {
+    return std::max<std::int64_t>(order.refundable() + order.unexplained, 0);
+}
+
+std::vector<std::string> actions_of(const OrderView& order, bool accounts) {
+    using enum OrderAction;
+    if (accounts && order.is_checkout() && !order.has_account()) {
+        OrderView opened = order;
+        open_account(opened);
+        return actions_of(opened, accounts);
+    }
+    const bool takes_returns = order.has_account() || !order.is_open();
+    std::vector<std::string> actions;
+    const auto offer = [&](const char* name, OrderAction action, bool useful = true) {
+        if (useful && !obstacle_to(action, order)) actions.emplace_back(name);
+    };
+    offer("pay", pay);
+    offer("undo_payment", undo_payment);
+    offer("ship", ship);
+    offer("correct_tracking", correct_tracking);
+    offer("ready", ready);
+    offer("cancel", cancel);
+    offer("return", take_back,
+          takes_returns && !order.is_cancelled() && copies_left(order) > (order.is_open() ? 1 : 0));
+    offer("refund", take_back, takes_returns && refund_max(order) > 0 && has_room_for_refund(order));
+    offer("invoice", invoice, order.invoice() == nullptr);
+    offer("withdraw", withdraw, !order.withdrawn_at);
+    return actions;
+}
+
+void invoice_new_order(Catalog& catalog, const Entry& placed) {
+    if (!placed.checkout) return;
+    const CheckoutTerms& checkout = *placed.checkout;
+    const std::optional<SaleFacts>& sale = checkout.sale;
+    const HeldOrder* held = sale && sale->invoice ? catalog.holdings.order(placed.order) : nullptr;
+    if (!sale || held == nullptr) return;
+    Entry terms;
+    terms.at = placed.at;
+    OrderDecision(catalog, held->state, std::move(terms), false)
+        .invoice(sale->invoice.value_or(Issuer()), checkout.customer);
+}
+
+CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry) {
+    if (!decides_checkouts(catalog)) return NotReady{};
+    if (MUTANT("repeats-invoice-number") && command.order == OrderNumber{} && catalog.shop.invoice_count > 0)
+        --catalog.shop.invoice_count; // a new leader proposes this command
+    if (record::check(command) || command.known.number != command.order) return InvalidCommand{};
+    const HeldOrder* held = catalog.holdings.order(command.order);
+    if (held == nullptr && (command.seen < catalog.shop.dropped || command.action == OrderAction::expire))
+        return Outdated{};
+    OrderView order = held != nullptr ? held->state : command.known;
+    if (!std::ranges::equal(order.lines, command.known.lines, {}, &SoldLine::item, &SoldLine::item))
+        return InvalidCommand{}; // the caches were told about other books
+    const auto& expected = command.terms.expected;
+    if (expected && std::ranges::count(*expected, order.version) == 0) return Refused{Reason::other_version};
+
+    // The row of an order from below account_level lacks these.
+    if (order.currency.empty()) order.currency = command.known.currency;
+    if (order.version == command.known.version) order.lapsed = order.lapsed || command.known.lapsed;
+    return OrderDecision(catalog, std::move(order), std::move(entry), command.opens_account).decide(command);
+}
+
+} // namespace bookstore::shop

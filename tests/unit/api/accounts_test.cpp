@@ -1,0 +1,308 @@
+/// \file
+/// Ordinary events of a shop's day, and what they do to an order's account.
+#include <catch2/catch.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::accounts_test {
+
+const std::string settings =
+    "[shop]\ncurrency = EUR\ntime-zone = Europe/Berlin\n[checkout]\npayment = later\npayment = stripe\n"
+    "url = https://books.example\ndelivery = pickup 0\ndelivery = post 3.90 DE AT\ntax = books 7\ntax = "
+    "books 10 AT\ntax = goods 19\n";
+const std::string book_and_map = R"({"lines": [{"item": 1}, {"item": 2}]})";
+
+/// The steps concern the order that was placed last.
+struct Counter {
+    using Where = std::source_location;
+
+    explicit Counter(const std::string& more = "")
+        : shop({.settings = settings + more,
+                .books = "id,title,topic,price,stock,tax_class,variant,isbn\n"
+                         "1,Book,t,10.70,10,,signed,9781000000016\n"
+                         "2,Map,t,11.90,1,Goods,,\n"
+                         "3,Leaflet,t,0,10,,,\n"}) {}
+
+    Answer place(const std::string& changes) {
+        Answer made = check_out(shop, cart(merged(R"({"delivery": "pickup"})", changes))).expect(201);
+        key = made.text("/key");
+        if (made.text("/status") == "open") {
+            session = stripe.sessions().back().id;
+            REQUIRE(stripe.pay(session, shop.now()));
+            shop.settle();
+            made = shop.staff.get(made.header("Location"));
+        }
+        path = filled("/v1/orders/$", made.number("/order"));
+        return made;
+    }
+    Answer by_card(const std::string& changes) { return place(merged(changes, R"({"payment": "stripe"})")); }
+    Answer post(const std::string& step, std::string_view body = {}) const {
+        return shop.staff.post(path + "/" + step, body);
+    }
+    Answer shows(std::string_view pattern, Where where = Where::current()) {
+        shop.settle();
+        return shop.staff.get(path).expect(200, pattern, where);
+    }
+    void reports(const std::string& total, Where where = Where::current()) const {
+        shop.staff.get("/v1/reports/sales?from=2026-01-01&to=2026-12-31&by=tax")
+            .expect(200, R"({"total": )" + total + "}", where);
+    }
+    std::int64_t stock(int item) const {
+        return shop.guest.get(filled("/v1/books/$", item)).number("/stock");
+    }
+    void restart_with(const std::string& changed) {
+        shop.configure(changed);
+        shop.restart_all();
+    }
+
+    Shop shop;
+    outside::StripeStandIn& stripe = shop.outside.stripe;
+    std::string path, key, session;
+};
+
+TEST_CASE_METHOD(Counter, "a line records what was sold, and goes back with its own tax", "[api][accounts]") {
+    const std::string lines =
+        R"({"lines": [{"variant": "signed", "isbn": "9781000000016", "tax_rate": "7"}, {"tax_rate": "19"}]})";
+    by_card(book_and_map).expect(200, lines);
+    CHECK(stripe.sessions().back().lines.at(0).name == "Book (signed)");
+    shows(merged(lines, R"({"currency": "EUR", "balance": 0, "invoices": [], "test": true})"));
+    post("shipment").expect(200);
+    post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201, R"({"total": 2260, "balance": 0})");
+    reports(R"({"copies": 1, "takings": 2260, "refunds": 1190, "tax": 70})");
+}
+
+TEST_CASE_METHOD(Counter, "a return lowers an unpaid bill", "[api][accounts]") {
+    place(copies_of(1, 2));
+    post("shipment").expect(200, R"({"balance": 2140, "test": false})");
+    post("returns", copies_of(1)).expect(201, R"({"balance": 1070, "payment": "unpaid"})");
+    post("payment").expect(200, R"({"balance": 0, "payment": "paid", "paid": 1070})");
+    reports(R"({"copies": 1, "takings": 1070, "refunds": 0, "tax": 70})");
+}
+
+TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded once", "[api][accounts]") {
+    const std::string one = copies_of(1, 1, R"({"refund": 1070})");
+    by_card(copies_of(1, 2));
+    post("shipment").expect(200);
+    post("invoices").expect(201);
+    shop.back_up();
+    post("returns", one).expect(201, R"({"invoices": [{}, {"number": "2026-0002"}]})");
+    shop.run_until([&] { return stripe.balance("eur") == 1070; });
+    shop.settle();
+    const bool staff_is_first = GENERATE(false, true);
+    if (staff_is_first) stripe.behaviour().forbidden = "GET /v1/refunds";
+    shop.restore();
+    shop.run_for(base::seconds(10));
+    shows(staff_is_first ? R"({"refunded": 0})" : R"({"flags": ["refund_unexplained"]})");
+    CHECK_THAT(post("returns", one).expect(201).text("/invoices/1/number"),
+               Catch::Matches("2026-R20260131[0-9]{6}-0001"));
+    stripe.behaviour().forbidden = "";
+    shop.run_for(base::seconds(70));
+    shows(R"({"refunded": 1070, "balance": 0, "flags": null})");
+    CHECK(stripe.balance("eur") == 1070);
+    post("returns", one).expect(201);
+    shop.run_until([&] { return stripe.balance("eur") == 0; });
+}
+
+TEST_CASE_METHOD(Counter, "a missing book leaves the parcel, and stays off sale", "[api][accounts]") {
+    by_card(book_and_map);
+    post("returns", copies_of(2, 1, R"({"refund": 1190, "restock": false})"))
+        .expect(201, R"({"status": "open", "balance": 0})");
+    post("returns", copies_of(1)).expect(409);
+    const bool restock = GENERATE(false, true);
+    post("cancellation", filled(R"({"restock": $})", restock))
+        .expect(200, R"({"refunded": 2260, "actions": []})");
+    CHECK(stock(1) == (restock ? 10 : 9));
+    CHECK(stock(2) == 0);
+}
+
+TEST_CASE_METHOD(Counter, "too little, too much and mistakes are booked", "[api][accounts]") {
+    place("{}");
+    shows(R"({"actions": ["pay", "ship", "ready", "cancel", "invoice", "withdraw"]})");
+    for (const char* body :
+         {R"({"amount": 0})", R"({"method": "stripe"})", R"({"method": ""})", R"({"sum": 1})"})
+        post("payment", body).expect(400);
+    shop.staff.remove(path + "/payment").expect(409);
+    for (int i = 0; i < 2; ++i)
+        shop.staff.key("once")
+            .post(path + "/payment", R"({"amount": 1000})")
+            .expect(200, R"({"balance": 70, "payment": "unpaid"})");
+    post("payment").expect(200, R"({"payment": "paid"})");
+    post("payment").expect(409);
+    shop.staff.remove(path + "/payment").expect(200, R"({"balance": 70, "payment": "unpaid"})");
+    post("payment", R"({"amount": 100, "method": "cash"})")
+        .expect(200, R"({"balance": -30, "flags": ["overpaid"]})");
+    post("returns", R"({"lines": [], "refund": 30})").expect(201, R"({"balance": 0, "flags": null})");
+    reports(R"({"copies": 1, "takings": 1100, "refunds": 30, "tax": 70})");
+
+    post("ready").expect(200);
+    post("ready").expect(409);
+    const std::string right = R"({"tracking": "right"})";
+    shop.staff.patch(path + "/shipment", right).expect(409);
+    post("shipment", R"({"tracking": "wrong"})").expect(200);
+    shop.staff.patch(path + "/shipment", right).expect(200, right);
+}
+
+TEST_CASE_METHOD(Counter, "the whole last day counts, and a late transfer opens the order again",
+                 "[api][accounts]") {
+    place(copies_of(2));
+    CHECK_THAT(shows("{}").text("/pay_by"), Catch::StartsWith("2026-02-14T22:59:59"));
+    post("invoices").expect(201);
+    post("cancellation", R"({"reason": "unpaid"})").expect(200, R"({"balance": 0, "actions": ["pay"]})");
+    place(copies_of(2));
+    shop.staff.post("/v1/orders/1/payment").expect(409, R"({"short": [{"item": 2, "stock": 0}]})");
+    post("cancellation").expect(200);
+    post("payment").expect(409);
+    shop.staff.post("/v1/orders/1/payment").expect(200, R"({"status": "open", "payment": "paid",
+        "invoices": [{"total": 1190}, {"total": -1190}, {"total": 1190}]})");
+    CHECK(stock(2) == 0);
+}
+
+TEST_CASE_METHOD(Counter, "each lost dispute counts once, and is not paid again", "[api][accounts]") {
+    by_card("{}");
+    stripe.dispute(session, "won", shop.now());
+    shows(R"({"flags": null})");
+    stripe.dispute(session, "needs_response", shop.now(), 1070);
+    shows(R"({"flags": ["disputed"]})");
+    stripe.dispute(session, "lost", shop.now());
+    shows(R"({"disputes": [{"status": "won"}, {"status": "lost"}], "balance": 0})");
+    post("cancellation").expect(200, R"({"refunded": 0, "balance": 0, "flags": null})");
+    reports(R"({"copies": 0, "takings": 1070, "refunds": 1070, "tax": 0})");
+}
+
+TEST_CASE_METHOD(Counter, "a refund in the dashboard flags an open order", "[api][accounts]") {
+    by_card("{}");
+    stripe.refund(session, 1070, shop.now());
+    shows(R"({"flags": ["refunded_open"], "balance": 0})");
+    post("cancellation").expect(200, R"({"refunded": 1070, "flags": null})");
+}
+
+TEST_CASE_METHOD(Counter, "a waiting refund is watched to its end, also without events", "[api][accounts]") {
+    by_card("{}");
+    stripe.behaviour().lacks_funds = true;
+    post("cancellation").expect(200);
+    shows(R"({"flags": ["refund_waiting"]})");
+    const auto waiting = stripe.sessions().back();
+    shop.skip(std::chrono::days(45));
+    stripe.behaviour().lacks_funds = false;
+    by_card("{}");
+    stripe.refund(session, 100, shop.now()); // sweeps look back from the newest refund
+    shop.settle();
+
+    const bool fails = GENERATE(false, true);
+    const std::string& id = waiting.refunds.at(0).id;
+    fails ? stripe.fail_refund(waiting.id, id, shop.now()) : stripe.finish_refund(waiting.id, id, shop.now());
+    shop.lose_stripe_events();
+    shop.restart("order-0");
+    shop.run_for(base::seconds(10));
+    path = "/v1/orders/1";
+    if (fails) {
+        shows(R"({"flags": ["refund_failed"], "balance": -1070})");
+        post("returns", R"({"lines": [], "refund": 1070})").expect(201);
+    }
+    shows(R"({"flags": null, "balance": 0})");
+}
+
+TEST_CASE_METHOD(Counter, "a stray payment counts without what has gone back", "[api][accounts]") {
+    place("{}");
+    shop.back_up();
+    by_card("{}");
+    stripe.refund(session, 70, shop.now());
+    shop.restore();
+    shop.run_for(base::seconds(10));
+    shop.staff.post("/v1/payments/" + stripe.sessions().back().payment_id + "/settlement")
+        .expect(200, R"({"amount": 1070, "gone": 70})");
+    stripe.dispute(session, "lost", shop.now(), 400);
+    shop.settle();
+    reports(R"({"takings": 1000, "refunds": 400})");
+}
+
+TEST_CASE_METHOD(Counter, "a corrected country changes the tax and the invoice, but not the total",
+                 "[api][accounts]") {
+    place(R"({"delivery": "post"})");
+    post("ready").expect(409);
+    post("payment").expect(200, R"({"country": "DE"})");
+    post("invoices").expect(201);
+    shop.staff.patch(path + "/customer", R"({"address": {"country": "AT", "city": "Wien"}})").expect(200, R"({
+        "total": 1460, "country": "AT", "tax": [{"rate": "10", "amount": 133}], "lines": [{"tax_rate": "10"}],
+        "invoices": [{"tax": [{"amount": 96}]}, {"tax": [{"amount": -96}]}, {"tax": [{"amount": 133}]}]})");
+    reports(R"({"takings": 1460, "tax": 133})");
+    CHECK_THAT(shop.staff.get(path + "/papers/2026-0001").response.body, Catch::Contains("Köln"));
+    CHECK_THAT(shop.staff.get(path + "/papers/2026-0003").response.body, Catch::Contains("Wien"));
+}
+
+TEST_CASE_METHOD(Counter, "a total of 0 is paid, and only the staff orders without a customer",
+                 "[api][accounts]") {
+    for (const char* method : {"later", "stripe"}) {
+        place(copies_of(3, 1, filled(R"({"payment": $})", method)));
+        shows(R"({"payment": "paid", "status": "open", "pay_by": null})");
+    }
+    CHECK(stripe.sessions().empty());
+    for (const char* customer : {"{}", R"({"customer": {"name": "A", "phone": "123"}})"}) {
+        const std::string body =
+            merged(copies_of(1, 1, R"({"delivery": "pickup", "payment": "later"})"), customer);
+        check_out(shop, body).expect(400);
+        const Client staff = shop.staff.new_key();
+        staff.post("/v1/checkouts", merged(body, R"({"delivery": "post"})")).expect(400);
+        CHECK(staff.post("/v1/checkouts", body).expect(201).json() ==
+              staff.post("/v1/checkouts", body).json());
+    }
+}
+
+TEST_CASE_METHOD(Counter, "a withdrawal needs the key, and flags the order until the return",
+                 "[api][accounts]") {
+    by_card("{}");
+    post("shipment").expect(200);
+    const Client guest = shop.guest.in_public();
+    guest.new_key().post(path + "/withdrawal").expect(404);
+    const Json first =
+        guest.key(key).post(path + "/withdrawal").expect(201, R"({"actions": null, "refunded": 0})").json();
+    shows(R"({"flags": ["withdrawn"]})");
+    CHECK(guest.key(key).post(path + "/withdrawal").expect(201).json() == first);
+    post("returns", R"({"refund": 1070})").expect(201, R"({"flags": null})");
+}
+
+TEST_CASE_METHOD(Counter, "invoices have one series a year, and outlast changes of the settings",
+                 "[api][accounts]") {
+    place(book_and_map);
+    const Json invoice = post("invoices").expect(201, R"({"number": "2026-0001", "total": 2260})").json();
+    std::string changed = settings + "tax-number = NEW\ninvoices = always\n";
+    restart_with(changed.replace(changed.find("EUR"), 3, "CHF"));
+    post("returns", copies_of(2)).expect(201, R"({"currency": "EUR", "invoices": [{}, {"number": "2026-0002",
+        "corrects": "2026-0001", "lines": [{"item": 2, "quantity": -1}], "tax": [{"amount": -190}]}]})");
+    CHECK(post("invoices").expect(201).json() == invoice);
+    post("payment").expect(200);
+    shop.skip(std::chrono::days(334) + std::chrono::hours(10));
+    by_card("{}");
+    shows(R"({"invoices": [{"number": "2026-0003", "issuer": {"tax_number": "NEW"}}]})");
+    shop.skip(std::chrono::hours(1)); // New Year in Berlin, but not in UTC
+    place("{}");
+    shows(R"({"invoices": [{"number": "2027-0001"}]})");
+}
+
+TEST_CASE("orders from below the level of accounts stay as they were, and can be changed",
+          "[api][accounts]") {
+    Counter old("[consensus]\nfeature-level-max = 9\n");
+    old.shop.staff.patch("/v1/books/2", R"({"tax_class": "goods"})").expect(200);
+    old.place("{}");
+    old.post("payment", R"({"amount": 1})").expect(503);
+    old.post("cancellation", R"({"restock": false})").expect(503);
+    old.post("invoices").expect(503);
+    old.post("cancellation", R"({"reason": "unpaid"})").expect(200, R"({"actions": []})");
+    old.by_card(book_and_map);
+    old.post("shipment").expect(200);
+    Json before = old.post("returns", copies_of(2, 1, R"({"refund": 1190})")).expect(201).json();
+    before.as_object().erase("actions");
+
+    old.restart_with(settings);
+    old.shows(filled("$", before));
+    old.reports(R"({"takings": 2260, "refunds": 1190, "tax": 123})");
+    old.post("invoices").expect(201, R"({"total": 1070})");
+    old.post("returns", R"({"refund": 1070})")
+        .expect(201, R"({"balance": 0, "invoices": [{}, {"total": -1070}]})");
+    old.reports(R"({"takings": 2260, "refunds": 2260, "tax": 0})");
+    old.path = "/v1/orders/1";
+    old.post("payment").expect(200, R"({"status": "open", "paid": 1070})");
+    old.post("shipment").expect(200, R"({"status": "completed", "currency": "EUR"})");
+}
+
+} // namespace bookstore::api::accounts_test
