@@ -88,6 +88,8 @@ struct Listed {
     std::int64_t created = 0;
     std::size_t session = 0, refund = 0; ///< indexes
     json::object metadata = {};
+    std::string status = {}; ///< of a dispute, as is `amount`
+    std::int64_t amount = 0;
 };
 
 struct StoredSession : StripeStandIn::Session {
@@ -171,6 +173,8 @@ struct StripeStandIn::Impl {
         return std::string(kind) + "_test_" + options.id_prefix + std::to_string(index + 1);
     }
 
+    bool is_live() const { return options.secret_key.find("_live_") != std::string::npos; }
+
     // Objects and events
 
     json::object show_session(const Listed& listed) const {
@@ -180,6 +184,7 @@ struct StripeStandIn::Impl {
                 {"created", listed.created},
                 {"expires_at", session.expires_at},
                 {"mode", "payment"},
+                {"livemode", is_live()},
                 {"status", session.status},
                 {"payment_status", session.paid ? "paid" : "unpaid"},
                 {"payment_intent", text_or_null(session.payment_id)},
@@ -192,10 +197,15 @@ struct StripeStandIn::Impl {
     json::object show_refund(const Listed& listed) const {
         const StoredSession& session = sessions[listed.session];
         const Refund& refund = session.refunds[listed.refund];
-        return {{"id", refund.id},           {"object", "refund"},
-                {"created", listed.created}, {"payment_intent", session.payment_id},
-                {"amount", refund.amount},   {"currency", session.currency},
-                {"status", refund.status},   {"metadata", listed.metadata}};
+        return {{"id", refund.id},
+                {"object", "refund"},
+                {"created", listed.created},
+                {"payment_intent", session.payment_id},
+                {"amount", refund.amount},
+                {"currency", session.currency},
+                {"status", refund.status},
+                {"metadata", listed.metadata},
+                {"pending_reason", text_or_null(refund.status == "pending" ? "insufficient_funds" : "")}};
     }
 
     json::object show_dispute(const Listed& listed) const {
@@ -204,8 +214,8 @@ struct StripeStandIn::Impl {
         evidence["uncategorized_text"] = std::string(behaviour.evidence_bytes, 'x');
         return {{"id", listed.id},           {"object", "dispute"},
                 {"created", listed.created}, {"payment_intent", session.payment_id},
-                {"amount", session.amount},  {"currency", session.currency},
-                {"status", session.dispute}, {"evidence", std::move(evidence)}};
+                {"amount", listed.amount},   {"currency", session.currency},
+                {"status", listed.status},   {"evidence", std::move(evidence)}};
     }
 
     void announce(std::string_view type, json::object object) {
@@ -213,7 +223,7 @@ struct StripeStandIn::Impl {
                            {"object", "event"},
                            {"api_version", stripe::api_version},
                            {"created", now},
-                           {"livemode", false},
+                           {"livemode", is_live()},
                            {"type", type}};
         if (behaviour.thin_events) {
             const std::string kind(object.at("object").as_string()), id(object.at("id").as_string());
@@ -244,7 +254,8 @@ struct StripeStandIn::Impl {
     json::object add_refund(std::size_t index, std::int64_t amount, json::object metadata) {
         StoredSession& session = sessions[index];
         const std::string id = new_id("re", refunds.size());
-        session.refunds.push_back({id, metadata_text(metadata, "refund"), amount, "succeeded"});
+        session.refunds.push_back(
+            {id, metadata_text(metadata, "refund"), amount, behaviour.lacks_funds ? "pending" : "succeeded"});
         refunds.push_back({id, now, index, session.refunds.size() - 1, std::move(metadata)});
         announce("refund.created", show_refund(refunds.back()));
         return show_refund(refunds.back());
@@ -436,6 +447,16 @@ std::uint64_t StripeStandIn::reads() const {
     return impl_->reads;
 }
 
+std::int64_t StripeStandIn::balance(const std::string& currency) const {
+    std::int64_t sum = 0;
+    for (const StoredSession& session : impl_->sessions)
+        if (session.currency == currency) sum += session.refundable();
+    for (const Listed& dispute : impl_->disputes)
+        if (dispute.status == "lost" && impl_->sessions[dispute.session].currency == currency)
+            sum -= dispute.amount;
+    return sum;
+}
+
 bool StripeStandIn::pay(const std::string& id, base::WallTime now, bool delayed) {
     StoredSession* session = impl_->at(id, now);
     if (session == nullptr || session->status != "open") return false;
@@ -476,18 +497,30 @@ bool StripeStandIn::fail_refund(const std::string& id, const std::string& refund
     return true;
 }
 
-bool StripeStandIn::dispute(const std::string& id, const std::string& status, base::WallTime now) {
+bool StripeStandIn::finish_refund(const std::string& id, const std::string& refund, base::WallTime now) {
+    StoredSession* session = impl_->at(id, now);
+    if (session == nullptr) return false;
+    const auto found = std::ranges::find(session->refunds, refund, &Refund::id);
+    if (found == session->refunds.end() || found->status != "pending") return false;
+    found->status = "succeeded";
+    impl_->announce("refund.updated", impl_->show_refund(Impl::with_id(impl_->refunds, refund)));
+    return true;
+}
+
+bool StripeStandIn::dispute(const std::string& id, const std::string& status, base::WallTime now,
+                            std::int64_t amount) {
     StoredSession* session = impl_->at(id, now);
     if (session == nullptr || !session->paid || status.empty()) return false;
     std::vector<Listed>& disputes = impl_->disputes;
     const char* type =
         status == "won" || status == "lost" ? "charge.dispute.closed" : "charge.dispute.updated";
-    if (session->dispute.empty()) {
+    if (session->dispute.empty() || amount > 0) {
         type = "charge.dispute.created";
         session->dispute_index = disputes.size();
         disputes.push_back({impl_->new_id("du", disputes.size()), impl_->now, impl_->existing(id)});
+        disputes.back().amount = amount > 0 ? amount : session->amount;
     }
-    session->dispute = status;
+    session->dispute = disputes[session->dispute_index].status = status;
     impl_->announce(type, impl_->show_dispute(disputes[session->dispute_index]));
     return true;
 }

@@ -24,6 +24,7 @@ public:
         bool thin_events = false;
         std::size_t evidence_bytes = 0; ///< in each dispute
         bool managed_payments = false;  ///< on for each session that does not switch it off
+        bool lacks_funds = false;       ///< new refunds are pending until finish_refund() or fail_refund()
     };
     struct Refund {
         std::string id, ours; ///< `ours`: metadata[refund]; empty when it was made in the dashboard
@@ -43,7 +44,7 @@ public:
         std::int64_t amount = 0;
         std::vector<Refund> refunds;
         bool failed = false; ///< its delayed payment
-        std::string dispute; ///< the status, if there is one
+        std::string dispute; ///< the status of the last one, if there is one
         std::vector<Line> lines;
         std::string success_url, cancel_url;
     };
@@ -57,6 +58,8 @@ public:
     Behaviour& behaviour();
     /// The number of GET requests so far. Stripe allows a small account 10,000 a month.
     std::uint64_t reads() const;
+    /// Payments, less lost disputes and the refunds that have not failed. There are no fees and no payouts.
+    std::int64_t balance(const std::string& currency) const;
 
     // The actions of customers, banks and the dashboard. False: the session's state does not allow it.
 
@@ -65,7 +68,10 @@ public:
     bool settle(const std::string& session, bool succeeds, base::WallTime now);
     bool refund(const std::string& session, std::int64_t amount, base::WallTime now);
     bool fail_refund(const std::string& session, const std::string& refund, base::WallTime now);
-    bool dispute(const std::string& session, const std::string& status, base::WallTime now);
+    bool finish_refund(const std::string& session, const std::string& refund, base::WallTime now);
+    /// Changes the last dispute, or opens one about the whole payment. An `amount` opens a further one.
+    bool dispute(const std::string& session, const std::string& status, base::WallTime now,
+                 std::int64_t amount = 0);
 
     /// The bodies of the events since the last call. The caller delivers them.
     std::vector<std::string> take_events(base::WallTime now);
