@@ -37,9 +37,11 @@ struct AuditedOrders {
     std::vector<AuditedOrder> orders;
     std::optional<shop::OrderNumber> next;
     std::vector<shop::OrderNumber> lost_customers;
+    std::vector<std::uint64_t> versions;
     static constexpr auto fields() {
         return list(field("orders", &AuditedOrders::orders), field("next", &AuditedOrders::next),
-                    field("lost_customers", &AuditedOrders::lost_customers, {.optional = true}));
+                    field("lost_customers", &AuditedOrders::lost_customers, {.optional = true}),
+                    field("versions", &AuditedOrders::versions, {.optional = true}));
     }
 };
 
@@ -137,6 +139,8 @@ private:
             const http::Response answer =
                 co_await get_page(replica, into, "/v1/orders?after=" + decimal(*after));
             auto page = parse<AuditedOrders>(answer);
+            for (std::size_t i = 0; i < std::min(page.orders.size(), page.versions.size()); ++i)
+                page.orders[i].version = page.versions[i];
             for (shop::OrderView& order : page.orders) {
                 if (order.status.empty()) order.status = shop::order_status::completed;
                 contents.add_order(number(order.number), record::to_json(order));
@@ -367,6 +371,8 @@ const Command audit_command{
         "and give its state. Disagreements are listed by replica, item, order and entry. On a busy shop it\n"
         "waits for a moment in which nothing changes. With --config of a shop that uses Stripe, it also\n"
         "compares payments and refunds with Stripe's. It names open orders whose customer is lost.\n"
+        "Charges must follow the refunds of their own lines, and add up to the order's invoices. Invoice\n"
+        "numbers have no gap and never recur, and no refund is paid again after a restore.\n"
         "\nExit status: 0 all agrees, 1 something disagrees, 3 not conclusive: the shop was too busy, or a\n"
         "replica or Stripe could not be read.\n",
     .options = audit_options,

@@ -17,16 +17,22 @@ using boost::asio::awaitable;
 namespace stripe = outside::stripe;
 
 void PaymentComparison::add(const shop::Entry& entry) {
-    if (entry.payment_id.empty()) return;
+    namespace type = shop::entry_type;
+    if (entry.type == type::shop_restored) restored_ = entry.number;
+    if (entry.booking && entry.booking->unexplained != 0)
+        unexplained_[entry.order] += entry.booking->unexplained;
+    if (entry.payment_id.empty() || entry.type == type::payment_adjusted) return;
     Payment& payment = payments_[entry.payment_id];
     const bool is_stray = entry.order == shop::OrderNumber{};
     const std::string use = is_stray ? "a stray payment" : "order " + decimal(entry.order);
     if (std::ranges::count(payment.uses, use) == 0) payment.uses.push_back(use);
-    if (is_stray || entry.type == shop::entry_type::order_placed) {
+    if (is_stray ? payment.shop.amount == 0 : entry.type == type::order_placed) {
         payment.shop.amount = entry.total.value_or(0);
         payment.shop.currency = entry.checkout ? entry.checkout->currency : entry.currency;
     }
-    payment.shop.refunded += entry.type == shop::entry_type::refund_failed ? -entry.refund : entry.refund;
+    payment.order = entry.order;
+    const bool takes_back = entry.type == type::refund_failed || entry.type == type::refund_covered;
+    payment.shop.refunded += takes_back ? -entry.refund : entry.refund;
     payment.is_with_staff = is_stray && entry.type != shop::entry_type::payment_refunded;
 }
 
@@ -38,7 +44,9 @@ void PaymentComparison::add(const stripe::Session& session) {
 
 void PaymentComparison::add(const stripe::Refund& refund) {
     const auto payment = payments_.find(refund.payment_id);
-    if (payment != payments_.end() && !refund.failed) payment->second.stripe.refunded += refund.amount;
+    if (payment == payments_.end() || refund.failed) return;
+    payment->second.stripe.refunded += refund.amount;
+    if (refund.entry > restored_) payment->second.refunded_since_restore += refund.amount;
 }
 
 std::vector<std::string> PaymentComparison::differences() const {
@@ -47,6 +55,9 @@ std::vector<std::string> PaymentComparison::differences() const {
     for (const auto& [id, payment] : payments_) {
         const Side &ours = payment.shop, &theirs = payment.stripe;
         const std::string uses = boost::join(payment.uses, " and ");
+        const auto lost = unexplained_.find(payment.order);
+        const std::int64_t twice =
+            lost == unexplained_.end() ? 0 : std::min(lost->second, payment.refunded_since_restore);
         std::string text = "payment " + id;
         if (payment.uses.empty())
             text += ": Stripe has " + paid(theirs) + ", and the shop has no order for it";
@@ -59,6 +70,9 @@ std::vector<std::string> PaymentComparison::differences() const {
         else if (ours.refunded != theirs.refunded && !payment.is_with_staff)
             text += " (" + uses + "): refunds of " + std::to_string(ours.refunded) + " in the shop, " +
                     std::to_string(theirs.refunded) + " at Stripe";
+        else if (twice > 0)
+            text += " (" + uses + "): " + std::to_string(twice) +
+                    " was refunded before a restore, and again after it";
         else
             continue;
         all.push_back(std::move(text));

@@ -37,10 +37,14 @@ private:
         Side shop, stripe;
         std::vector<std::string> uses; ///< "order 12", "a stray payment"
         bool is_with_staff = false;    ///< a stray payment that is unmatched or settled
+        shop::OrderNumber order{};
+        std::int64_t refunded_since_restore = 0; ///< at Stripe, on the shop's request
     };
 
     std::string url_;
     std::uint64_t shop_id_;
+    shop::EntryNumber restored_{};
+    std::map<shop::OrderNumber, std::int64_t> unexplained_; ///< see shop::OrderView
     std::map<std::string, Payment> payments_;
 };
 

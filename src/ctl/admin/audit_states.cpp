@@ -1,8 +1,11 @@
 #include "ctl/admin/audit_states.hpp"
 
 #include <algorithm>
+#include <numeric>
 
+#include <bookstore/base/text.hpp>
 #include <bookstore/record/json.hpp>
+#include <bookstore/shop/ledger.hpp>
 
 namespace bookstore::ctl {
 namespace {
@@ -29,27 +32,77 @@ bool puts_back_at_most(const std::vector<shop::StockDelta>& deltas, const auto& 
     });
 }
 
+std::vector<shop::Line> lines_left(const shop::OrderView& order) {
+    std::vector<shop::Line> lines;
+    for (const shop::OrderLine& line : order.lines)
+        if (line.left() > 0) lines.push_back({line.item, line.left()});
+    return lines;
+}
+
+/// As broken_rule(), for the charges: promise 10.
+std::string_view broken_account_rule(const shop::OrderView& order, const shop::Entry& entry,
+                                     const shop::Booking& booking) {
+    namespace type = shop::entry_type;
+    const std::vector<std::int64_t> charges = shop::charges_of(order);
+    std::int64_t fall = 0, rest = 0, returned_prices = 0, returned_fall = 0;
+    for (std::size_t i = 0; i < charges.size(); ++i) {
+        const shop::OrderLine* line = i < order.lines.size() ? &order.lines[i] : nullptr;
+        const std::int64_t change = i < booking.charges.size() ? booking.charges[i] : 0;
+        const std::int64_t price = line != nullptr ? line->quantity * line->cost : order.shipping.value_or(0);
+        if (charges[i] + change < 0 || charges[i] + change > price)
+            return "a charge is below 0 or above its price";
+        fall -= change;
+        rest += charges[i] + change;
+        for (const shop::Line& back : entry.returned) {
+            if (line == nullptr || back.item != line->item) continue;
+            returned_prices += std::min(back.quantity * line->cost, charges[i]);
+            returned_fall -= change;
+        }
+    }
+    if (entry.type == type::order_cancelled) return rest == 0 ? "" : "charges remain";
+    if (entry.type == type::order_reopened)
+        return order.is_cancelled() && order.is_unpaid() ? "" : "it was not cancelled for lack of payment";
+    if (entry.type == type::order_unpaid)
+        return entry.total <= order.refundable() ? "" : "more money is taken back than is left";
+    if (entry.type != type::order_returned && entry.type != type::order_refunded)
+        return fall == 0 ? "" : "it changes the charges";
+    const std::int64_t due = order.is_unpaid() ? returned_prices : entry.refund - booking.unexplained;
+    if (returned_fall < std::min(due, returned_prices))
+        return "the returned lines keep their charges and their tax";
+    if (entry.type == type::order_returned && entry.refund > 0 && order.unexplained + booking.unexplained > 0)
+        return "it pays a refund again that a restore has lost";
+    return fall <= due ? "" : "the charges fall by more than the refund";
+}
+
 /// The rule that an entry of `order` breaks; empty: none.
 std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& entry) {
     namespace type = shop::entry_type;
     if (entry.type == type::order_placed && entry.checkout &&
         entry.checkout->shipping != order.shipping.value_or(0))
         return "lines and shipping do not add up to the total";
-    if (entry.type == type::order_paid &&
-        (!order.is_unpaid() || order.status == shop::order_status::cancelled))
+    if (entry.type == type::order_paid && ((!order.is_unpaid() && !entry.booking) || order.is_cancelled()))
         return "it is paid or cancelled already";
     if ((entry.type == type::order_shipped || entry.type == type::order_cancelled) && !order.is_open())
         return "it is not open";
     if (entry.type == type::order_cancelled) {
-        if (entry.stock.size() != order.lines.size() || !puts_back_at_most(entry.stock, order.lines))
+        const std::vector<shop::Line> left = lines_left(order);
+        const bool restocks = !entry.booking || !entry.stock.empty();
+        if (restocks && (entry.stock.size() != left.size() || !puts_back_at_most(entry.stock, left)))
             return "other copies are put back than it has";
-        if (entry.refund != std::max<std::int64_t>(order.refundable(), 0))
+        // A lapse leaves a part payment to the staff. A new account counts an earlier lost dispute.
+        const bool may_pay_nothing =
+            entry.booking &&
+            (order.has_account() ? order.is_unpaid() && entry.reason == "unpaid" : order.dispute == "lost");
+        if (entry.refund != std::max<std::int64_t>(order.refundable(), 0) &&
+            !(may_pay_nothing && entry.refund == 0))
             return "the refund is not the money that is left";
     }
     if (entry.type != type::order_returned) return {};
     // The staff repeats the failed refund of a cancelled order as a return without copies.
     const bool repeats_refund = order.status == shop::order_status::cancelled && entry.returned.empty();
-    if (order.status != shop::order_status::completed && !repeats_refund) return "it is not completed";
+    if (order.status != shop::order_status::completed && !repeats_refund &&
+        !(order.is_open() && entry.booking))
+        return "it is not completed";
     const auto is_left = [&](const shop::Line& back) {
         const auto line = std::ranges::find(order.lines, back.item, &shop::SoldLine::item);
         return line != order.lines.end() && back.quantity <= line->quantity - line->returned.value_or(0);
@@ -61,10 +114,13 @@ std::string_view broken_rule(const shop::OrderView& order, const shop::Entry& en
 }
 
 /// `status "open", not "completed"`, for each member that differs.
-std::string differing_members(const shop::OrderView& shown, const shop::OrderView& explained) {
+std::string differing_members(const shop::OrderView& shown, shop::OrderView explained) {
+    if (!shown.balance) explained.strip_derived(); // the replica has an earlier release
     std::string text;
     record::for_each_field<shop::OrderView>([&]<typename F>(F) {
-        if (F::of(shown) == F::of(explained)) return;
+        if (F::rules.hidden || F::of(shown) == F::of(explained) ||
+            record::to_json(F::of(shown)) == record::to_json(F::of(explained)))
+            return;
         text += (text.empty() ? "" : "; ") + std::string(F::name) + " " + record::to_json(F::of(shown)) +
                 ", not " + record::to_json(F::of(explained));
     });
@@ -82,6 +138,7 @@ std::vector<shop::StockDelta> StateAudit::add_entry(const shop::Entry& entry) {
     if (entry.type == type::shop_restored) restored_ = entry.number;
     if (entry.type == type::reservation_created) reservations_[entry.number] = entry.stock;
     if (entry.type == type::reservation_released) close_reservation(entry);
+    if (entry.invoice) add_invoice(entry, entry.invoice->number);
     if (entry.type != type::order_placed) {
         if (entry.order != shop::OrderNumber{}) add_change(entry);
         return {};
@@ -101,6 +158,31 @@ std::vector<shop::StockDelta> StateAudit::close_reservation(const shop::Entry& e
     return {};
 }
 
+void StateAudit::add_invoice(const shop::Entry& entry, const std::string& invoice) {
+    const std::size_t series_size = invoice.rfind('-') + 1;
+    std::uint64_t& last = invoices_[invoice.substr(0, series_size)];
+    const std::uint64_t count = base::parse_unsigned(invoice.substr(series_size)).value_or(0);
+    if (count != last + 1)
+        faults_.add(entry_label(entry) + " has the invoice number " + invoice +
+                    ", but the next one of its series is " + std::to_string(last + 1));
+    last = std::max(last, count);
+}
+
+bool StateAudit::settle(const Unexplained& order) {
+    // An order can return to a former state, so the version counts, too.
+    const auto& [shown, explained] = order;
+    if (explained.version < shown.version || !differing_members(shown, explained).empty()) return false;
+    std::int64_t invoiced = 0;
+    for (const shop::Invoice& invoice : shown.issued())
+        invoiced += invoice.total;
+    const std::int64_t charged = std::reduce(explained.charges.begin(), explained.charges.end());
+    if (!shown.issued().empty() && invoiced != charged)
+        faults_.add("order " + std::to_string(number(shown.number)) + " has charges of " +
+                    std::to_string(charged) + ", but invoices and credit notes of " +
+                    std::to_string(invoiced));
+    return true;
+}
+
 void StateAudit::add_change(const shop::Entry& entry) {
     if (entry.type != shop::entry_type::order_placed)
         for (const auto& [item, delta] : entry.stock)
@@ -109,19 +191,19 @@ void StateAudit::add_change(const shop::Entry& entry) {
     const auto waiting = unexplained_.find(entry.order);
     if (waiting != unexplained_.end()) {
         apply(waiting->second.explained, entry);
-        if (waiting->second.explained == waiting->second.shown) unexplained_.erase(waiting);
+        if (settle(waiting->second)) unexplained_.erase(waiting);
     } else if (entry.type != shop::entry_type::order_disputed) { // a dispute may return to a former status
         faults_.add("order " + std::to_string(number(entry.order)) + " does not show " + entry_label(entry));
     }
 }
 
 void StateAudit::apply(shop::OrderView& order, const shop::Entry& entry) {
-    if (const std::string_view rule = broken_rule(order, entry); !rule.empty())
+    std::string_view rule = broken_rule(order, entry);
+    if (rule.empty() && entry.booking) rule = broken_account_rule(order, entry, *entry.booking);
+    if (!rule.empty())
         faults_.add(entry_label(entry) + " does not fit order " + std::to_string(number(order.number)) +
                     ": " + std::string(rule));
-    const std::uint64_t version = order.version; // replicas do not show it
     shop::advance(order, entry);
-    order.version = version;
 }
 
 void StateAudit::add_order(const shop::OrderView& shown) {
@@ -130,14 +212,17 @@ void StateAudit::add_order(const shop::OrderView& shown) {
     if (const auto entries = early_.extract(shown.number); !entries.empty())
         for (const shop::Entry& entry : entries.mapped())
             apply(explained, entry);
-    if (explained != shown) unexplained_.emplace(shown.number, Unexplained{shown, std::move(explained)});
+    if (Unexplained order{shown, std::move(explained)}; !settle(order))
+        unexplained_.emplace(shown.number, std::move(order));
 }
 
 FirstTexts StateAudit::faults() const {
     FirstTexts all = faults_;
-    for (const auto& [order, states] : unexplained_)
+    for (const auto& [order, states] : unexplained_) {
+        const std::string members = differing_members(states.shown, states.explained);
         all.add("order " + std::to_string(number(order)) +
-                " differs from its entries: " + differing_members(states.shown, states.explained));
+                " differs from its entries: " + (members.empty() ? "its version is higher" : members));
+    }
     return all;
 }
 

@@ -35,7 +35,7 @@ public:
     /// After the last entry and order: the entries that break a rule, and the orders with another state.
     FirstTexts faults() const;
     Copies reserved() const;
-    /// By cancellations and returns.
+    /// By cancellations and returns, less those that reopened orders have taken again.
     const Copies& put_back() const { return put_back_; }
     std::size_t waiting_orders() const { return unexplained_.size() + early_.size(); }
 
@@ -45,6 +45,9 @@ private:
     };
 
     std::vector<shop::StockDelta> close_reservation(const shop::Entry& entry);
+    void add_invoice(const shop::Entry& entry, const std::string& invoice);
+    /// True when the entries so far give the shown state. Then it also checks the invoices.
+    bool settle(const Unexplained& order);
     void add_change(const shop::Entry& entry);
     void apply(shop::OrderView& order, const shop::Entry& entry);
 
@@ -53,6 +56,7 @@ private:
     std::map<shop::EntryNumber, std::vector<shop::StockDelta>> reservations_; ///< the open ones
     std::map<shop::OrderNumber, std::vector<shop::Entry>> early_; ///< entries whose order has not come yet
     std::map<shop::OrderNumber, Unexplained> unexplained_;
+    std::map<std::string, std::uint64_t> invoices_; ///< the last number of each series
     Copies put_back_;
     FirstTexts faults_;
 };

@@ -72,5 +72,31 @@ TEST_CASE("audit names each kind of difference from Stripe", "[ctl][audit]") {
           Found{"payment pi_1 counts twice: as order 3 and a stray payment"});
 }
 
+TEST_CASE("audit names a refund that was paid again after a restore", "[ctl][audit]") {
+    const bool is_covered = GENERATE(false, true);
+    shop::Entry restored{{}, shop::EntryNumber{100}, {}, std::string(type::shop_restored)};
+    shop::Entry lost = payment_entry(type::order_refunded, 3, 200),
+                covered = payment_entry(type::refund_covered, 3, 200);
+    lost.booking = {.unexplained = 200};
+    covered.booking = {.unexplained = -200};
+    PaymentComparison comparison("");
+    for (const auto& entry :
+         {payment_entry(type::order_placed, 3), restored, payment_entry(type::order_returned, 3, 200), lost})
+        comparison.add(entry);
+    if (is_covered) comparison.add(covered);
+    comparison.add(stripe::Session{.id = "cs_1",
+                                   .url = "",
+                                   .state = stripe::Session::State::paid,
+                                   .shop = "",
+                                   .payment_id = "pi_1",
+                                   .currency = "EUR",
+                                   .amount = 500});
+    comparison.add(stripe::Refund{"re_1", "pi_1", {}, shop::EntryNumber{9}, "EUR", 200});
+    if (!is_covered) comparison.add(stripe::Refund{"re_2", "pi_1", {}, shop::EntryNumber{101}, "EUR", 200});
+    CHECK(comparison.differences() ==
+          Found(is_covered ? 0 : 1,
+                "payment pi_1 (order 3): 200 was refunded before a restore, and again after it"));
+}
+
 } // namespace
 } // namespace bookstore::ctl::audit_payments_test

@@ -55,7 +55,6 @@ shop::OrderView shown_after(const History& history, std::int64_t shipping = 50) 
         {shop::OrderNumber{1}, "k", {}, {{novel, "t", 2, 100}}, 200 + shipping, shipping});
     for (const shop::Entry& entry : numbered(history))
         if (entry.order == order.number) shop::advance(order, entry);
-    order.version = 1;
     return order;
 }
 
@@ -86,9 +85,9 @@ TEST_CASE("entries explain an order whether they are read before or after it", "
 TEST_CASE("an order whose state is not that of its entries is named", "[ctl][audit]") {
     const History unpaid{checkout_entry()}, paid{checkout_entry(), change_entry(step::order_paid)};
     CHECK(audit_of(unpaid, shown_after(paid), 1).states().faults().kept ==
-          Faults{R"(order 1 differs from its entries: payment "paid", not "unpaid")"});
+          Faults{R"(order 1 differs from its entries: payment "paid", not "unpaid"; balance 0, not 250)"});
     CHECK(audit_of(paid, shown_after(unpaid), 2).states().faults().kept ==
-          Faults{R"(order 1 differs from its entries: payment "unpaid", not "paid")"});
+          Faults{R"(order 1 differs from its entries: payment "unpaid", not "paid"; balance 250, not 0)"});
     CHECK(audit_of(paid, shown_after(unpaid), 1).states().faults().kept ==
           Faults{"order 1 does not show entry 2 (order.paid)"});
 }
@@ -136,6 +135,44 @@ TEST_CASE("the failed refund of a cancelled order can be repeated, without copie
           Faults{"entry 5 (order.returned) does not fit order 1: it is not completed"});
     CHECK(faults_of({checkout_entry(), change_entry(step::order_paid), refund(50)}) ==
           Faults{"entry 3 (order.returned) does not fit order 1: it is not completed"});
+}
+
+shop::Entry booked(shop::Entry entry, std::vector<std::int64_t> charges = {}) {
+    entry.booking = {std::move(charges), "bank"};
+    entry.total = 250;
+    return entry;
+}
+
+shop::Entry invoice_entry(std::string invoice, std::int64_t total) {
+    shop::Entry entry = booked(change_entry(step::invoice_issued));
+    entry.invoice = {.number = std::move(invoice), .total = total};
+    return entry;
+}
+
+TEST_CASE("an account that does not balance is named", "[ctl][audit]") {
+    const shop::Entry paid = booked(change_entry(step::order_paid)),
+                      invoice = invoice_entry("2027-0001", 250);
+    const shop::Entry back = booked(return_entry(1, 1, 100), {-100, 0});
+    const std::vector<std::pair<History, std::string>> cases{
+        {{paid, booked(change_entry(step::order_unpaid)), paid}, ""},
+        {{paid, invoice, back, invoice_entry("2027-0002", -100)}, ""},
+        {{paid, invoice, back, invoice_entry("2028-0001", -100)}, ""},
+        {{paid, invoice, back, invoice_entry("2027-0001", -100)}, "the next one of its series is 2"},
+        {{paid, invoice, back, invoice_entry("2027-0003", -100)}, "the next one of its series is 2"},
+        {{paid, invoice, back}, "charges of 150, but invoices and credit notes of 250"},
+        {{paid, booked(return_entry(1, 1, 100), {-80, -20})}, "keep their charges and their tax"},
+        {{booked(return_entry(1, 1, 0))}, "keep their charges and their tax"},
+        {{paid, booked(return_entry(1, 1, 10), {-100, 0})}, "fall by more than the refund"},
+        {{booked(change_entry(step::order_cancelled), {-200, 0})}, "charges remain"},
+        {{booked(change_entry(step::order_shipped), {-1, 0})}, "it changes the charges"},
+        {{booked(change_entry(step::order_shipped), {1, -1})}, "above its price"},
+        {{booked(change_entry(step::order_unpaid))}, "more money is taken back than is left"}};
+    for (auto [history, fault] : cases) {
+        history.insert(history.begin(), checkout_entry());
+        const Faults found = audit_of(history, shown_after(history), 1).states().faults().kept;
+        CAPTURE(fault, found);
+        CHECK((fault.empty() ? found.empty() : found.size() == 1 && found[0].ends_with(fault)));
+    }
 }
 
 TEST_CASE("an order of reserved copies has those of its reservation, once", "[ctl][audit]") {
