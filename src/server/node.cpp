@@ -36,6 +36,10 @@ OpenDisk open_files_in(const storage::DataDirectory& directory, base::Scheduler&
         disk.snapshot_worker =
             base::make_thread_worker(scheduler, group + "-snap", base::Priority::background);
         disk.space = [folder] { return storage::disk_space_at(folder); };
+        if (group == "order") {
+            disk.cache_file = std::filesystem::path(folder) / "ledger.db";
+            disk.cache_worker = base::make_thread_worker(scheduler, "order-ledger");
+        }
         return disk;
     };
 }

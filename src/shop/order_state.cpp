@@ -251,7 +251,8 @@ struct OrderState::Impl {
         if ((entry.checkout || has_money || changes) && cursor.first_checkout == EntryNumber{})
             cursor.first_checkout = entry.number;
         if (has_money) payments.put({entry.number, positive_hash(entry.payment_id)});
-        if (places && entry.checkout) open_orders.put({entry.order, entry.checkout->customer});
+        const bool opens = places || entry.type == entry_type::order_reopened;
+        if (opens && entry.checkout) open_orders.put({entry.order, entry.checkout->customer});
         const bool closes =
             entry.type == entry_type::order_shipped || entry.type == entry_type::order_cancelled;
         if (closes && open_orders.find(entry.order) != nullptr) open_orders.erase(entry.order);
@@ -269,7 +270,11 @@ struct OrderState::Impl {
     }
 
     OrderOutcome apply(const StoreCustomer& command) { return customers.apply(command); }
-    OrderOutcome apply(const ChangeCustomers& command) { return customers.apply(command); }
+    OrderOutcome apply(const ChangeCustomers& command) {
+        OrderOutcome outcome = customers.apply(command);
+        if (command.mail && std::holds_alternative<Done>(outcome)) outbox.put(*command.mail);
+        return outcome;
+    }
     OrderOutcome apply(const ForgetCustomers& command) { return customers.apply(command); }
     OrderOutcome apply(const ChangeMails& command) { return outbox.apply(command); }
     OrderOutcome apply(const NoteStripeAccount& command) { return outbox.apply(command); }
@@ -459,6 +464,7 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
         impl_->customers.restore(table, row);
         return;
     case outbox_table:
+    case outbox_keys_table:
     case stripe_account_table:
         impl_->outbox.restore(table, row, cursor().number);
         return;

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The messages for lists of orders and for sales reports. They need shop::checkout_level.
+/// The messages for lists of orders, sales reports and the ledger. They need shop::checkout_level.
 ///
 /// A call reads a bounded number of rows, and ends early when half of its time is over. Its answer says where
 /// the next call continues, which may go to another replica.
@@ -17,6 +17,8 @@ namespace method {
 inline constexpr rpc::Method list_orders{0x2010};
 // frontend → any order replica: ReadSales → SalesPage
 inline constexpr rpc::Method read_sales{0x2011};
+// frontend → any order replica: ReadLedger → LedgerPage. Needs shop::account_level.
+inline constexpr rpc::Method read_ledger{0x2068};
 } // namespace method
 
 /// An empty text selects all orders. Linearizable for each order.
@@ -25,17 +27,27 @@ struct ListOrders {
     static constexpr std::size_t page_bytes_max = 1u << 20; ///< a page ends with the order that exceeds it
 
     std::string status = {}, payment = {}, email = {};
-    bool flagged = false;      ///< only orders with a dispute or a failed refund
+    bool flagged = false;      ///< only orders with shop::flags_of()
     bool newest = false;       ///< falling numbers
     shop::OrderNumber after{}; ///< 0: from the start
     std::uint64_t limit = 0;   ///< 1 to limits::page_orders_max
     bool with_mails = false;   ///< an unsent mail then flags its order, too
+    std::string needs = {};    ///< payment or packing
     static constexpr auto fields() {
         using L = ListOrders;
         return list(&L::status, &L::payment, &L::email, &L::flagged, &L::newest, &L::after, &L::limit,
-                    field(&L::with_mails, {.since = shop::outbox_level}));
+                    field(&L::with_mails, {.since = shop::outbox_level}),
+                    field(&L::needs, shop::account_rules));
     }
 };
+
+/// The filter ListOrders::needs.
+inline bool has_need(const shop::OrderView& order, const std::optional<shop::Customer>& customer,
+                     std::string_view need) {
+    if (need == "payment") return order.is_unpaid() && !order.is_cancelled();
+    const bool is_collected = order.country ? order.country->empty() : !customer || !customer->address;
+    return need.empty() || (order.is_open() && (!order.is_unpaid() || is_collected));
+}
 
 /// Also the document of GET /v1/orders.
 struct OrderList {
@@ -53,7 +65,8 @@ struct KeySpan {
     bool empty() const { return after >= last; }
 };
 
-/// The rows that a report has yet to read. Its first call fixes their ends.
+/// The rows that a replica of release 0.1.0 has yet to read for a report. Later ones keep sums, and leave
+/// none.
 struct SalesSpans {
     KeySpan orders, entries;
     static constexpr auto fields() { return list(&SalesSpans::orders, &SalesSpans::entries); }
@@ -63,14 +76,77 @@ struct SalesSpans {
 struct ReadSales {
     SalesScope scope;
     std::optional<SalesSpans> rest = {}; ///< nothing in the first call
-    static constexpr auto fields() { return list(&ReadSales::scope, &ReadSales::rest); }
+    /// day, book, tax, country or method. Empty: the answer has no field of shop::account_level.
+    std::string by = {};
+    shop::ItemId first{}; ///< leaves out lower items
+    static constexpr auto fields() {
+        return list(&ReadSales::scope, &ReadSales::rest, field(&ReadSales::by, shop::account_rules),
+                    field(&ReadSales::first, shop::account_rules));
+    }
 };
 
 struct SalesPage {
+    static constexpr std::size_t books_max = 10'000; ///< with the longest titles, less than a frame
+
     std::vector<SalesPart> parts;
     SalesSpans rest = {};
-    std::uint64_t rows = 0; ///< the number of orders and entries that were read
-    static constexpr auto fields() { return list(&SalesPage::parts, &SalesPage::rest, &SalesPage::rows); }
+    std::uint64_t rows = 0;                ///< the number of orders and entries that were read
+    std::optional<shop::ItemId> next = {}; ///< ReadSales::first; unchanged while the replica builds its sums
+    static constexpr auto fields() {
+        return list(&SalesPage::parts, &SalesPage::rest, &SalesPage::rows,
+                    field(&SalesPage::next, shop::account_rules));
+    }
+};
+
+struct LedgerPosting : shop::Posting {
+    static constexpr auto fields() {
+        return list(field("account", &Posting::account), field("amount", &Posting::amount));
+    }
+};
+
+/// The postings of one entry. It has no personal data.
+struct LedgerTransaction {
+    static constexpr std::int64_t before_all = -static_cast<std::int64_t>(shop::order_number_max);
+
+    std::int64_t id =
+        0; ///< the entry's number; for an order from before the journal, before_all plus its own
+    base::WallTime at{};
+    std::string day =
+        {}; ///< the frontend sets it, as it does `decimals` and the currency of a plain purchase
+    std::string type = {};
+    shop::OrderNumber order{};
+    std::string payment_id = {}, currency = {};
+    std::int64_t decimals = 0;
+    bool test = false;
+    std::vector<LedgerPosting> postings = {};
+    static constexpr auto fields() {
+        using T = LedgerTransaction;
+        constexpr record::Rules optional{.optional = true};
+        return list(field("id", &T::id), field("at", &T::at), field("day", &T::day), field("type", &T::type),
+                    field("order", &T::order, optional), field("payment_id", &T::payment_id, optional),
+                    field("currency", &T::currency), field("decimals", &T::decimals),
+                    field("test", &T::test, optional), field("postings", &T::postings));
+    }
+};
+
+struct ReadLedger {
+    static constexpr std::size_t examined_max = 20'000, postings_max = 4'000; ///< each ends a page
+
+    std::int64_t after = LedgerTransaction::before_all;
+    base::WallTime since{INT64_MIN}, until{INT64_MAX}; ///< excludes `until`
+    static constexpr auto fields() {
+        return list(&ReadLedger::after, &ReadLedger::since, &ReadLedger::until);
+    }
+};
+
+/// Also the document of GET /v1/ledger.
+struct LedgerPage {
+    std::vector<LedgerTransaction> transactions;
+    std::optional<std::int64_t> next =
+        {}; ///< ReadLedger::after; unchanged while the replica builds its ledger
+    static constexpr auto fields() {
+        return list(field("transactions", &LedgerPage::transactions), field("next", &LedgerPage::next));
+    }
 };
 
 } // namespace bookstore::roles

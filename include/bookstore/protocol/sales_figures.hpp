@@ -3,13 +3,13 @@
 /// \file
 /// The arithmetic of sales reports. Pure.
 ///
-/// The figures of an order follow from its state: nothing while it is unpaid, and then its total, its refunds
-/// and the copies that the customer keeps. An entry counts with the difference that it makes to them. So the
-/// parts add up, a failed refund counts back, and refunds in several parts return exactly the order's tax.
+/// An entry counts with the difference that it makes to the paid shares of its order (shop/ledger.hpp). So
+/// the parts add up, a failed refund counts back, and refunds in several parts return exactly the order's
+/// tax.
 
 #include <map>
 
-#include <bookstore/shop/checkout.hpp>
+#include <bookstore/shop/ledger.hpp>
 
 namespace bookstore::roles {
 
@@ -44,14 +44,13 @@ struct SalesScope {
     static constexpr auto fields() { return list(&SalesScope::day_starts, &SalesScope::by_book); }
 
     bool is_valid() const;
-    /// An index into `day_starts`; nothing outside the days.
-    std::optional<std::uint32_t> day_of(base::WallTime time) const;
 };
 
-/// The sales of one day at one rate, or those of one book.
+/// The sales that share a day, a rate, a country and a method, or a book.
 struct SalesPart {
     /// The rate of plain purchases, and of checkouts in a shop without tax.
     static constexpr std::string_view no_rate = "none";
+    static constexpr shop::ItemId no_order{UINT64_MAX}; ///< the item of stray payments that the shop keeps
 
     std::uint32_t day = 0;
     std::string rate = {};
@@ -59,20 +58,26 @@ struct SalesPart {
     std::string title = {};  ///< in the order that was added last
     std::int64_t orders = 0; ///< that were paid; each counts at its first rate
     SalesFigures figures = {};
+    std::string country = {}, method = {};
+    std::string currency = {}; ///< plain purchases record none
+    bool test = false;
     static constexpr auto fields() {
         using P = SalesPart;
-        return list(&P::day, &P::rate, &P::item, &P::title, &P::orders, &P::figures);
+        constexpr record::Rules added = shop::account_rules;
+        return list(&P::day, &P::rate, &P::item, &P::title, &P::orders, &P::figures,
+                    field(&P::country, added), field(&P::method, added), field(&P::currency, added),
+                    field(&P::test, added));
     }
 };
 
-/// An order does not record the rate of each line. So one with several rates divides its copies among the
-/// rates, and its tax among the books, in proportion to their amounts.
+/// The sales of `entry`, which turns `before` into `after`; their day is 0. A stray payment needs neither.
+std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry& entry,
+                                const shop::OrderView& after, bool by_book);
+
 class SalesSum {
 public:
-    /// An order as it was placed.
-    void add_order(const shop::OrderView& order, bool by_book, std::uint32_t day);
-    void add_change(const shop::OrderView& before, const shop::OrderView& after, bool by_book,
-                    std::uint32_t day);
+    static constexpr std::size_t parts_max = 50'000; ///< of one report
+
     void add(SalesPart part);
 
     std::size_t size() const { return parts_.size(); }
@@ -80,7 +85,7 @@ public:
     std::vector<SalesPart> parts() const;
 
 private:
-    std::map<std::tuple<std::uint32_t, shop::ItemId, std::string>, SalesPart> parts_;
+    std::map<std::tuple<std::uint32_t, shop::ItemId, std::string, bool>, SalesPart> parts_;
 };
 
 } // namespace bookstore::roles

@@ -47,7 +47,7 @@ class Outbox;
 ///       the last entry that each follower has handled
 ///   customers, customer_orders, customer_keys, customer_counters
 ///       see customers.hpp
-///   outbox, stripe_account
+///   outbox, stripe_account, outbox_keys
 ///       see outbox.hpp
 class OrderState final : public record::Machine {
 public:
@@ -69,6 +69,7 @@ public:
         customer_counters_table,
         outbox_table,
         stripe_account_table,
+        outbox_keys_table,
     };
 
     OrderState();

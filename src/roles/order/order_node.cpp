@@ -27,10 +27,12 @@ using boost::asio::awaitable;
 
 struct ReplicaOrderPage : json::OrderPage {
     std::vector<shop::OrderNumber> lost_customers = {}; ///< open orders, for `audit`
+    std::vector<std::uint64_t> versions = {}; ///< of the orders, in a shop with checkouts or returns
     static constexpr auto fields() {
         return OrderPage::fields() +
                record::list(
-                   record::field("lost_customers", &ReplicaOrderPage::lost_customers, {.optional = true}));
+                   record::field("lost_customers", &ReplicaOrderPage::lost_customers, {.optional = true}),
+                   record::field("versions", &ReplicaOrderPage::versions, {.optional = true}));
     }
 };
 
@@ -99,8 +101,9 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
               return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
           },
           [this] { return replica_.feature_level(); }) {
-    for (const auto make : {&order::make_order_queries, &order::make_customer_service, &order::make_notifier,
-                            &order::make_mailer, &order::make_payment_service})
+    services_.push_back(order::make_order_queries({context_, replica_, journal_, link_}, disk_));
+    for (const auto make : {&order::make_customer_service, &order::make_notifier, &order::make_mailer,
+                            &order::make_payment_service})
         services_.push_back(make({context_, replica_, journal_, link_}));
     if (context.config.role == cluster::Role::order)
         serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
@@ -197,7 +200,8 @@ OrderNode::purchase(PurchaseRequest parsed, http::Request request,
 awaitable<http::Response> OrderNode::find_order(http::Request request) {
     auto parsed = parse_find_order(request);
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const ReadOrder wanted{shop::OrderNumber{std::get<FindOrderRequest>(parsed).number}};
+    const ReadOrder wanted{.number = shop::OrderNumber{std::get<FindOrderRequest>(parsed).number},
+                           .with_account = true};
     const auto answer = co_await reader_.read(wanted, request.deadline);
     if (!answer) co_return http::problem_from(answer.error());
     if (!answer->order) co_return http::problem(404, "There is no order with this number.", "unknown-order");
@@ -234,6 +238,7 @@ awaitable<http::Response> OrderNode::list_orders(http::Request request) {
             if (rows->empty() || shop::CustomerRow::of(rows->front()).row != state->customer)
                 found.lost_customers.push_back(state->number);
         }
+        if (state_.first_checkout() != shop::EntryNumber{}) found.versions.push_back(state->version);
         found.orders.push_back(std::move(*state));
     }
     co_return http::json_response(record::to_json(found))

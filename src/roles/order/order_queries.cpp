@@ -5,31 +5,41 @@
 #include <bookstore/base/text.hpp>
 #include <bookstore/shop/outbox.hpp>
 
-#include "roles/order/order_reader.hpp"
-#include "roles/order/sales_reader.hpp"
-#include "roles/order/services.hpp"
+#include "roles/order/ledger_cache.hpp"
 
 namespace bookstore::roles::order {
 namespace {
 
 bool passes_filters(const shop::OrderView& order, bool has_unsent_mails, const ListOrders& wanted) {
-    const bool flagged = has_unsent_mails || !order.dispute.empty() ||
-                         std::ranges::any_of(order.refunds, &shop::Refund::failed);
+    const bool flagged = has_unsent_mails || !shop::flags_of(order).empty();
     return (wanted.status.empty() || order.status == wanted.status) &&
            (wanted.payment.empty() || order.payment == wanted.payment) && (flagged || !wanted.flagged);
 }
 
+/// The smallest index that has all wanted orders, except for those that only a mail flags.
+std::optional<OrderIndex> index_for(const ListOrders& wanted) {
+    if (wanted.flagged) return OrderIndex::flagged;
+    if (wanted.needs == "packing") return OrderIndex::needs_packing;
+    const bool unpaid = wanted.payment == shop::payment_status::unpaid;
+    if (wanted.status == shop::order_status::cancelled) return OrderIndex::cancelled;
+    if (!wanted.needs.empty() || (unpaid && !wanted.status.empty())) return OrderIndex::needs_payment;
+    return unpaid ? std::optional(OrderIndex::unpaid) : std::nullopt;
+}
+
 class OrderQueries final : public Service {
 public:
-    explicit OrderQueries(const ServiceContext& context)
-        : context_(context), orders_(context.replica, context.journal), sales_(context, orders_) {}
+    OrderQueries(const ServiceContext& context, GroupDisk& disk)
+        : context_(context), orders_(context.replica, context.journal), ledger_(context, orders_, disk) {}
 
     void start() override {
         rpc::Transport& transport = context_.node.transport;
         serve<ReadOrder>(transport, method::read_order, std::bind_front(&OrderReader::read, &orders_));
         serve<ListOrders>(transport, method::list_orders, std::bind_front(&OrderQueries::page, this));
-        serve<ReadSales>(transport, method::read_sales, std::bind_front(&SalesReader::read, &sales_));
+        serve<ReadSales>(transport, method::read_sales, std::bind_front(&LedgerCache::sales, &ledger_));
+        serve<ReadLedger>(transport, method::read_ledger, std::bind_front(&LedgerCache::ledger, &ledger_));
+        ledger_.start();
     }
+    void stop() override { ledger_.stop(); }
 
 private:
     template <typename T>
@@ -38,6 +48,7 @@ private:
 
     Call<OrderList> page(ListOrders wanted, base::TimePoint deadline);
     Call<Numbers> candidates(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
+    void add_orders_with_mails(Numbers& numbers, const ListOrders& wanted, std::size_t limit) const;
     Call<Numbers> newest_of_customer(ListOrders wanted, std::size_t limit, base::TimePoint deadline);
     /// Nothing when the filters leave the order out.
     Call<std::optional<ShownOrder>> select(const ListOrders& wanted, shop::Order row,
@@ -45,7 +56,7 @@ private:
 
     ServiceContext context_;
     OrderReader orders_;
-    SalesReader sales_;
+    LedgerCache ledger_;
 };
 
 OrderQueries::Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) {
@@ -95,9 +106,31 @@ OrderQueries::Call<OrderQueries::Numbers> OrderQueries::candidates(ListOrders wa
         co_return co_await newest_of_customer(wanted, limit, deadline);
     if (!wanted.email.empty())
         co_return co_await orders_of_customer(context_.replica, wanted.email, wanted.after, limit, deadline);
+    if (const auto index = index_for(wanted)) {
+        const base::TimePoint now = context_.node.scheduler.now();
+        auto found =
+            co_await ledger_.orders(*index, wanted.after, limit, wanted.newest, now + (deadline - now) / 2);
+        if (found && wanted.flagged && wanted.with_mails) add_orders_with_mails(*found, wanted, limit);
+        if (found) co_return found; // a scan stands in for an index that is being built
+        if (context_.replica.phase() != replication::Phase::serving) co_return base::Errc::not_ready;
+    }
     if (wanted.status == shop::order_status::open)
         co_return context_.replica.state().open_orders(wanted.after, limit, wanted.newest);
     co_return orders_.numbers(wanted.after, limit, wanted.newest);
+}
+
+void OrderQueries::add_orders_with_mails(Numbers& numbers, const ListOrders& wanted,
+                                         std::size_t limit) const {
+    const auto precedes = [&](shop::OrderNumber a, shop::OrderNumber b) {
+        return wanted.newest ? b < a : a < b;
+    };
+    const shop::OrderState& state = context_.replica.state();
+    for (const shop::UnsentMail& mail : state.outbox().problems({}))
+        if (precedes(wanted.after, mail.order) && state.is_recorded(mail.order))
+            numbers.push_back(mail.order);
+    std::ranges::sort(numbers, precedes);
+    numbers.erase(std::unique(numbers.begin(), numbers.end()), numbers.end());
+    numbers.resize(std::min(numbers.size(), limit));
 }
 
 /// A customer's orders can only be read in rising order, so this reads all that are below `wanted.after`.
@@ -127,6 +160,8 @@ OrderQueries::Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrd
     if (!passes_filters(*order, !mails.empty(), wanted)) co_return shown;
     auto customer = co_await read_customer(context_.replica, order->customer, deadline);
     if (!customer) co_return customer.error();
+    if (!has_need(*order, *customer, wanted.needs)) co_return shown;
+    if (!wanted.with_mails) order->strip_derived();
     // The address may have changed since the search found the order.
     const std::string email = base::lower_ascii(customer->value_or(shop::Customer()).email);
     if (wanted.email.empty() || base::lower_ascii(wanted.email) == email)
@@ -136,8 +171,8 @@ OrderQueries::Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrd
 
 } // namespace
 
-std::unique_ptr<Service> make_order_queries(const ServiceContext& context) {
-    return std::make_unique<OrderQueries>(context);
+std::unique_ptr<Service> make_order_queries(const ServiceContext& context, GroupDisk& disk) {
+    return std::make_unique<OrderQueries>(context, disk);
 }
 
 } // namespace bookstore::roles::order

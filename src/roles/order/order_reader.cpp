@@ -70,6 +70,7 @@ OrderReader::Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::Tim
     if (!entries->empty() && is_placement(entries->front()) && entries->front().number > answer.seen)
         co_return answer;
     answer.order = state_after(row->front(), *entries, answer.seen);
+    if (!wanted.with_account) answer.order->strip_derived();
     if (wanted.with_mails) answer.unsent_mails = replica_.state().outbox().problems(wanted.number);
 
     if (wanted.with_customer && answer.order->customer != 0) {

@@ -93,6 +93,9 @@ struct GroupDisk {
     std::unique_ptr<base::Worker> state_worker;
     std::unique_ptr<base::Worker> snapshot_worker;
     storage::SpaceProbe space = {}; ///< empty: always enough space
+    /// For data that can be rebuilt from the state. Without them: memory, and the state's worker.
+    std::string cache_file = {};
+    std::unique_ptr<base::Worker> cache_worker = {};
 };
 
 /// Opens the storage of the member of `group`: files in production, memory in simulations. The spans of

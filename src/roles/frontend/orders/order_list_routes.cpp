@@ -1,12 +1,15 @@
-// GET /v1/orders, GET /v1/overdue and GET /v1/reports/sales.
+// GET /v1/orders, GET /v1/overdue, GET /v1/reports/sales and GET /v1/ledger.
 
+#include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/record/json.hpp>
 
 #include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/orders/paper_routes.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
 #include <bookstore/protocol/order_queries.hpp>
 
@@ -32,12 +35,14 @@ std::variant<ListOrders, http::Response> parse_order_list(const http::Request& r
         return http::problem(400, R"(The parameter "payment" must be unpaid or paid.)");
     if (!is_among("flagged", {"true", "false"}))
         return http::problem(400, R"(The parameter "flagged" must be true or false.)");
+    if (!is_among("needs", {"payment", "packing"}))
+        return http::problem(400, R"(The parameter "needs" must be payment or packing.)");
     if (!is_among("sort", {"number", "newest"}))
         return http::problem(400, R"(The parameter "sort" must be number or newest.)");
 
     ListOrders wanted;
     if (const auto email = request.parameter("email")) {
-        wanted.email = base::normalise(*email).value_or("");
+        wanted.email = shop::ascii_email(base::normalise(*email).value_or(""));
         if (wanted.email.empty() || wanted.email.size() > email_bytes_max)
             return http::problem(400, R"(The parameter "email" must be text of 1 to )" +
                                           std::to_string(email_bytes_max) + " bytes in UTF-8.");
@@ -54,11 +59,23 @@ std::variant<ListOrders, http::Response> parse_order_list(const http::Request& r
 awaitable<http::Response> answer_order_list(const RouteContext& context, http::Request request) {
     auto parsed = parse_order_list(request);
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    std::get<ListOrders>(parsed).with_mails = context.selector.has_level(shop::outbox_level);
-    const std::string wanted = encode(std::get<ListOrders>(parsed));
-    const auto found = decode_answer<OrderList>(
-        co_await context.link.ask_orders(method::list_orders, wanted, request.deadline));
+    auto& wanted = std::get<ListOrders>(parsed);
+    wanted.with_mails = context.selector.has_level(shop::outbox_level);
+    const bool has_accounts = context.selector.has_level(shop::account_level);
+    const std::string need(request.parameter("needs").value_or(""));
+    if (has_accounts) wanted.needs = need;
+    if (need == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
+    if (need == "packing" && wanted.status.empty()) wanted.status = shop::order_status::open;
+    auto found = decode_answer<OrderList>(
+        co_await context.link.ask_orders(method::list_orders, encode(wanted), request.deadline));
     if (!found) co_return http::problem_from(found.error());
+    std::erase_if(found->orders,
+                  [&](const ShownOrder& order) { return !has_need(order, order.person, need); });
+    const cluster::Config& config = context.link.context().config;
+    for (ShownOrder& order : found->orders) {
+        order.complete(config.currency, true, has_accounts);
+        add_paper_fields(config, order);
+    }
     co_return http::json_response(record::to_json(*found)).with("Cache-Control", "no-store");
 }
 
@@ -74,19 +91,26 @@ awaitable<http::Response> answer_overdue(const RouteContext& context, http::Requ
 
 // ---- Reports ----
 
-constexpr std::uint64_t report_rows_max = 2'000'000; ///< orders and entries that one report reads
-constexpr std::size_t report_parts_max = 50'000;     ///< books, or pairs of a day and a rate
 constexpr base::Duration report_time_max = base::seconds(60);
 
 http::Response report_too_large(const std::string& reason) {
     return http::problem(422, reason + " Ask for fewer days.", "report-too-large");
 }
 
-http::Response report_response(const ReportRequest& request, const SalesSum& sum, std::string currency) {
-    const SalesReport report = make_report(request, sum.parts(), std::move(currency));
-    if (report.total.has_overflow()) return report_too_large("The sums of these days do not fit in 64 bits.");
+http::Response report_response(ReportRequest request, const SalesSum& sum, const std::string& currency) {
+    const SalesReport report = make_report(request, sum.parts(), currency);
+    const std::string overflow = "The sums of these days do not fit in 64 bits.";
+    if (report.total.has_overflow()) return report_too_large(overflow);
     if (!request.as_csv) return http::json_response(record::to_json(report));
     http::Response response = http::text_response(to_csv(report));
+    if (request.currency.empty()) { // each line names its currency
+        for (const std::string& other : report.other_currencies) {
+            request.currency = other;
+            const SalesReport more = make_report(request, sum.parts(), currency);
+            if (more.total.has_overflow()) return report_too_large(overflow);
+            response.body += to_csv(more, false);
+        }
+    }
     response.content_type = "text/csv; charset=utf-8";
     const std::string name = "sales-by-" + report.by + "-" + report.from + "-" + report.to + ".csv";
     return std::move(response).with("Content-Disposition", "attachment; filename=\"" + name + '"');
@@ -110,23 +134,27 @@ awaitable<http::Response> compile_report(const RouteContext& context, const Pend
 
     SalesSum sum;
     ReadSales wanted{pending.request.scope};
-    for (std::uint64_t rows = 0; !wanted.rest || !wanted.rest->empty();) {
+    if (context.selector.has_level(shop::account_level))
+        wanted.by = pending.request.by;
+    else if (pending.request.by == "country" || pending.request.by == "method")
+        co_return context.selector.level_refusal(shop::account_level);
+    for (bool more = true; more;) {
         auto page = decode_answer<SalesPage>(
             co_await context.link.ask_orders(method::read_sales, encode(wanted), call_deadline()));
         if (pending.client_left || node.scheduler.now() >= pending.deadline)
             co_return http::problem_from(base::Errc::timed_out,
                                          "The report took too long. Ask for fewer days.");
-        if (!page) co_return http::problem_from(page.error());
-        for (SalesPart& part : page->parts)
-            sum.add(std::move(part));
-        rows += page->rows;
-        if (rows > report_rows_max)
-            co_return report_too_large("These days have more than " + std::to_string(report_rows_max) +
-                                       " orders and journal entries.");
-        if (sum.size() > report_parts_max)
-            co_return report_too_large("The report has more than " + std::to_string(report_parts_max) +
-                                       " rows.");
-        wanted.rest = page->rest;
+        if (!page && page.error() != base::Errc::too_large) co_return http::problem_from(page.error());
+        if (page)
+            for (SalesPart& part : page->parts)
+                sum.add(std::move(part));
+        if (!page || sum.size() > SalesSum::parts_max) {
+            const std::size_t limit = !page && wanted.by.empty() ? SalesPage::books_max : SalesSum::parts_max;
+            co_return report_too_large("The report has more than " + std::to_string(limit) + " rows.");
+        }
+        if (!page->rest.empty()) wanted.rest = page->rest;
+        wanted.first = page->next.value_or(shop::ItemId{});
+        more = page->next || !page->rest.empty();
     }
     co_return report_response(pending.request, sum, node.config.currency);
 }
@@ -153,6 +181,24 @@ void start_report(const RouteContext& context, const http::Request& request, htt
     net::spawn(node.executor, "sales report", task);
 }
 
+awaitable<http::Response> answer_ledger(const RouteContext& context, http::Request request) {
+    const cluster::Config& config = context.link.context().config;
+    const auto parsed = parse_ledger_request(request, config.time_zone);
+    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
+    if (!context.selector.has_level(shop::account_level))
+        co_return context.selector.level_refusal(shop::account_level);
+    const std::string wanted = encode(std::get<ReadLedger>(parsed));
+    auto page = decode_answer<LedgerPage>(
+        co_await context.link.ask_orders(method::read_ledger, wanted, request.deadline));
+    if (!page) co_return http::problem_from(page.error());
+    for (LedgerTransaction& posted : page->transactions) {
+        posted.day = base::to_iso8601(base::local_time(posted.at, config.time_zone)).substr(0, 10);
+        if (posted.currency.empty()) posted.currency = config.currency;
+        posted.decimals = base::decimals_of(posted.currency);
+    }
+    co_return http::json_response(record::to_json(*page)).with("Cache-Control", "no-store");
+}
+
 } // namespace
 
 std::vector<http::Route> order_list_routes(const RouteContext& context) {
@@ -160,9 +206,12 @@ std::vector<http::Route> order_list_routes(const RouteContext& context) {
         start_report(context, request, std::move(responder));
     };
     return {checkout_route(context, http::Verb::get,
-                           "/v1/orders?status&payment&email&flagged&sort&after&limit", &answer_order_list),
+                           "/v1/orders?status&payment&email&flagged&needs&sort&after&limit",
+                           &answer_order_list),
             checkout_route(context, http::Verb::get, "/v1/overdue", &answer_overdue),
-            {http::Verb::get, "/v1/reports/sales?from&to&by&format", report, http::Access::administrator}};
+            checkout_route(context, http::Verb::get, "/v1/ledger?from&to&after", &answer_ledger),
+            {http::Verb::get, "/v1/reports/sales?from&to&by&format&currency", report,
+             http::Access::administrator}};
 }
 
 } // namespace bookstore::roles::frontend

@@ -1,7 +1,9 @@
 #include "roles/frontend/orders/sales_report.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
+#include <set>
 
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
@@ -69,12 +71,14 @@ void add_day_rows(SalesReport& report, const std::vector<std::string>& days, std
     }
 }
 
-void add_rate_rows(SalesReport& report, std::vector<SalesPart> parts) {
+/// By rate, by country and rate, or by method.
+void add_named_rows(SalesReport& report, std::vector<SalesPart> parts) {
     std::ranges::sort(parts, is_lower_rate);
-    for (const SalesPart& part : parts) {
-        if (report.rows.empty() || report.rows.back().rate != part.rate)
-            report.rows.emplace_back().rate = part.rate;
-        report.rows.back().add(part.figures);
+    std::ranges::stable_sort(parts, {}, &SalesPart::country);
+    std::ranges::stable_sort(parts, {}, &SalesPart::method);
+    for (SalesPart& part : parts) {
+        if (report.by == "country" && part.country.empty()) part.country = "none";
+        report.rows.push_back({part.figures, {}, {}, {}, part.rate, {}, {}, part.country, part.method});
     }
 }
 
@@ -86,9 +90,30 @@ void add_book_rows(SalesReport& report, std::vector<SalesPart> parts) {
     for (SalesPart& part : parts) {
         if (part.item == shop::ItemId{})
             shipping = part.figures;
+        else if (part.item == SalesPart::no_order)
+            report.other = part.figures;
         else
             report.rows.push_back({part.figures, {}, part.item, std::move(part.title)});
     }
+}
+
+void choose_currency(SalesReport& report, const std::vector<SalesPart>& parts,
+                     const std::string& shop_currency) {
+    std::set<std::string> used;
+    for (const SalesPart& part : parts)
+        used.insert(part.currency);
+    if (report.currency.empty())
+        report.currency = used.empty() || used.contains(shop_currency) ? shop_currency : *used.begin();
+    used.erase(report.currency);
+    report.other_currencies.assign(used.begin(), used.end());
+    report.decimals = base::decimals_of(report.currency);
+}
+
+std::string_view first_report_columns(const std::string& by) {
+    if (by == "day") return "day,rate";
+    if (by == "book") return "item,title,copies";
+    if (by == "country") return "country,rate,copies";
+    return by == "tax" ? "rate,copies" : "method,copies";
 }
 
 } // namespace
@@ -104,38 +129,57 @@ std::variant<ReportRequest, http::Response> parse_report(const http::Request& re
         return http::problem(400, "A report has at most " + std::to_string(SalesScope::days_max) +
                                       " days; ask for several reports.");
     const std::string_view by = request.parameter("by").value_or("day");
-    if (by != "day" && by != "book" && by != "tax")
-        return http::problem(400, R"(The parameter "by" must be day, book or tax.)");
+    if (by != "day" && by != "book" && by != "tax" && by != "country" && by != "method")
+        return http::problem(400, R"(The parameter "by" must be day, book, tax, country or method.)");
     const std::string_view format = request.parameter("format").value_or("json");
     if (format != "json" && format != "csv")
         return http::problem(400, R"(The parameter "format" must be json or csv.)");
 
     ReportRequest parsed{{}, std::string(by), format == "csv"};
+    parsed.currency = request.parameter("currency").value_or("");
+    if (request.parameter("currency") && !base::is_currency(parsed.currency))
+        return http::problem(400, R"(The parameter "currency" must be a code of ISO 4217, such as EUR.)");
     for (auto day = *from; day <= *to; day += std::chrono::days(1))
         parsed.days.push_back(report_day_name(day));
     parsed.scope = {starts_of_days(*from, *to + std::chrono::days(1), time_zone), by == "book"};
     return parsed;
 }
 
-SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts, std::string currency) {
-    SalesReport report{request.days.front(), request.days.back(), request.by, std::move(currency)};
+SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts,
+                        const std::string& shop_currency) {
+    SalesReport report{request.days.front(), request.days.back(), request.by, request.currency};
+    for (SalesPart& part : parts)
+        if (part.currency.empty()) part.currency = shop_currency;
+    choose_currency(report, parts, shop_currency);
+    SalesSum rows;
+    for (SalesPart& part : parts) {
+        if (part.currency != report.currency) continue;
+        if (std::exchange(part.test, false))
+            (report.test ? *report.test : report.test.emplace()).add(part.figures);
+        if (request.by != "day") part.day = 0;
+        if (request.by != "country") part.country.clear();
+        (request.by == "method" ? part.rate : part.method).clear();
+        rows.add(std::move(part));
+    }
     if (request.by == "day")
-        add_day_rows(report, request.days, std::move(parts));
-    else if (request.by == "tax")
-        add_rate_rows(report, std::move(parts));
+        add_day_rows(report, request.days, rows.parts());
+    else if (request.by == "book")
+        add_book_rows(report, rows.parts());
     else
-        add_book_rows(report, std::move(parts));
+        add_named_rows(report, rows.parts());
     report.total = report.shipping.value_or(SalesFigures{});
+    report.total.add(report.other.value_or(SalesFigures{}));
     for (const ReportRow& row : report.rows)
         report.total.add(row);
     return report;
 }
 
-std::string to_csv(const SalesReport& report) {
+std::string to_csv(const SalesReport& report, bool with_header) {
     const int decimals = base::decimals_of(report.currency);
-    std::string csv(shop::csv_byte_order_mark);
-    csv += report.by == "day" ? "day,rate" : report.by == "tax" ? "rate,copies" : "item,title,copies";
-    csv += ",takings,refunds,tax,currency\r\n";
+    std::string csv;
+    if (with_header)
+        csv.append(shop::csv_byte_order_mark).append(first_report_columns(report.by)) +=
+            ",takings,refunds,tax,currency\r\n";
     const auto add_line = [&](const std::string& first_cells, const auto& amounts) {
         csv += first_cells;
         for (const std::int64_t amount : {amounts.takings, amounts.refunds, amounts.tax})
@@ -147,14 +191,37 @@ std::string to_csv(const SalesReport& report) {
         if (row.by_rate) {
             for (const ReportRate& rate : *row.by_rate)
                 add_line(row.day + ',' + rate.rate, rate);
-        } else if (row.rate.empty()) {
+        } else if (report.by == "book") {
             add_line(std::to_string(number(row.item)) + ',' + shop::csv_text(row.title) + copies, row);
         } else {
-            add_line(row.rate + copies, row);
+            add_line((row.country.empty() ? row.method : shop::csv_text(row.country) + ',') + row.rate +
+                         copies,
+                     row);
         }
     }
     if (report.shipping && *report.shipping != SalesFigures{}) add_line(",shipping,0", *report.shipping);
+    if (report.other) add_line(",other,0", *report.other);
     return csv;
+}
+
+std::variant<ReadLedger, http::Response> parse_ledger_request(const http::Request& request,
+                                                              const std::string& time_zone) {
+    ReadLedger wanted;
+    const auto from = parse_report_day(request.parameter("from").value_or(""));
+    const auto to = parse_report_day(request.parameter("to").value_or(""));
+    if ((request.parameter("from") && !from) || (request.parameter("to") && !to))
+        return http::problem(400, R"(The parameters "from" and "to" must be days such as 2026-12-31.)");
+    if (from && to && *to < *from)
+        return http::problem(400, R"(The day "to" must not be before the day "from".)");
+    if (from) wanted.since = base::start_of_day(*from, time_zone);
+    if (to) wanted.until = base::start_of_day(*to + std::chrono::days(1), time_zone);
+    if (const auto after = request.parameter("after")) {
+        const char* last = after->data() + after->size();
+        if (const auto [end, error] = std::from_chars(after->data(), last, wanted.after);
+            error != std::errc() || end != last)
+            return http::problem(400, R"(The parameter "after" must be the id of a transaction.)");
+    }
+    return wanted;
 }
 
 } // namespace bookstore::roles::frontend

@@ -1,21 +1,22 @@
 #pragma once
 
 /// \file
-/// The request and the document of GET /v1/reports/sales. Pure.
+/// The requests and documents of GET /v1/reports/sales and GET /v1/ledger. Pure.
 
 #include <variant>
 
 #include <bookstore/http/message.hpp>
 
-#include <bookstore/protocol/sales_figures.hpp>
+#include <bookstore/protocol/order_queries.hpp>
 
 namespace bookstore::roles::frontend {
 
 struct ReportRequest {
     std::vector<std::string> days; ///< "2026-12-01", from the first to the last
-    std::string by;                ///< day, book or tax
+    std::string by;                ///< day, book, tax, country or method
     bool as_csv = false;
     SalesScope scope = {};
+    std::string currency = {}; ///< empty: see make_report()
 };
 
 /// The request, or 400. `time_zone` is a name of the IANA database.
@@ -32,18 +33,20 @@ struct ReportRate {
     }
 };
 
-/// Of a day, a book or a rate.
+/// Of a day, a book, a rate, a country and a rate, or a method.
 struct ReportRow : SalesFigures {
     std::string day = {};
     shop::ItemId item{};
     std::string title = {}, rate = {};
     std::optional<std::int64_t> orders = {};
     std::optional<std::vector<ReportRate>> by_rate = {};
+    std::string country = {}, method = {};
     static constexpr auto fields() {
         using R = ReportRow;
         constexpr record::Rules optional{.optional = true};
         return list(field("day", &R::day, optional), field("item", &R::item, optional),
-                    field("title", &R::title, optional), field("rate", &R::rate, optional),
+                    field("title", &R::title, optional), field("country", &R::country, optional),
+                    field("method", &R::method, optional), field("rate", &R::rate, optional),
                     field("orders", &R::orders, optional)) +
                SalesFigures::fields() + list(field("by_rate", &R::by_rate, optional));
     }
@@ -53,20 +56,33 @@ struct SalesReport {
     std::string from, to, by, currency;
     std::vector<ReportRow> rows = {};
     std::optional<SalesFigures> shipping = {}; ///< in a report by book; with the rows it adds up to `total`
+    std::optional<SalesFigures> other = {};    ///< the same for stray payments that the shop keeps
     SalesFigures total = {};
+    std::optional<SalesFigures> test = {};          ///< the share of Stripe's test mode in `total`
+    std::vector<std::string> other_currencies = {}; ///< that have sales on these days
+    std::int64_t decimals = 0;
     static constexpr auto fields() {
         using R = SalesReport;
+        constexpr record::Rules optional{.optional = true};
         return list(field("from", &R::from), field("to", &R::to), field("by", &R::by),
-                    field("currency", &R::currency), field("rows", &R::rows),
-                    field("shipping", &R::shipping, {.optional = true}), field("total", &R::total));
+                    field("currency", &R::currency), field("decimals", &R::decimals),
+                    field("other_currencies", &R::other_currencies, optional), field("rows", &R::rows),
+                    field("shipping", &R::shipping, optional), field("other", &R::other, optional),
+                    field("test", &R::test, optional), field("total", &R::total));
     }
 };
 
-/// `parts` are those of `request.scope`.
-SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts, std::string currency);
+/// `parts` are those of `request.scope`. Unless the request names a currency, the report has the shop's, or
+/// another one if only that has sales.
+SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts,
+                        const std::string& shop_currency);
 
 /// For spreadsheets: amounts are decimals, and titles stay text. A report by day has a line for each day and
 /// rate with sales.
-std::string to_csv(const SalesReport& report);
+std::string to_csv(const SalesReport& report, bool with_header = true);
+
+/// The request, or 400.
+std::variant<ReadLedger, http::Response> parse_ledger_request(const http::Request& request,
+                                                              const std::string& time_zone);
 
 } // namespace bookstore::roles::frontend

@@ -1,0 +1,380 @@
+#include "roles/order/ledger_store.hpp"
+
+#include <filesystem>
+
+#include <boost/icl/interval_set.hpp>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/shop/order_state.hpp>
+
+#include "roles/order/journal_reader.hpp"
+#include "storage/sqlite.hpp"
+
+namespace bookstore::roles::order {
+namespace {
+
+using SalesParts = std::vector<SalesPart>;
+using OrderSet = boost::icl::interval_set<std::uint64_t>;
+using storage::sqlite::Statement;
+
+/// Raise it when the tables, the postings, the figures or the flags change: replicas then build a new file.
+constexpr std::uint64_t ledger_format = 1;
+
+constexpr const char* ledger_schema = R"(
+    PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
+    BEGIN;
+    CREATE TABLE IF NOT EXISTS position(id INTEGER PRIMARY KEY, value);
+    CREATE TABLE IF NOT EXISTS orders(number INTEGER PRIMARY KEY, state);
+    CREATE TABLE IF NOT EXISTS indexes(kind, number, PRIMARY KEY(kind, number)) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS strays(payment_id PRIMARY KEY) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS entries(id INTEGER PRIMARY KEY, at, by_rate, by_book, postings);
+    CREATE INDEX IF NOT EXISTS entries_by_time ON entries(at);
+    CREATE TABLE IF NOT EXISTS sums(id INTEGER PRIMARY KEY, by_book, until, since, parts,
+                                    UNIQUE(by_book, until, since));
+    COMMIT)";
+
+/// Includes the format, so a value of another release counts as damaged.
+std::string ledger_checksum(std::string_view bytes) {
+    base::ByteWriter out;
+    out.u64(base::hash64(bytes) + (ledger_format << 32 | shop::feature_level));
+    return out.take();
+}
+
+std::string sealed(const auto& value) {
+    const std::string bytes = record::encode(value);
+    return ledger_checksum(bytes) + bytes;
+}
+
+template <typename T>
+T unsealed(std::string_view stored) {
+    const std::string_view bytes = stored.substr(std::min(stored.size(), sizeof(std::uint64_t)));
+    T value{};
+    if (!stored.starts_with(ledger_checksum(bytes)) || !record::Decoder().decode(bytes, value))
+        throw std::runtime_error("a value is damaged, or from another release");
+    return value;
+}
+
+OrderSet set_of_orders(const std::vector<shop::OrderRange>& ranges) {
+    OrderSet set;
+    for (const auto& [first, last] : ranges)
+        set.add(OrderSet::interval_type::closed(number(first), number(last)));
+    return set;
+}
+
+/// By OrderIndex.
+std::array<bool, 5> indexes_of(const shop::OrderView& order) {
+    return {!shop::flags_of(order).empty(), has_need(order, {}, "payment"), has_need(order, {}, "packing"),
+            order.is_unpaid(), order.is_cancelled()};
+}
+
+/// Clears the keys that the report does not divide by.
+SalesPart reduced_for(const ReadSales& wanted, SalesPart part, std::size_t day) {
+    if (!wanted.scope.by_book && (wanted.by.empty() || wanted.by == "day"))
+        part.day = static_cast<std::uint32_t>(day);
+    if (wanted.by != "country") part.country.clear();
+    if (wanted.by != "method") part.method.clear();
+    if (!wanted.by.empty()) return part;
+    part.currency.clear();
+    part.test = false;
+    if (part.item == SalesPart::no_order) part = {.figures = part.figures};
+    return part;
+}
+
+/// The day after the span that begins at `day`. The books of single days would be about as many rows as their
+/// orders, so their spans end at fixed days, 32 apart.
+std::size_t end_of_span(const SalesScope& scope, std::size_t day) {
+    constexpr std::int64_t span_ms = std::int64_t{32} * 86'400'000;
+    const auto span_of = [&](std::size_t at) {
+        return static_cast<std::int64_t>(scope.day_starts[at]) / span_ms;
+    };
+    std::size_t end = day + 1;
+    while (scope.by_book && end + 1 < scope.day_starts.size() && span_of(end) == span_of(day))
+        ++end;
+    return end;
+}
+
+base::result<SalesPage> page_of_sales(const ReadSales& wanted, SalesPage all) {
+    if (!wanted.scope.by_book || all.parts.size() <= SalesPage::books_max) return all;
+    if (wanted.by.empty()) return base::Errc::too_large;
+    const shop::ItemId next = all.parts[SalesPage::books_max].item;
+    std::erase_if(all.parts, [next](const SalesPart& part) { return part.item >= next; });
+    all.next = next;
+    return all;
+}
+
+} // namespace
+
+std::vector<shop::OrderNumber> orders_without(const std::vector<shop::OrderRange>& all,
+                                              const std::vector<shop::OrderRange>& some, std::size_t limit) {
+    std::vector<shop::OrderNumber> found;
+    for (const auto& range : set_of_orders(all) - set_of_orders(some))
+        for (auto n = boost::icl::first(range); n <= boost::icl::last(range) && found.size() < limit; ++n)
+            found.push_back(shop::OrderNumber{n});
+    return found;
+}
+
+class LedgerStore::File {
+public:
+    explicit File(const std::string& path) : database(path) { database.execute("open", ledger_schema); }
+
+    /// The statement for the literal `text`, with `values` bound. Texts must outlive its run.
+    Statement& sql(std::string_view text, const auto&... values) {
+        Statement& statement = statements_.try_emplace(text, database, "use the ledger", text).first->second;
+        [[maybe_unused]] int at = 0;
+        (bind(statement, at++, values), ...);
+        return statement;
+    }
+
+    template <typename T>
+    std::optional<T> find(std::string_view text, const auto&... values) {
+        std::optional<T> found;
+        sql(text, values...).each([&](const Statement& row) { found = unsealed<T>(row.text(0)); });
+        return found;
+    }
+
+    void post_order(std::int64_t id, const shop::Entry& entry, const shop::Order& row);
+    void post_stray(const shop::Entry& entry);
+    /// Adds the sales that were posted since the last call to the stored sums.
+    void update_sums(bool by_book);
+    /// Stores the sum if it is missing, and counts the entries that this reads. Nothing: it is too large.
+    std::optional<SalesParts> sum(bool by_book, base::WallTime since, base::WallTime until,
+                                  std::uint64_t& rows);
+    void commit(storage::sqlite::Transaction& transaction);
+
+    storage::sqlite::Database database;
+
+private:
+    static void bind(Statement& statement, int at, const std::string& bytes) {
+        statement.bind_blob(at, bytes);
+    }
+    static void bind(Statement& statement, int at, const auto& value) {
+        statement.bind(at, static_cast<std::int64_t>(value));
+    }
+    void post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
+              const shop::OrderView& after, bool first = true);
+
+    std::map<std::string_view, Statement> statements_;
+    std::array<std::multimap<base::WallTime, SalesPart>, 2> unsummed_; ///< by rate, and by book
+};
+
+void LedgerStore::File::post_order(std::int64_t id, const shop::Entry& entry, const shop::Order& row) {
+    const bool places = entry.type == shop::entry_type::order_placed;
+    auto stored = places ? std::nullopt
+                         : find<shop::OrderView>("SELECT state FROM orders WHERE number = ?", row.number);
+    const shop::OrderView before = stored ? std::move(*stored) : shop::OrderView::of(row);
+    shop::OrderView after = before;
+    shop::advance(after, entry);
+    post(id, before, entry, after);
+    if (places && !entry.checkout) return; // its row says it all
+
+    after.key.clear(); // it opens personal data
+    sql("REPLACE INTO orders VALUES(?, ?)", row.number, sealed(after)).run();
+    const auto was = indexes_of(before), is = indexes_of(after);
+    for (std::size_t kind = 0; kind < is.size(); ++kind) {
+        if (is[kind] && !was[kind]) sql("INSERT INTO indexes VALUES(?, ?)", kind, row.number).run();
+        if (was[kind] && !is[kind])
+            sql("DELETE FROM indexes WHERE kind = ? AND number = ?", kind, row.number).run();
+    }
+}
+
+void LedgerStore::File::post_stray(const shop::Entry& entry) {
+    bool first = false;
+    sql("INSERT OR IGNORE INTO strays VALUES(?) RETURNING 1", entry.payment_id).each([&](const Statement&) {
+        first = true;
+    });
+    post(static_cast<std::int64_t>(entry.number), {}, entry, {}, first);
+}
+
+void LedgerStore::File::post(std::int64_t id, const shop::OrderView& before, const shop::Entry& entry,
+                             const shop::OrderView& after, bool first) {
+    LedgerTransaction posted{.id = id,
+                             .at = entry.at,
+                             .type = entry.type,
+                             .order = entry.order,
+                             .payment_id = entry.payment_id,
+                             .currency = after.currency.empty() ? entry.currency : after.currency,
+                             .test = after.test.value_or(false)};
+    for (shop::Posting& posting : shop::postings(before, entry, first))
+        posted.postings.push_back({std::move(posting)});
+    std::array sales{sales_of(before, entry, after, false), sales_of(before, entry, after, true)};
+    if (posted.postings.empty() && sales[0].empty() && sales[1].empty()) return;
+    sql("INSERT INTO entries VALUES(?, ?, ?, ?, ?)", id, entry.at, sealed(sales[0]), sealed(sales[1]),
+        sealed(posted))
+        .run();
+    for (std::size_t kind = 0; kind < sales.size(); ++kind)
+        for (SalesPart& part : sales[kind])
+            unsummed_[kind].emplace(entry.at, std::move(part));
+}
+
+void LedgerStore::File::update_sums(bool by_book) {
+    const auto added = std::exchange(unsummed_[by_book ? 1 : 0], {});
+    if (added.empty()) return;
+    std::vector<std::array<std::int64_t, 3>> spans;
+    sql("SELECT id, since, until FROM sums WHERE by_book = ? AND until > ? AND since <= ?", by_book,
+        added.begin()->first, added.rbegin()->first)
+        .each(
+            [&](const Statement& row) { spans.push_back({row.integer(0), row.integer(1), row.integer(2)}); });
+    for (const auto& [id, since, until] : spans) {
+        const std::ranges::subrange within(added.lower_bound(base::WallTime{since}),
+                                           added.lower_bound(base::WallTime{until}));
+        if (within.empty()) continue;
+        SalesSum total;
+        for (SalesPart& part :
+             find<SalesParts>("SELECT parts FROM sums WHERE id = ?", id).value_or(SalesParts()))
+            total.add(std::move(part));
+        for (const auto& [at, part] : within)
+            total.add(part);
+        if (total.size() > SalesSum::parts_max)
+            sql("DELETE FROM sums WHERE id = ?", id).run();
+        else
+            sql("UPDATE sums SET parts = ? WHERE id = ?", sealed(total.parts()), id).run();
+    }
+}
+
+std::optional<SalesParts> LedgerStore::File::sum(bool by_book, base::WallTime since, base::WallTime until,
+                                                 std::uint64_t& rows) {
+    if (auto stored = find<SalesParts>("SELECT parts FROM sums WHERE by_book = ? AND until = ? AND since = ?",
+                                       by_book, until, since))
+        return stored;
+    SalesSum total;
+    const std::uint64_t rows_before = rows;
+    sql("SELECT by_rate, by_book FROM entries WHERE at >= ? AND at < ? ORDER BY at, id", since, until)
+        .each([&](const Statement& row) {
+            ++rows;
+            if (total.size() > SalesSum::parts_max) return;
+            for (SalesPart& part : unsealed<SalesParts>(row.text(by_book ? 1 : 0)))
+                total.add(std::move(part));
+        });
+    if (total.size() > SalesSum::parts_max) return std::nullopt;
+    SalesParts parts = total.parts();
+    if (rows > rows_before)
+        sql("INSERT INTO sums VALUES(NULL, ?, ?, ?, ?)", by_book, until, since, sealed(parts)).run();
+    return parts;
+}
+
+void LedgerStore::File::commit(storage::sqlite::Transaction& transaction) {
+    constexpr int wal_pages_max = 2'000;
+    transaction.commit();
+    if (database.wal_pages() > wal_pages_max) database.checkpoint();
+}
+
+LedgerStore::LedgerStore(std::string file) : path_(std::move(file)) {}
+LedgerStore::~LedgerStore() = default;
+
+LedgerStore::File& LedgerStore::file() {
+    if (!file_) file_ = std::make_unique<File>(path_.empty() ? ":memory:" : path_);
+    return *file_;
+}
+
+void LedgerStore::close() {
+    file_.reset();
+}
+
+void LedgerStore::erase() {
+    close();
+    if (path_.empty()) return;
+    std::error_code ignored; // the next use fails again
+    std::filesystem::remove(path_, ignored);
+    std::filesystem::remove(path_ + "-wal", ignored);
+}
+
+LedgerPosition LedgerStore::position() {
+    return file().find<LedgerPosition>("SELECT value FROM position").value_or(LedgerPosition());
+}
+
+void LedgerStore::add(const std::vector<base::Row>& entries, const std::vector<shop::Order>& orders) {
+    storage::sqlite::Transaction transaction(file().database, "add entries");
+    LedgerPosition reached = position();
+    OrderSet placed = set_of_orders(std::exchange(reached.orders, {}));
+    const auto post = [&](std::int64_t id, const shop::Entry& entry, const shop::Order& row) {
+        if (entry.type == shop::entry_type::order_placed) {
+            if (boost::icl::contains(placed, number(row.number))) return;
+            placed.add(number(row.number));
+        }
+        file().post_order(id, entry, row);
+    };
+    for (const base::Row& row : entries) {
+        const auto [entry, hash] = shop::OrderState::entry_of(row);
+        if (!is_next(entry, reached.cursor.number))
+            throw std::runtime_error("the state lacks the entry before " +
+                                     std::to_string(number(entry.number)));
+        reached.cursor = {entry.number, hash};
+        if (entry.subject() == shop::Subject::payment) file().post_stray(entry);
+        // An order that a recovery has lost does not count, nor do its entries.
+        for (const shop::Order& order :
+             std::ranges::equal_range(orders, entry.order, {}, &shop::Order::number))
+            post(static_cast<std::int64_t>(entry.number), entry, order);
+    }
+    for (const shop::Order& order : std::span(orders).first(entries.empty() ? orders.size() : 0)) {
+        shop::Entry entry{{}, {}, order.at, std::string(shop::entry_type::order_placed), order.number};
+        entry.total = order.total;
+        post(LedgerTransaction::before_all + static_cast<std::int64_t>(order.number), entry, order);
+    }
+    file().update_sums(false);
+    file().update_sums(true);
+    for (const auto& range : placed)
+        reached.orders.push_back(
+            {shop::OrderNumber{boost::icl::first(range)}, shop::OrderNumber{boost::icl::last(range)}});
+    file().sql("REPLACE INTO position VALUES(1, ?)", sealed(reached)).run();
+    file().commit(transaction);
+}
+
+std::vector<shop::OrderNumber> LedgerStore::orders(OrderIndex index, shop::OrderNumber after,
+                                                   std::size_t limit, bool falling) {
+    std::vector<shop::OrderNumber> found;
+    const char* select =
+        falling ? "SELECT number FROM indexes WHERE kind = ? AND number < ? ORDER BY 1 DESC LIMIT ?"
+                : "SELECT number FROM indexes WHERE kind = ? AND number > ? ORDER BY 1 LIMIT ?";
+    file().sql(select, index, after, limit).each([&](const Statement& row) {
+        found.push_back(static_cast<shop::OrderNumber>(row.integer(0)));
+    });
+    return found;
+}
+
+base::result<SalesPage> LedgerStore::sales(const ReadSales& wanted) {
+    constexpr std::uint64_t rows_at_once = 20'000;
+    constexpr int day_sums_max = 10'000, book_sums_max = 200;
+    const SalesScope& scope = wanted.scope;
+    storage::sqlite::Transaction transaction(file().database, "store sums");
+    SalesSum total;
+    SalesPage page;
+    std::size_t day = 0;
+    while (day + 1 < scope.day_starts.size() && page.rows < rows_at_once) {
+        const std::size_t end = end_of_span(scope, day);
+        auto parts = file().sum(scope.by_book, scope.day_starts[day], scope.day_starts[end], page.rows);
+        if (!parts) return base::Errc::too_large;
+        for (SalesPart& part : *parts)
+            if (part.item >= wanted.first) total.add(reduced_for(wanted, std::move(part), day));
+        if (total.size() > SalesSum::parts_max) return base::Errc::too_large;
+        day = end;
+    }
+    if (page.rows > 0)
+        file()
+            .sql("DELETE FROM sums WHERE id IN (SELECT id FROM sums WHERE by_book = ? ORDER BY 1 DESC LIMIT "
+                 "-1 OFFSET ?)",
+                 scope.by_book, scope.by_book ? book_sums_max : day_sums_max)
+            .run();
+    file().commit(transaction);
+    if (day + 1 < scope.day_starts.size()) return base::Errc::not_ready;
+    page.parts = total.parts();
+    return page_of_sales(wanted, std::move(page));
+}
+
+LedgerPage LedgerStore::ledger(const ReadLedger& wanted) {
+    LedgerPage page;
+    Statement& rows =
+        file().sql("SELECT id, at, postings FROM entries WHERE id > ? ORDER BY 1", wanted.after);
+    for (std::size_t examined = 1, postings = 0; !page.next && rows.next(); ++examined) {
+        if (const base::WallTime at{rows.integer(1)}; at >= wanted.since && at < wanted.until) {
+            auto posted = unsealed<LedgerTransaction>(rows.text(2));
+            postings += posted.postings.size();
+            if (!posted.postings.empty()) page.transactions.push_back(std::move(posted));
+        }
+        if (examined == ReadLedger::examined_max || postings >= ReadLedger::postings_max)
+            page.next = rows.integer(0);
+    }
+    rows.rewind();
+    return page;
+}
+
+} // namespace bookstore::roles::order

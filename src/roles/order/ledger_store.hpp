@@ -1,0 +1,58 @@
+#pragma once
+
+/// \file
+/// `ledger.db`: the postings, sums and indexes that follow from an order replica's journal. It is not
+/// replicated, and can be deleted (docs/accounts.md).
+
+#include <bookstore/base/state_machine.hpp>
+#include <bookstore/protocol/order_queries.hpp>
+
+namespace bookstore::roles::order {
+
+/// The orders that may pass a filter of ListOrders.
+enum class OrderIndex : std::uint8_t { flagged, needs_payment, needs_packing, unpaid, cancelled };
+
+/// The entries and orders that a store has.
+struct LedgerPosition {
+    shop::Cursor cursor;
+    std::vector<shop::OrderRange> orders = {};
+    static constexpr auto fields() { return list(&LedgerPosition::cursor, &LedgerPosition::orders); }
+    bool operator==(const LedgerPosition&) const = default;
+};
+
+/// At most `limit` of the numbers that `all` has and `some` lacks, in rising order.
+std::vector<shop::OrderNumber> orders_without(const std::vector<shop::OrderRange>& all,
+                                              const std::vector<shop::OrderRange>& some, std::size_t limit);
+
+/// Thread: any one at a time; blocks. Failures throw std::runtime_error, and call for erase().
+class LedgerStore {
+public:
+    /// The first use opens `file`. Empty: the data stays in memory.
+    explicit LedgerStore(std::string file);
+    ~LedgerStore();
+
+    LedgerPosition position();
+    /// Adds the next rows of the table `journal`, or none of them. `orders` has the orders that they name.
+    /// Without `entries`, it has orders from before the journal.
+    void add(const std::vector<base::Row>& entries, const std::vector<shop::Order>& orders);
+
+    /// As OrderReader::numbers().
+    std::vector<shop::OrderNumber> orders(OrderIndex index, shop::OrderNumber after, std::size_t limit,
+                                          bool falling);
+    /// too_large beyond SalesSum::parts_max. not_ready: it has stored some missing sums; call it again.
+    base::result<SalesPage> sales(const ReadSales& wanted);
+    LedgerPage ledger(const ReadLedger& wanted);
+
+    void close();
+    /// Deletes the file; the store is empty then. Does not throw.
+    void erase();
+
+private:
+    class File;
+    File& file();
+
+    std::string path_;
+    std::unique_ptr<File> file_;
+};
+
+} // namespace bookstore::roles::order
