@@ -370,6 +370,10 @@ struct AffectedTags::Visitor {
 
 void AffectedTags::add(const shop::CatalogCommand& command) {
     if (state_.open() && std::holds_alternative<shop::LoadCatalog>(command)) return; // it is ignored
+    if (const auto* reserve = std::get_if<shop::Reserve>(&command))
+        if (const auto& checkout = reserve->checkout;
+            checkout && checkout->customer == 0 && !checkout->anonymous)
+            return; // it only asks
     const Visitor visitor{*this};
     std::visit([&](const auto& specific) { record::walk(specific, visitor); }, command);
 }

@@ -134,8 +134,12 @@ std::vector<OrderLine> lines_with_facts(const std::vector<SoldLine>& lines, cons
 
 record::Problem OrderView::problem() const {
     if (!has_account()) return std::nullopt;
-    const bool fits = charges.size() == lines.size() + 1 && std::ranges::min(charges) >= 0;
-    return fits ? std::nullopt : record::Problem("charges are not those of the lines");
+    if (charges.size() != lines.size() + 1) return "charges are not those of the lines";
+    for (std::size_t i = 0; i < charges.size(); ++i)
+        if (charges[i] < 0 ||
+            charges[i] > (i < lines.size() ? lines[i].quantity * lines[i].cost : amount_max))
+            return "a charge is negative, or above its price";
+    return std::nullopt;
 }
 
 const Invoice* OrderView::invoice() const {

@@ -1,6 +1,7 @@
 #include "roles/link/shop_link.hpp"
 
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/net/promise.hpp>
 #include <bookstore/record/json_reader.hpp>
 
 #include "roles/group/group_member.hpp"
@@ -18,6 +19,79 @@ struct EntryDeadline {
     }
 };
 
+/// Proposes commands to the catalog. The reservations and checkouts of one turn of the loop share a call.
+class Proposer {
+public:
+    Proposer(cluster::LeaderClient& catalog, base::Scheduler& scheduler)
+        : catalog_(catalog), scheduler_(scheduler) {}
+
+    ShopLink::Call<replication::CommandResult> operator()(std::string command, base::TimePoint deadline,
+                                                          cluster::Repeat repeat) {
+        static const char reserve_kind = shop::encode(shop::CatalogCommand(shop::Reserve())).front();
+        if (command.starts_with(reserve_kind) && repeat == cluster::Repeat::always)
+            return propose_together(std::move(command), deadline);
+        return propose_to(catalog_, catalog_group_methods, std::move(command), deadline, repeat);
+    }
+
+private:
+    using Result = base::result<replication::CommandResult>;
+
+    static constexpr std::size_t bytes_max = 16u << 10;
+    static constexpr std::size_t commands_max = 32; ///< their outcomes fit into a frame
+    /// A batch has the earliest deadline of its commands.
+    static constexpr base::Duration deadline_difference_max = base::milliseconds(100);
+
+    struct Batch {
+        replication::PackedStrings commands;
+        base::TimePoint deadline;
+        std::vector<net::Promise<Result>> others; ///< for the commands after the first
+
+        bool takes(const std::string& command, base::TimePoint until) const {
+            return !commands.empty() && commands.size() < commands_max &&
+                   commands.bytes() + command.size() <= bytes_max &&
+                   std::chrono::abs(until - deadline) <= deadline_difference_max;
+        }
+    };
+
+    /// The caller with the first command of a batch sends it.
+    ShopLink::Call<replication::CommandResult> propose_together(std::string command,
+                                                                base::TimePoint deadline) {
+        std::shared_ptr<Batch> batch = latest_.lock();
+        if (batch && batch->takes(command, deadline)) {
+            batch->commands.add(command);
+            batch->deadline = std::min(batch->deadline, deadline);
+            net::Promise<Result> own = batch->others.emplace_back();
+            batch.reset();
+            co_return co_await std::move(own).wait();
+        }
+        latest_ = batch = std::make_shared<Batch>();
+        batch->commands.add(command);
+        batch->deadline = deadline;
+        net::Promise<bool> turn_ended;
+        scheduler_.post([turn_ended] { turn_ended.set(true); });
+        co_await std::move(turn_ended).wait();
+
+        replication::PackedStrings commands = std::exchange(batch->commands, {});
+        auto applied = co_await propose_all_to(catalog_, catalog_group_methods, std::move(commands),
+                                               batch->deadline, cluster::Repeat::always);
+        if (applied && applied->outcomes.size() != batch->others.size() + 1)
+            applied = base::Errc::protocol_error;
+        auto outcome = applied ? applied->outcomes.begin() : replication::PackedStrings::Iterator();
+        const auto next = [&]() -> Result {
+            if (!applied) return applied.error();
+            return replication::CommandResult{std::string(*outcome++), applied->version};
+        };
+        Result first = next();
+        for (const net::Promise<Result>& other : batch->others)
+            other.set(next());
+        co_return first;
+    }
+
+    cluster::LeaderClient& catalog_;
+    base::Scheduler& scheduler_;
+    std::weak_ptr<Batch> latest_;
+};
+
 } // namespace
 
 ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, Ask orders, Level level)
@@ -27,7 +101,7 @@ ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, A
       ask_orders(std::move(orders)),
       feature_level(std::move(level)),
       context_(context),
-      send_(std::bind_front(&propose_to, std::ref(catalog), catalog_group_methods)) {}
+      send_(Proposer(catalog, context.scheduler)) {}
 
 std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) const {
     const std::uint64_t used = feature_level();

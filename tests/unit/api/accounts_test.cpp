@@ -279,6 +279,16 @@ TEST_CASE_METHOD(Counter, "invoices have one series a year, and outlast changes 
     shows(R"({"invoices": [{"number": "2027-0001"}]})");
 }
 
+TEST_CASE("checkouts at the same time each get their own answer", "[api][accounts][limits]") {
+    Shop shop({.settings = pay_later, .books = "id,title,topic,price,stock\n1,Book,t,1.00,10000\n"});
+    std::vector<Pending> answers;
+    for (int copies = 1; copies <= 70; ++copies)
+        answers.push_back(shop.staff.new_key().begin("POST", "/v1/checkouts", cart(copies_of(1, copies))));
+    int copies = 0;
+    for (const Pending& answer : answers)
+        shop.wait(answer).expect(201, copies_of(1, ++copies));
+}
+
 TEST_CASE("orders from below the level of accounts stay as they were, and can be changed",
           "[api][accounts]") {
     Counter old("[consensus]\nfeature-level-max = 9\n");
