@@ -21,15 +21,22 @@ boost::json::value json_of(const auto& value) {
     return boost::json::parse(record::to_json(value), {}, options);
 }
 
+/// The line for the order's country, or else the first one with its name.
 Shop::Delivery delivery_of(const Shop& settings, const shop::OrderView& order) {
-    const auto found = std::ranges::find(settings.deliveries, order.delivery, &Shop::Delivery::name);
-    return found == settings.deliveries.end() ? Shop::Delivery() : *found;
+    Shop::Delivery found;
+    for (const Shop::Delivery& line : settings.deliveries) {
+        if (line.name != order.delivery) continue;
+        if (std::ranges::count(line.countries, order.country.value_or("")) > 0) return line;
+        if (found.name.empty()) found = line;
+    }
+    return found;
 }
 
 /// Orders from below shop::account_level do not record it.
 bool is_collected(const Shop& settings, const roles::ShownOrder& order) {
     if (order.country) return order.country->empty();
-    return delivery_of(settings, order).is_collection || (order.person && !order.person->address);
+    const Shop::Delivery delivery = delivery_of(settings, order);
+    return (!delivery.name.empty() && delivery.countries.empty()) || (order.person && !order.person->address);
 }
 
 /// The name stands above the seller's lines, which often begin with it.
@@ -89,12 +96,9 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     values["pays_on_collection"] = collected && order.is_open();
     if (order.pay_by && order.is_open()) {
         // Orders from below shop::account_level fall due in the course of a day.
-        constexpr std::int64_t day_ms = 86'400'000;
-        const base::WallTime last{static_cast<std::int64_t>(*order.pay_by) - 1};
-        const bool ends_day =
-            (static_cast<std::int64_t>(base::local_time(last, settings.time_zone)) + 1'001) % day_ms <= 2'000;
-        values["deadline"] = json_of(ends_day ? shop::later_by(last, -1) : *order.pay_by);
-        values["whole_day"] = ends_day;
+        const std::string local = base::to_iso8601(base::local_time(*order.pay_by, settings.time_zone));
+        values["whole_day"] = local.find("T23:59") != std::string::npos;
+        values["deadline"] = json_of(*order.pay_by);
     }
     if (order.person && !order.person->note.empty()) {
         std::vector<std::string> lines;
@@ -134,7 +138,7 @@ Shop Shop::of(const cluster::Config& config) {
     made.bank_details = checkout.bank_details;
     made.pickup = checkout.pickup;
     for (const cluster::DeliveryOption& option : checkout.deliveries)
-        made.deliveries.push_back({option.name, "", "", option.countries.empty()});
+        made.deliveries.push_back({option.name, "", "", option.countries});
     return made;
 }
 

@@ -19,27 +19,29 @@ BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_
          {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
-SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
+SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ndelivery = pickup 0\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
 LINES = {'lines': [{'item': 1}]}
 CUSTOMER = {'name': 'Test', 'email': 'test@books.example', 'address': {'line1': 'Quay 1', 'city': 'Kiel', 'country': 'DE'}}
-CHECKOUT = {**LINES, 'payment': 'later', 'customer': CUSTOMER}
+CHECKOUT = {**LINES, 'delivery': 'post', 'payment': 'later', 'customer': CUSTOMER}
 
 # Further parameters of a successful call, beside the parameters' examples.
 BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0},
           'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n',
           'createReservation': LINES, 'createQuote': {**LINES, 'delivery': 'post', 'country': 'DE'}, 'createCheckout': CHECKOUT, 'receiveStripeEvent': '{}',
-          'shipOrder': {'tracking': '1Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}}}
+          'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
 EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after': 1, 'offset': 0, 'number': 1, 'wait': 1, 'order': 1, 'node': NODE, 'backup': 'none', 'file': ICON,
             'Bookstore-Min-Version': 1, 'If-None-Match': '"0"', 'If-Match': '*', 'sort': 'title', 'in_stock': 'true', 'stock_max': 1, 'listed': 'true', 'ids': '2,1',
             'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
-            'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv'}
+            'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
+            'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
-ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer')     # each call gets a new order
-PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder')      # whose example is the first order's key
+ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
+                 'undoPayment', 'correctTracking', 'markReady', 'issueInvoice')     # each call gets a new order
+PURCHASES = ('buyByGet', 'buy', 'createOrder', 'getOrder', 'getPaper')      # whose example is the first order's key
 # Optional parameters that a call must have all the same.
-NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
+NEEDED = {'invalidate': ['item'], 'queryCatalog': ['item'], **dict.fromkeys(('getOrder', 'getPaper', 'withdrawOrder', 'getCheckout', 'giveUpCheckout'), ['Idempotency-Key'])}
 
 # (operation, status, arguments of ask()): what makes the programs answer so.
 FORM = {'Content-Type': 'application/x-www-form-urlencoded'}
@@ -113,6 +115,14 @@ REFUSALS = [
     *((name, 409, dict(number=1, body={'refund': 99_999} if name == 'returnOrder' else None)) for name in ORDER_CHANGES),
     *((name, 412, {'If-Match': '"999999"'}) for name in ORDER_CHANGES),
     *((name, 422, {'Idempotency-Key': f'key-of-{name}'}) for name in ORDER_CHANGES),
+    *((name, 422, {'order': 1, 'Idempotency-Key': f'key-of-{name}'}) for name in ('retryMails', 'dismissMails')),
+    ('getPaper', 401, dict(paper='slip')),
+    ('getPaper', 403, dict(paper='slip', headers={'Authorization': 'Bearer guess'})),
+    ('getPaper', 404, dict(paper='none')),
+    ('getSlips', 404, dict(orders=99_999)),
+    ('withdrawOrder', 404, {'Idempotency-Key': 'guess'}),
+    ('withdrawOrder', 409, {'number': 1, 'Idempotency-Key': 'the-first'}),
+    ('withdrawOrder', 412, {'If-Match': '"999999"'}),
     ('releaseReservation', 404, dict(key='none')),
     ('createCheckout', 429, dict(body={**CHECKOUT, 'lines': [{'item': 1, 'quantity': 101}]})),
     ('getCheckout', 404, {'Idempotency-Key': 'guess'}),
@@ -197,7 +207,10 @@ class OpenApi(unittest.TestCase):
         if name == 'number' and operation == 'returnOrder':
             return self.ask('createOrder', 'frontend').json()['order']
         if name == 'number' and operation in ORDER_CHANGES:
-            return self.checkout()['order']
+            number = self.checkout(delivery='pickup' if operation == 'markReady' else 'post')['order']
+            if earlier := {'undoPayment': 'payOrder', 'correctTracking': 'shipOrder'}.get(operation):
+                self.ask(earlier, 'frontend', number=number)
+            return number
         return EXAMPLES[name]
 
     def checkout(self, **members):
@@ -337,6 +350,7 @@ class OpenApi(unittest.TestCase):
         waiting, ordered = self.checkout(payment='stripe'), self.checkout()
         for name in ('getCheckout', 'giveUpCheckout'):
             self.examples |= {(name, 'id'): waiting['checkout'], (name, 'Idempotency-Key'): waiting['key']}
+        self.examples |= {('withdrawOrder', 'number'): ordered['order'], ('withdrawOrder', 'Idempotency-Key'): ordered['key']}
         self.assertEqual([waiting], self.ask('listCheckouts', 'frontend').json()['checkouts'])
         self.assertEqual(409, self.ask('giveUpCheckout', 'frontend', id=ordered['checkout'], **{'Idempotency-Key': ordered['key']}).status)
 

@@ -14,7 +14,7 @@ namespace bookstore::papers {
 struct Shop {
     struct Delivery {
         std::string name, label, tracking_url;
-        bool is_collection = false;
+        std::vector<std::string> countries = {}; ///< empty: a collection. A name may have several lines.
     };
 
     std::string name, locale, time_zone;
@@ -23,6 +23,7 @@ struct Shop {
     std::vector<std::string> seller, bank_details, pickup;
     std::vector<Delivery> deliveries;
     static constexpr auto fields() {
+        using record::field, record::list;
         using S = Shop;
         return list(field("name", &S::name), field("locale", &S::locale), field("email", &S::email),
                     field("phone", &S::phone), field("tax_number", &S::tax_number),

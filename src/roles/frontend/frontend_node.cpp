@@ -132,8 +132,9 @@ std::vector<http::Route> FrontendNode::routes() {
         // /v1.
         {Verb::get, "/v1/shop",
          [this](Request) {
-             return http::json_response(
-                 record::to_json(frontend::describe_shop(context_.config, monitor_.shop_is_closed())));
+             json::Shop shown = frontend::describe_shop(context_.config, monitor_.shop_is_closed());
+             if (shown.checkout) shown.checkout->accounts = selector_.has_level(shop::account_level);
+             return http::json_response(record::to_json(shown));
          }},
         {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed",
          read(&parse_books)},

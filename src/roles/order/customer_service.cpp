@@ -124,8 +124,7 @@ private:
 
     awaitable<base::result<std::string>> store(std::string command, base::TimePoint deadline);
     awaitable<base::result<EditCustomerAnswer>> edit(EditCustomer request, base::TimePoint deadline);
-    awaitable<base::result<std::optional<shop::Billing>>> read_billing(std::uint64_t id,
-                                                                       base::TimePoint deadline);
+    awaitable<base::result<std::string>> read_billing(std::string request, base::TimePoint deadline);
     /// As far as this replica has applied the journal.
     awaitable<base::result<OrderOfCustomer>> order_of(std::uint64_t id, base::TimePoint deadline);
     bool needs_confirmation(const std::optional<shop::Customer>& before,
@@ -168,8 +167,7 @@ void CustomerService::start() {
     node_.transport.on_call(method::store_customer, std::bind_front(&CustomerService::store, this));
     for (const rpc::Method call : {method::edit_customer, method::edit_seen_customer})
         serve<EditCustomer>(node_.transport, call, std::bind_front(&CustomerService::edit, this));
-    serve<std::uint64_t>(node_.transport, method::read_billing,
-                         std::bind_front(&CustomerService::read_billing, this));
+    node_.transport.on_call(method::read_billing, std::bind_front(&CustomerService::read_billing, this));
     schedule({});
 }
 
@@ -239,13 +237,15 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
     co_return Errc::timed_out;
 }
 
-awaitable<base::result<std::optional<shop::Billing>>>
-CustomerService::read_billing(std::uint64_t id, base::TimePoint deadline) {
+awaitable<base::result<std::string>> CustomerService::read_billing(std::string request,
+                                                                   base::TimePoint deadline) {
+    const auto id = record::decode<std::uint64_t>(request);
+    if (!id) co_return Errc::protocol_error;
     const auto reached = co_await replica_.read_barrier(deadline);
     if (!reached) co_return reached.error();
-    const auto found = co_await read_customer(replica_, id, deadline);
+    const auto found = co_await read_customer(replica_, *id, deadline);
     if (!found) co_return found.error();
-    co_return found->value_or(shop::Customer()).billing;
+    co_return record::encode(found->value_or(shop::Customer()).billing);
 }
 
 awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t id,

@@ -206,7 +206,9 @@ TEST_CASE_METHOD(MailedOrder, "times follow the zone's present rules", "[papers]
 
 TEST_CASE_METHOD(MailedOrder, "a shipment names its carrier, and links to the parcel", "[papers][mail]") {
     Shop settings = Shop::of(config);
-    settings.deliveries = {{"post", "Royal Mail 48", "https://post.example/?id={tracking}"}};
+    settings.deliveries = {{"post", "Inland", "", {"DE"}},
+                           {"post", "Royal Mail 48", "https://post.example/?id={tracking}", {"GB"}}};
+    order.country = "GB";
     order.tracking = "A&B 1";
     entry.type = type::order_shipped;
     CHECK_THAT(letter_to_customer(settings, entry, shown()).value().body,

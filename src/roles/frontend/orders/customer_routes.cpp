@@ -62,7 +62,7 @@ awaitable<http::Response> edit_customer_of_order(const RouteContext& context, ht
     found->customer = std::move(answer->customer);
     auto refusal = co_await follow_country(context, request, *found, country);
     if (refusal) co_return std::move(*refusal);
-    co_return shown_order(context.link, std::move(*found), true);
+    co_return shown_order(context.link.context().config, context.selector, std::move(*found), true);
 }
 
 awaitable<http::Response> correct_customer(const RouteContext& context, http::Request request) {

@@ -52,7 +52,8 @@ awaitable<http::Response> print_paper(const RouteContext& context, http::Request
     const auto parsed = parse_find_order(request);
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
     const std::string& name = request.captures.at(1);
-    if (name == "slip" && !is_staff(config, request)) co_return http::credential_missing();
+    if (name == "slip" && !is_staff(config, request))
+        co_return http::bearer(request.headers) ? http::credential_wrong() : http::credential_missing();
     const auto found = co_await order_to_print(context, request, std::get<FindOrderRequest>(parsed).number);
     if (const auto* refusal = std::get_if<http::Response>(&found)) co_return *refusal;
     const auto& order = std::get<ShownOrder>(found);
