@@ -10,6 +10,7 @@ client-header = X-Forwarded-For
 [checkout]
 payment = later
 delivery = post 3.90 DE
+delivery = pickup 0
 tax = books 7
 unpaid-per-client-max = 1
 '''
@@ -32,27 +33,46 @@ class OrderCommands(unittest.TestCase):
     def check_out(self, forwarded_for, email='test@books.example'):
         customer = {'name': 'Test', 'email': email,
                     'address': {'line1': 'Quay 1', 'line2': 'Shed 2', 'city': 'Kiel', 'country': 'DE'}}
-        return self.shop.post('/v1/checkouts', {'lines': [{'item': 1, 'quantity': 2}], 'customer': customer},
-                              headers={'X-Forwarded-For': forwarded_for})
+        body = {'lines': [{'item': 1, 'quantity': 2}], 'customer': customer, 'delivery': 'post'}
+        return self.shop.post('/v1/checkouts', body, headers={'X-Forwarded-For': forwarded_for})
 
     def test_an_order_from_its_payment_to_its_erasure(self):
         number = self.check_out('192.0.2.1', 'a+b@books.example').json()['order']
         mine = '--email=a+b@books.example'
         self.assertRegex(self.ctl('orders', '--unpaid', mine), rf'\n +{number} .* open, unpaid +post +18\.90 +Test\n$')
-        self.assertIn('Test, Quay 1, Bonn, DE\n', self.ctl('customer', number, 'line2=', 'city=Bonn'))
+        self.assertIn('Test, Quay 1, Bonn, Germany\n', self.ctl('customer', number, 'line2=', 'city=Bonn'))
         self.assertIn('open, paid\n', self.ctl('paid', number))
         self.assertIn('completed, paid\n', self.ctl('ship', number, '--tracking=1Z'))
+        self.assertIn('tracking  2Z\n', self.ctl('ship', number, '--correct', '--tracking=2Z'))
         self.ctl('cancel', number, status=1)
         for _ in range(2):
             self.ctl('return', number, '1:1', '--refund=7.50', '--key=once')
         self.ctl('return', number, '--money-only', '--refund=3.90')
-        self.assertRegex(self.ctl('receipt', number), r'(?s)Tides \(1 returned\).*7 % tax +1\.24\n +refunded +11\.40\n')
+        self.assertRegex(self.ctl('order', number), r'(?s)Tides \(1 returned\).*7 % tax +1\.24\n.*refunded +11\.40\n')
         self.assertRegex(self.ctl('sales', '--by=tax', '--from=2020-01-01', status=1), '1,?100')
-        self.assertIn('1 of item 1 returned, refund 7.50, by alice\n', self.ctl('journal', f'--order={number}'))
+        self.assertIn('1 of item 1 returned, refund 7.50, bank, by alice\n', self.ctl('journal', f'--order={number}'))
         self.ctl('erase', number)
         self.assertNotIn('customer', json.loads(self.ctl('--output=json', 'order', number)))
         self.assertEqual('no such orders\n', self.ctl('orders', mine))
         self.assertEqual('every payment has its order\n', self.ctl('payments'))
+
+    def test_an_order_from_the_telephone_is_mended_and_invoiced(self) -> None:
+        entered = ['sell', '1x3', 'name=Ann', 'phone=0123', 'note=A gift', '--delivery=pickup', '--key=' + 'k' * 20]
+        number = json.loads(self.ctl('--output=json', *entered))['order']
+        for arguments, expected in (
+                (entered, f'^Order {number} .*phone +0123\n +note +A gift\n'),
+                (['slip', '--to-pack'], 'Ann.*Tides'),
+                (['ready', number], 'open, unpaid, ready\n'),
+                (['invoice', number, 'name=School', 'tax_number=DE9'], r'School.*DE9.*-0001.*22\.50'),
+                (['return', number, '1'], r'credit +\d+-0002, -7\.50\n.*customer owes +15\.00\n'),
+                (['paid', number, '--amount=10.00', '--method=cash'], r'open, unpaid.*customer owes +5\.00\n'),
+                (['paid', number, '--amount=50.00'], r'overpaid.*shop owes +45\.00\n'),
+                (['paid', number, '--undo'], r'customer owes +5\.00\n'),
+                (['sales', '--by=method'], 'METHOD'),
+                (['receipt', number], r'Tides.*5\.00'),
+                (['set', 1, 'tax_class=boks'], "warning: the shop has no tax class 'boks'.*it has books"),
+                (['erase', number], 'warning: the order is still open.*still owed.*invoice')):
+            self.assertRegex(self.ctl(*arguments), '(?s)' + expected)
 
     def test_only_the_staff_buys_without_the_checkout(self):
         self.assertIn('--admin-secret-file', self.ctl('buy', 1, status=1, staff=False))

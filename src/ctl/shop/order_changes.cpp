@@ -1,8 +1,9 @@
-// The commands that change an order: paid, ship, cancel, return, customer and erase.
+// The commands that enter or change an order.
 
 #include <algorithm>
 #include <array>
 
+#include <boost/algorithm/string/join.hpp>
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/base/limits.hpp>
@@ -19,7 +20,7 @@ using boost::asio::awaitable;
 /// Throws UsageError.
 http::ClientRequest order_change(Context& context, http::Verb verb, const std::string& part) {
     auto request = request_to(verb, order_path(context) + "/" + part);
-    if (verb == http::Verb::post) request.headers.emplace_back("Idempotency-Key", purchase_key(context));
+    if (part != "customer") request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     return request;
 }
 
@@ -35,27 +36,50 @@ awaitable<http::Response> send_order_change(Context& context, http::ClientReques
     }
 }
 
-awaitable<int> change_and_print(Context& context, http::ClientRequest request) {
+/// For a change that would count twice if the user ran the command again.
+std::string remedy_by_key(const http::ClientRequest& request) {
+    return "repeat it with --key=" + request.headers.front().second +
+           " to learn the outcome: it will not be done twice";
+}
+
+awaitable<int> change_and_print(Context& context, http::ClientRequest request, std::string remedy) {
     const int decimals = co_await shown_decimals(context);
-    const http::Response response = co_await send_order_change(context, std::move(request), "");
+    const http::Response response =
+        co_await send_order_change(context, std::move(request), std::move(remedy));
     print_order(context, response, decimals);
     co_return 0;
 }
 
-/// The command's options are the members of the body.
-awaitable<int> post_options(Context& context, const std::string& part) {
-    http::ClientRequest request = order_change(context, http::Verb::post, part);
+/// The members of a body that options give as they are.
+boost::json::object option_members(const Options& options) {
     boost::json::object body;
-    for (const auto& [name, value] : context.options.settings)
-        body[name] = value;
-    request.body = boost::json::serialize(body);
-    return change_and_print(context, std::move(request));
+    for (const char* name : {"tracking", "reason", "method", "delivery"})
+        if (const auto value = options.setting(name)) body[name] = *value;
+    if (options.has("no-restock")) body["restock"] = false;
+    return body;
 }
 
-// ---- Returns ----
+awaitable<int> send_options(Context& context, const std::string& part, http::Verb verb = http::Verb::post) {
+    http::ClientRequest request = order_change(context, verb, part);
+    request.body = boost::json::serialize(option_members(context.options));
+    return change_and_print(context, std::move(request), "");
+}
+
+awaitable<int> ship_order(Context& context) {
+    if (!context.options.has("correct")) return send_options(context, "shipment");
+    if (!context.options.has("tracking")) throw UsageError("--correct: allowed with --tracking");
+    return send_options(context, "shipment", http::Verb::patch);
+}
+
+awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
+    const http::Response response = co_await fetch(context.shop, order_path(context));
+    co_return parse<roles::ShownOrder>(response);
+}
+
+// ---- Payments and returns ----
 
 /// "3", "3:2", or "3x2" as `buy` takes it.
-boost::json::object returned_line(const std::string& text) {
+boost::json::object wanted_line(const std::string& text) {
     const std::size_t sign = text.find_first_of(":x");
     const auto quantity_max = static_cast<std::int64_t>(base::limits::quantity_max);
     const std::int64_t quantity =
@@ -64,15 +88,36 @@ boost::json::object returned_line(const std::string& text) {
 }
 
 /// All decimals are required: `price` takes 500 for 5.00, and a refund of 500.00 cannot be undone.
-std::int64_t parse_refund(const std::string& text, int decimals) {
+std::int64_t parse_money(const std::string& option, const std::string& text, int decimals) {
     const std::size_t point = text.find_first_of(".,");
     const std::size_t given = point == std::string::npos ? 0 : text.size() - point - 1;
-    const auto refund = base::parse_amount(text, decimals);
-    if (refund && !text.starts_with('-') && *refund < INT64_MAX &&
-        given == static_cast<std::size_t>(decimals))
-        return *refund;
-    throw UsageError("--refund=" + text + ": allowed is an amount with " + std::to_string(decimals) +
+    const auto money = base::parse_amount(text, decimals);
+    if (money && !text.starts_with('-') && *money < INT64_MAX && given == static_cast<std::size_t>(decimals))
+        return *money;
+    throw UsageError("--" + option + "=" + text + ": allowed is an amount with " + std::to_string(decimals) +
                      " decimals, e.g. " + amount(950, decimals));
+}
+
+/// Adds the amount in `option`, if it is given, to `body`. It is in the order's currency.
+awaitable<int> send_with_money(Context& context, http::ClientRequest request, boost::json::object body,
+                               std::string option) {
+    if (const auto text = context.options.setting(option)) {
+        const int shop_decimals = co_await fetch_decimals(context.shop);
+        const roles::ShownOrder order = co_await fetch_shown_order(context);
+        body[option] = parse_money(option, *text, order_decimals(order, shop_decimals));
+    }
+    if (request.verb == http::Verb::post) request.body = boost::json::serialize(body);
+    std::string remedy = remedy_by_key(request);
+    co_return co_await change_and_print(context, std::move(request), std::move(remedy));
+}
+
+awaitable<int> book_payment(Context& context) {
+    const Options& options = context.options;
+    if (options.has("undo") && (options.has("amount") || options.has("method")))
+        throw UsageError("--undo: allowed without --amount and --method; it takes back the last payment");
+    const http::Verb verb = options.has("undo") ? http::Verb::delete_ : http::Verb::post;
+    return send_with_money(context, order_change(context, verb, "payment"), option_members(options),
+                           "amount");
 }
 
 awaitable<int> take_back(Context& context) {
@@ -80,27 +125,21 @@ awaitable<int> take_back(Context& context) {
     http::ClientRequest request = order_change(context, http::Verb::post, "returns");
     boost::json::array lines;
     for (const std::string& argument : std::span(options.arguments).subspan(1))
-        lines.push_back(returned_line(argument));
+        lines.push_back(wanted_line(argument));
     if (options.has("money-only") && (!lines.empty() || !options.has("refund")))
         throw UsageError("--money-only: allowed with --refund, and without items");
-    boost::json::object body;
+    boost::json::object body = option_members(options);
     if (!lines.empty() || options.has("money-only")) body["lines"] = std::move(lines);
-    if (options.has("no-restock")) body["restock"] = false;
-    const int decimals = co_await fetch_decimals(context.shop);
-    if (const auto refund = options.setting("refund")) body["refund"] = parse_refund(*refund, decimals);
-    request.body = boost::json::serialize(body);
-
-    const std::string remedy = "repeat it with --key=" + request.headers.front().second +
-                               " to learn the outcome: it will not be done twice";
-    const http::Response response = co_await send_order_change(context, std::move(request), remedy);
-    print_order(context, response, decimals);
-    co_return 0;
+    return send_with_money(context, std::move(request), std::move(body), "refund");
 }
 
 // ---- Personal data ----
 
-/// A JSON merge patch, in which null removes a member.
-boost::json::object customer_patch(std::span<const std::string> arguments) {
+enum class EmptyField : bool { left_out, removed };
+
+/// Arguments such as city=Ulm, for `fields` and those of an address. In a merge patch, null removes a member.
+boost::json::object person_members(std::span<const std::string> arguments,
+                                   const std::vector<std::string>& fields, EmptyField empty) {
     constexpr auto address_fields =
         std::to_array<std::string_view>({"line1", "line2", "postal_code", "city", "state", "country"});
     boost::json::object patch, address;
@@ -108,41 +147,132 @@ boost::json::object customer_patch(std::span<const std::string> arguments) {
         const std::size_t equals = argument.find('=');
         const std::string name = argument.substr(0, equals);
         const bool of_address = std::ranges::count(address_fields, name) > 0;
-        if (equals == std::string::npos || (!of_address && name != "name" && name != "email"))
-            throw UsageError("'" + argument +
-                             "': allowed is FIELD=VALUE with the fields name, email, line1, "
-                             "line2, postal_code, city, state and country");
+        if (equals == std::string::npos || (!of_address && std::ranges::count(fields, name) == 0))
+            throw UsageError("'" + argument + "': allowed is FIELD=VALUE with the fields " +
+                             boost::join(fields, ", ") +
+                             ", line1, line2, postal_code, city, state and country");
         boost::json::object& object = of_address ? address : patch;
         if (object.contains(name)) throw UsageError(name + ": given twice; allowed is once");
-        object[name] = nullptr;
+        if (empty == EmptyField::removed) object[name] = nullptr;
         if (equals + 1 < argument.size()) object[name] = argument.substr(equals + 1);
     }
     if (!address.empty()) patch["address"] = std::move(address);
     return patch;
 }
 
+boost::json::object customer_members(std::span<const std::string> arguments, EmptyField empty) {
+    return person_members(arguments, {"name", "email", "phone", "note"}, empty);
+}
+
 awaitable<int> correct_customer(Context& context) {
     http::ClientRequest request = order_change(context, http::Verb::patch, "customer");
-    request.body = boost::json::serialize(customer_patch(std::span(context.options.arguments).subspan(1)));
-    return change_and_print(context, std::move(request));
+    request.body = boost::json::serialize(
+        customer_members(std::span(context.options.arguments).subspan(1), EmptyField::removed));
+    return change_and_print(context, std::move(request), "");
 }
 
 awaitable<int> erase_customer(Context& context) {
     http::ClientRequest request = order_change(context, http::Verb::delete_, "customer");
+    const roles::ShownOrder order = co_await fetch_shown_order(context);
     const http::Response response = co_await send_order_change(context, std::move(request), "");
     require_success(response);
+    if (order.person) {
+        if (order.is_open()) context.warn("the order is still open, and no longer says who gets the books");
+        if (order.balance.value_or(0) != 0)
+            context.warn("money is still owed, and the order no longer names the customer");
+        if (!order.issued().empty()) context.warn("the order's invoice has lost its address, too");
+    }
     if (!context.json())
         context.out << "Order " << context.options.arguments.front()
                     << " has no name, e-mail or address any more. Earlier backups still have them.\n";
     co_return 0;
 }
 
+// ---- New orders and invoices ----
+
+awaitable<int> enter_order(Context& context) {
+    boost::json::array lines;
+    std::vector<std::string> fields;
+    for (const std::string& argument : context.options.arguments) {
+        if (argument.find('=') == std::string::npos)
+            lines.push_back(wanted_line(argument));
+        else
+            fields.push_back(argument);
+    }
+    if (lines.empty()) throw UsageError("sell: a book is missing; allowed is ITEM[xN]");
+    boost::json::object body = option_members(context.options);
+    body["lines"] = std::move(lines);
+    body["payment"] = "later";
+    if (!fields.empty()) body["customer"] = customer_members(fields, EmptyField::left_out);
+    auto request = request_to(http::Verb::post, "/v1/checkouts", boost::json::serialize(body));
+    request.headers.emplace_back("Idempotency-Key", purchase_key(context));
+
+    const int decimals = co_await shown_decimals(context);
+    const std::string remedy = remedy_by_key(request);
+    const http::Response placed = co_await send_order_change(context, request, remedy);
+    require_success(placed);
+    const std::string order = with_json(
+        placed, [](const boost::json::value& json) { return std::to_string(json.at("order").as_int64()); });
+    auto read = request_to(http::Verb::get, "/v1/orders/" + order);
+    read.headers = request.headers;
+    try {
+        const http::Response response = co_await context.shop.send(std::move(read), Repeat::always);
+        print_order(context, response, decimals);
+    } catch (const CommandFailed& e) {
+        throw CommandFailed("order " + order + " is placed, but cannot be shown: " + e.what());
+    }
+    co_return 0;
+}
+
+awaitable<int> issue_invoice(Context& context) {
+    const std::string type = paper_type(context);
+    const auto fields = std::span(context.options.arguments).subspan(1);
+    std::optional<std::string> name = context.options.setting("show");
+    if (name && (!fields.empty() || context.json()))
+        throw UsageError("--show: allowed without fields, and not with --output=json");
+    if (!name) {
+        boost::json::object body;
+        if (!fields.empty())
+            body["billing"] = person_members(fields, {"name", "tax_number"}, EmptyField::left_out);
+        http::ClientRequest request = order_change(context, http::Verb::post, "invoices");
+        request.body = boost::json::serialize(body);
+        const http::Response response = co_await send_order_change(context, std::move(request), "");
+        require_success(response);
+        if (context.json()) {
+            context.out << response.body << "\n";
+            co_return 0;
+        }
+        name = parse<shop::Invoice>(response).number;
+    }
+    co_await print_paper(context, order_path(context) + "/papers/" + http::percent_encode(*name), type);
+    co_return 0;
+}
+
+constexpr CommandOption sell_options[] = {
+    {"delivery", "NAME", "One of the shop's deliveries, such as pickup or post."},
+    {"key", "K", "The same key again is the same order; at least 20 characters."},
+};
+
+constexpr CommandOption paid_options[] = {
+    {"amount", "AMOUNT", "The money that came, with all decimals: what is owed."},
+    {"method", "METHOD", "bank, cash, or card for the shop's terminal: bank."},
+    {"undo", "", "Takes back the last payment that the staff entered."},
+    {"key", "K", "The same key again is the same payment."},
+};
+
+constexpr CommandOption invoice_options[] = {
+    {"show", "NUMBER", "Only shows this invoice or credit note of the order."},
+    paper_format_option,
+};
+
 constexpr CommandOption ship_options[] = {
     {"tracking", "TEXT", "The parcel's number or link, for the customer."},
+    {"correct", "", "Replaces the tracking of an order that is shipped."},
 };
 
 constexpr CommandOption cancel_options[] = {
     {"reason", "TEXT", "For the journal, which is never erased: no personal data."},
+    {"no-restock", "", "The copies are missing, or cannot be sold again."},
 };
 
 constexpr CommandOption return_options[] = {
@@ -154,14 +284,57 @@ constexpr CommandOption return_options[] = {
 
 } // namespace
 
+const Command sell_command{
+    .name = "sell",
+    .synopsis = "ITEM[xN]... [FIELD=VALUE...]",
+    .summary = "Enters an order for a customer.",
+    .details =
+        "For the telephone and the counter: `sell 3x2 5 name=Ann phone=0123 --delivery=pickup`. The\n"
+        "fields are those of `customer`. A collection needs none, and no order needs an e-mail address.\n"
+        "The order is unpaid: continue with `paid` and `ship`.\n"
+        "Needs a checkout, and the admin credential when the shop has one.\n",
+    .options = sell_options,
+    .arguments_min = 1,
+    .arguments_max = base::limits::lines_per_order_max + 10,
+    .run = &enter_order,
+};
+
 const Command paid_command{
     .name = "paid",
-    .synopsis = "NUMBER",
-    .summary = "Marks an order paid.",
-    .details = "For money that came by transfer or at the counter, also after the shipment.\n"
-               "Needs the admin credential when the shop has one.\n",
+    .synopsis = "NUMBER [--amount=AMOUNT]",
+    .summary = "Records a payment, or takes it back.",
+    .details =
+        "For money that came by transfer or at the counter, also after the shipment. Too little leaves\n"
+        "the order unpaid; give too much back with `return --money-only`. An order that was cancelled\n"
+        "for lack of payment opens again if its copies are free.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = paid_options,
     .arguments_min = 1,
-    .run = [](Context& context) { return post_options(context, "payment"); },
+    .run = &book_payment,
+};
+
+const Command ready_command{
+    .name = "ready",
+    .synopsis = "NUMBER",
+    .summary = "Tells the customer to collect an order.",
+    .details = "By mail, and on the order's page. Needs the admin credential when the shop has one.\n",
+    .arguments_min = 1,
+    .run = [](Context& context) { return send_options(context, "ready"); },
+};
+
+const Command invoice_command{
+    .name = "invoice",
+    .synopsis = "NUMBER [FIELD=VALUE...]",
+    .summary = "Makes and shows the invoice of an order.",
+    .details =
+        "It names the customer, or the recipient in the fields name, tax_number, line1, line2,\n"
+        "postal_code, city, state and country. An invoice never changes: an order that has one shows it\n"
+        "again. Later reductions get credit notes, which `order NUMBER` lists.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = invoice_options,
+    .arguments_min = 1,
+    .arguments_max = 9,
+    .run = &issue_invoice,
 };
 
 const Command ship_command{
@@ -171,7 +344,7 @@ const Command ship_command{
     .details = "Completes an open order, paid or not. Needs the admin credential when the shop has one.\n",
     .options = ship_options,
     .arguments_min = 1,
-    .run = [](Context& context) { return post_options(context, "shipment"); },
+    .run = &ship_order,
 };
 
 const Command cancel_command{
@@ -182,7 +355,7 @@ const Command cancel_command{
                "yourself. Needs the admin credential when the shop has one.\n",
     .options = cancel_options,
     .arguments_min = 1,
-    .run = [](Context& context) { return post_options(context, "cancellation"); },
+    .run = [](Context& context) { return send_options(context, "cancellation"); },
 };
 
 const Command return_command{
@@ -194,6 +367,7 @@ const Command return_command{
         "that are left come back. Without --refund, no money goes back. The shop refunds a payment at\n"
         "Stripe; return other money yourself. If the outcome cannot be established, the command prints\n"
         "its key: repeating the command with it is always safe.\n"
+        "In an open order the copies leave the parcel, and in an unpaid one their price leaves the debt.\n"
         "Needs the admin credential when the shop has one.\n",
     .options = return_options,
     .arguments_min = 1,
@@ -206,10 +380,11 @@ const Command customer_command{
     .synopsis = "NUMBER FIELD=VALUE...",
     .summary = "Corrects the name, e-mail or address of an order.",
     .details =
-        "Fields: name, email, line1, line2, postal_code, city, state, country. An empty value removes\n"
-        "line2, postal_code or state. Amounts stay. Needs the admin credential when the shop has one.\n",
+        "Fields: name, email, phone, note, line1, line2, postal_code, city, state, country. An empty\n"
+        "value removes an optional one. The tax follows the country, and the total stays. A new e-mail\n"
+        "address gets the confirmation. Needs the admin credential when the shop has one.\n",
     .arguments_min = 2,
-    .arguments_max = 9,
+    .arguments_max = 11,
     .run = &correct_customer,
 };
 

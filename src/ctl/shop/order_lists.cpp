@@ -2,6 +2,7 @@
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/erase.hpp>
+#include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/money.hpp>
@@ -13,30 +14,23 @@ namespace {
 
 using boost::asio::awaitable;
 
-/// The value of an option that has one of three. Throws UsageError.
-std::optional<std::string> one_of(const Options& options, const std::string& name, const std::string& first,
-                                  const std::string& second, const std::string& third) {
+/// The value of an option, if it is `allowed`. Throws UsageError.
+std::optional<std::string> one_of(const Options& options, const std::string& name,
+                                  const std::vector<std::string>& allowed) {
     auto value = options.setting(name);
-    if (!value || value == first || value == second || value == third) return value;
-    throw UsageError("--" + name + "=" + *value + ": allowed is " + first + ", " + second + " or " + third);
+    if (!value || std::ranges::count(allowed, *value) > 0) return value;
+    throw UsageError("--" + name + "=" + *value + ": allowed is one of " + boost::join(allowed, ", "));
 }
 
 // ---- Orders ----
 
-struct ListedOrders {
-    std::vector<roles::ShownOrder> orders;
-    std::optional<shop::OrderNumber> next = {};
-    static constexpr auto fields() {
-        return list(field("orders", &ListedOrders::orders), field("next", &ListedOrders::next));
-    }
-};
-
 std::string order_filters(const Options& options) {
     std::string query;
-    if (const auto status = one_of(options, "status", "open", "completed", "cancelled"))
+    if (const auto status = one_of(options, "status", {"open", "completed", "cancelled"}))
         query += "&status=" + *status;
     if (const auto email = options.setting("email")) query += "&email=" + http::percent_encode(*email);
     if (options.has("unpaid")) query += "&payment=unpaid";
+    if (options.has("to-pack")) query += "&needs=packing";
     if (options.has("flagged")) query += "&flagged=true";
     return query;
 }
@@ -51,7 +45,7 @@ std::string show_orders(const std::vector<roles::ShownOrder>& orders, int decima
                      {"CUSTOMER", Align::left}});
     for (const roles::ShownOrder& order : orders)
         table.add({decimal(order.number), utc_text(order.at), order_state_text(order),
-                   printable(order.delivery), amount(order.total, decimals),
+                   printable(order.delivery), amount(order.total, order_decimals(order, decimals)),
                    order.person ? printable(order.person->name) : ""});
     return table.text(style);
 }
@@ -89,14 +83,15 @@ awaitable<int> list_orders(Context& context) {
 // ---- Sales ----
 
 struct SalesRow {
-    std::string day = {}, title = {}, rate = {};
+    std::string day = {}, title = {}, rate = {}, country = {}, method = {};
     ItemId item{};
     std::int64_t copies = 0, takings = 0, refunds = 0, tax = 0;
     static constexpr auto fields() {
         using R = SalesRow;
         constexpr record::Rules optional{.optional = true};
         return list(field("day", &R::day, optional), field("title", &R::title, optional),
-                    field("rate", &R::rate, optional), field("item", &R::item, optional),
+                    field("rate", &R::rate, optional), field("country", &R::country, optional),
+                    field("method", &R::method, optional), field("item", &R::item, optional),
                     field("copies", &R::copies), field("takings", &R::takings), field("refunds", &R::refunds),
                     field("tax", &R::tax));
     }
@@ -106,22 +101,29 @@ struct SalesRow {
 struct Sales {
     std::string from, to, by, currency;
     std::vector<SalesRow> rows;
-    std::optional<SalesRow> shipping;
+    std::optional<SalesRow> shipping, other, test;
+    std::vector<std::string> other_currencies;
     SalesRow total;
     static constexpr auto fields() {
         return list(field("from", &Sales::from), field("to", &Sales::to), field("by", &Sales::by),
                     field("currency", &Sales::currency), field("rows", &Sales::rows),
-                    field("shipping", &Sales::shipping), field("total", &Sales::total));
+                    field("shipping", &Sales::shipping), field("other", &Sales::other),
+                    field("test", &Sales::test),
+                    field("other_currencies", &Sales::other_currencies, {.optional = true}),
+                    field("total", &Sales::total));
     }
 };
 
 std::string label_of(const SalesRow& row) {
     if (!row.day.empty()) return row.day;
     if (row.item != ItemId{}) return row.title + " (" + decimal(row.item) + ")";
-    return row.rate == "none" ? row.rate : row.rate + " %";
+    if (!row.method.empty()) return row.method;
+    return (row.country.empty() ? "" : row.country + ", ") +
+           (row.rate == "none" ? row.rate : row.rate + " %");
 }
 
-std::string show_sales(const Sales& sales, int decimals, const Style& style) {
+std::string show_sales(const Sales& sales, const Style& style) {
+    const int decimals = base::decimals_of(sales.currency);
     TextTable table({{sales.by == "tax" ? "RATE" : printable(boost::to_upper_copy(sales.by)), Align::left},
                      {"COPIES", Align::right},
                      {"TAKINGS", Align::right},
@@ -134,15 +136,20 @@ std::string show_sales(const Sales& sales, int decimals, const Style& style) {
     for (const SalesRow& row : sales.rows)
         add(label_of(row), row);
     if (sales.shipping) add("shipping", *sales.shipping);
+    if (sales.other) add("other", *sales.other);
     table.rule();
     add("total", sales.total);
+    if (sales.test) add("of which tests", *sales.test);
+    std::string others;
+    for (const std::string& currency : sales.other_currencies)
+        others += "There are more sales in another currency: --currency=" + printable(currency) + "\n";
     return printable("Sales from " + sales.from + " to " + sales.to + ", in " + sales.currency) + "\n" +
-           table.text(style);
+           table.text(style) + others;
 }
 
 awaitable<int> report_sales(Context& context) {
     const Options& options = context.options;
-    const std::string by = one_of(options, "by", "day", "book", "tax").value_or("day");
+    const std::string by = one_of(options, "by", {"day", "book", "tax", "country", "method"}).value_or("day");
     if (const auto format = options.setting("format"); format && (format != "csv" || context.json()))
         throw UsageError("--format=" + *format + ": allowed is csv, and not with --output=json");
     const roles::json::Shop settings = co_await fetch_settings(context.shop);
@@ -150,12 +157,14 @@ awaitable<int> report_sales(Context& context) {
     const std::string from = options.setting("from").value_or(to.substr(0, to.rfind('-')) + "-01");
     std::string target = "/v1/reports/sales?from=" + http::percent_encode(from) +
                          "&to=" + http::percent_encode(to) + "&by=" + by;
+    if (const auto currency = options.setting("currency"))
+        target += "&currency=" + http::percent_encode(*currency);
     if (options.has("format")) target += "&format=csv";
     const http::Response response = co_await fetch(context.shop, std::move(target));
     if (context.json()) {
         context.out << response.body << "\n";
     } else if (!options.has("format")) {
-        context.out << show_sales(parse<Sales>(response), static_cast<int>(settings.decimals), context.style);
+        context.out << show_sales(parse<Sales>(response), context.style);
     } else if (context.interactive) {
         const std::string plain = boost::erase_first_copy(response.body, "\xef\xbb\xbf");
         context.out << printable_lines(boost::erase_all_copy(plain, "\r"));
@@ -260,7 +269,8 @@ constexpr CommandOption orders_options[] = {
     {"status", "STATUS", "Only open, completed or cancelled orders."},
     {"email", "ADDRESS", "Only the orders of this customer."},
     {"unpaid", "", "Only orders that wait for their money."},
-    {"flagged", "", "Only orders with a dispute, a failed refund or an unsent mail."},
+    {"to-pack", "", "Only open orders that are paid or will be collected."},
+    {"flagged", "", "Only orders that need attention, e.g. after a withdrawal."},
     {"limit", "N", "Shows at most N orders: 100."},
     {"after", "N", "Begins below this order."},
 };
@@ -268,7 +278,8 @@ constexpr CommandOption orders_options[] = {
 constexpr CommandOption sales_options[] = {
     {"from", "YYYY-MM-DD", "The first day: the first of the month of --to."},
     {"to", "YYYY-MM-DD", "The last day: today."},
-    {"by", "day|book|tax", "A row for each day, book or tax rate: day."},
+    {"by", "ROWS", "day, book, tax (by rate), country or method: day."},
+    {"currency", "CODE", "For orders from before a change of currency."},
     {"format", "csv",
      "For a spreadsheet. By day it has a line for each day\nand tax rate, for the accountant."},
 };

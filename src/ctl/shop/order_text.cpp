@@ -1,8 +1,10 @@
-// An order as text: for the staff, as a packing slip, and as a receipt.
+// An order as text for the staff, and the commands that fetch its papers.
 
 #include <algorithm>
 
 #include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/algorithm/string/split.hpp>
 #include <boost/algorithm/string/trim.hpp>
 
 #include <bookstore/base/money.hpp>
@@ -26,28 +28,6 @@ ShownOrder parse_order(const http::Response& response) {
     return {shop::OrderView::of(parse<Order>(response))};
 }
 
-/// Without the empty ones.
-TextLines postal_lines(const shop::Customer& customer) {
-    TextLines lines{customer.name};
-    if (const auto& address = customer.address) {
-        const std::string place = address->state.empty()
-                                      ? address->postal_code + " " + address->city
-                                      : address->city + ", " + address->state + " " + address->postal_code;
-        lines.insert(lines.end(),
-                     {address->line1, address->line2, boost::trim_copy(place), address->country});
-    }
-    std::erase(lines, "");
-    return lines;
-}
-
-/// With an empty line behind it; nothing for no lines.
-std::string paragraph(const TextLines& lines) {
-    std::string text;
-    for (const std::string& line : lines)
-        text += printable(line) + "\n";
-    return text.empty() ? text : text + "\n";
-}
-
 std::string bill_of(const shop::OrderView& order, int decimals, const Style& style) {
     TextTable table({{"ITEM", Align::right},
                      {"TITLE", Align::left},
@@ -59,18 +39,23 @@ std::string bill_of(const shop::OrderView& order, int decimals, const Style& sty
     };
     for (const shop::OrderLine& line : order.lines) {
         const std::int64_t returned = line.returned.value_or(0);
-        table.add(
-            {decimal(line.item),
-             printable(line.title) + (returned > 0 ? " (" + std::to_string(returned) + " returned)" : ""),
-             amount(line.cost, decimals), std::to_string(line.quantity),
-             amount(line.cost * line.quantity, decimals)});
+        table.add({decimal(line.item),
+                   printable(line.variant.empty() ? line.title : line.title + " (" + line.variant + ")") +
+                       (returned > 0 ? " (" + std::to_string(returned) + " returned)" : ""),
+                   amount(line.cost, decimals), std::to_string(line.quantity),
+                   amount(line.cost * line.quantity, decimals)});
     }
     if (order.shipping.value_or(0) > 0) add("shipping", order.shipping.value_or(0));
     table.rule();
     table.add({"", "total", "", "", style.bold(amount(order.total, decimals))});
     for (const shop::TaxPart& part : order.tax.value_or(std::vector<shop::TaxPart>()))
         add("includes " + part.rate + " % tax", part.amount);
+    for (const shop::Payment& payment : order.payments)
+        add("paid, " + payment.method, payment.amount.value_or(0));
     if (order.refunded.value_or(0) > 0) add("refunded", order.refunded.value_or(0));
+    const std::int64_t balance = order.balance.value_or(0);
+    if (balance > 0) add("the customer owes", balance);
+    if (balance < 0) add("the shop owes", -balance);
     return table.text(style);
 }
 
@@ -90,8 +75,21 @@ std::string facts_of(const ShownOrder& order, int decimals) {
         if (refund.failed) add("refund", amount(refund.amount, decimals) + " did not reach the customer");
     add("delivery", order.delivery);
     add("tracking", order.tracking);
-    add("customer", order.person ? boost::join(postal_lines(*order.person), ", ") : "(erased)");
-    if (order.person) add("e-mail", order.person->email);
+    if (const auto& person = order.person) {
+        TextLines postal = order.address_lines;
+        postal.insert(postal.begin(), person->name);
+        add("customer", boost::join(postal, ", "));
+        add("e-mail", person->email);
+        add("phone", person->phone);
+        add("note", boost::replace_all_copy(person->note, "\n", " "));
+    } else {
+        add("customer", "(erased, or not given)");
+    }
+    for (const shop::Invoice& invoice : order.issued())
+        add(invoice.is_credit_note() ? "credit" : "invoice",
+            invoice.number + ", " + amount(invoice.total, decimals));
+    add("currency", order.currency);
+    if (order.actions) add("possible", boost::replace_all_copy(boost::join(*order.actions, ", "), "_", " "));
     for (const shop::UnsentMail& mail : order.unsent_mails)
         add("not sent", mail.about + " to the " + mail.recipient + " (" + mail.status + "): " + mail.reason);
     return text;
@@ -99,56 +97,48 @@ std::string facts_of(const ShownOrder& order, int decimals) {
 
 // ---- Papers ----
 
-/// The seller, the customer and a title. Never the key: other people handle these papers.
-std::string letterhead(const ShownOrder& order, const roles::json::Shop& settings, const std::string& title,
-                       bool with_tax_number) {
-    const auto choices = settings.checkout.value_or(roles::json::CheckoutChoices());
-    TextLines seller = choices.seller;
-    if (seller.empty() || seller.front() != settings.name) seller.insert(seller.begin(), settings.name);
-    if (with_tax_number && !choices.tax_number.empty()) seller.push_back("Tax number " + choices.tax_number);
-    return paragraph(seller) + (order.person ? paragraph(postal_lines(*order.person)) : "") +
-           paragraph({title + " for order " + decimal(order.number) + " of " + shop_day(order.at, settings)});
-}
-
-/// Without prices, because the parcel may be a gift.
-std::string slip_of(const ShownOrder& order, const roles::json::Shop& settings) {
-    TextTable table({{"COPIES", Align::right}, {"TITLE", Align::left}, {"ITEM", Align::right}});
-    std::int64_t copies = 0;
-    for (const shop::OrderLine& line : order.lines) {
-        table.add({std::to_string(line.quantity), printable(line.title), decimal(line.item)});
-        copies += line.quantity;
+/// The JSON of a paper is its order.
+awaitable<int> show_paper(Context& context, std::string name) {
+    const std::string path = order_path(context), type = paper_type(context);
+    if (context.json()) {
+        const http::Response response = co_await fetch(context.shop, path);
+        context.out << response.body << "\n";
+    } else {
+        co_await print_paper(context, path + "/papers/" + name, type);
     }
-    table.rule();
-    table.add({std::to_string(copies), "in all", ""});
-    std::string text = letterhead(order, settings, "Packing slip", false) + table.text(Style(false));
-    if (!order.delivery.empty()) text += "\nDelivery: " + printable(order.delivery) + "\n";
-    if (!order.tracking.empty()) text += "Tracking: " + printable(order.tracking) + "\n";
-    return order.status == shop::order_status::cancelled ? text + "This order is cancelled.\n" : text;
-}
-
-std::string receipt_of(const ShownOrder& order, const roles::json::Shop& settings) {
-    std::string text = letterhead(order, settings, "Receipt", true) +
-                       bill_of(order, static_cast<int>(settings.decimals), Style(false)) +
-                       "\nAmounts are in " + printable(settings.currency) + ".\n";
-    if (order.status == shop::order_status::cancelled) return text + "This order is cancelled.\n";
-    if (!order.is_unpaid()) return order.payment.empty() ? text : text + "Paid. Thank you.\n";
-    text += "Not paid yet.";
-    if (order.pay_by && order.is_open()) text += " Please pay by " + shop_day(*order.pay_by, settings) + ".";
-    text += "\n";
-    if (settings.checkout && !settings.checkout->bank_details.empty())
-        text += "\n" + paragraph(settings.checkout->bank_details) + "Reference: order " +
-                decimal(order.number) + "\n";
-    return text;
-}
-
-template <std::string (*paper)(const ShownOrder&, const roles::json::Shop&)>
-awaitable<int> print_paper(Context& context) {
-    const std::string path = order_path(context);
-    const roles::json::Shop settings = co_await fetch_settings(context.shop);
-    const http::Response response = co_await fetch(context.shop, path);
-    context.out << (context.json() ? response.body + "\n" : paper(parse_order(response), settings));
     co_return 0;
 }
+
+awaitable<int> show_slips(Context& context) {
+    const bool of_one = !context.options.arguments.empty();
+    if (of_one == context.options.has("to-pack") || (!of_one && context.json()))
+        throw UsageError("slip: allowed is the number of an order, or --to-pack without --output=json");
+    if (of_one) co_return co_await show_paper(context, "slip");
+    const std::string type = paper_type(context);
+    bool printed = false;
+    for (std::optional<shop::OrderNumber> after = shop::OrderNumber{}; after;) {
+        const http::Response response =
+            co_await fetch(context.shop, "/v1/orders?needs=packing&limit=100&after=" + decimal(*after));
+        const auto page = parse<ListedOrders>(response);
+        if (page.next && page.next <= after) fail_shape("the pages do not advance");
+        after = page.next;
+        TextLines numbers;
+        for (const ShownOrder& order : page.orders)
+            numbers.push_back(decimal(order.number));
+        if (numbers.empty()) continue;
+        if (std::exchange(printed, true)) context.out << "\f";
+        co_await print_paper(context, "/v1/papers/slips?orders=" + boost::join(numbers, ","), type);
+    }
+    if (!printed) context.err << "There is nothing to pack.\n";
+    co_return 0;
+}
+
+constexpr CommandOption slip_options[] = {
+    {"to-pack", "", "The slips of the orders that wait to be packed."},
+    paper_format_option,
+};
+
+constexpr CommandOption receipt_options[] = {paper_format_option};
 
 } // namespace
 
@@ -169,13 +159,41 @@ std::string shop_day(base::WallTime time, const roles::json::Shop& settings) {
     return base::to_iso8601(base::local_time(time, settings.time_zone)).substr(0, 10);
 }
 
+int order_decimals(const shop::OrderView& order, int shop_decimals) {
+    return order.currency.empty() ? shop_decimals : base::decimals_of(order.currency);
+}
+
+std::string paper_type(const Context& context) {
+    const std::string format = context.options.setting("format").value_or("text");
+    if (format != "text" && format != "html")
+        throw UsageError("--format=" + format + ": allowed is text or html");
+    return format == "text" ? "text/plain" : "text/html";
+}
+
+awaitable<void> print_paper(Context& context, std::string target, std::string type) {
+    auto request = request_to(http::Verb::get, std::move(target));
+    request.headers.emplace_back("Accept", type);
+    const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+    require_success(response);
+    TextLines sheets;
+    boost::split(sheets, response.body, [](char c) { return c == '\f'; });
+    if (type == "text/plain" || context.interactive)
+        std::ranges::transform(sheets, sheets.begin(), printable_lines);
+    context.out << boost::join(sheets, "\f");
+}
+
 std::string order_state_text(const ShownOrder& order) {
     TextLines words{order.status, order.payment};
     if (std::ranges::any_of(order.lines, [](const shop::OrderLine& line) { return line.returned > 0; }))
         words.emplace_back("returns");
-    if (order.refunded > 0) words.emplace_back(order.refunded < order.total ? "partly refunded" : "refunded");
-    if (std::ranges::any_of(order.refunds, &shop::Refund::failed)) words.emplace_back("refund failed");
-    if (!order.dispute.empty()) words.emplace_back("disputed");
+    if (order.is_open() && order.ready_at) words.emplace_back("ready");
+    if (order.refunded > 0)
+        words.emplace_back(order.refunded < order.paid.value_or(order.total) ? "partly refunded"
+                                                                             : "refunded");
+    for (const std::string& flag : order.flags)
+        words.push_back(boost::replace_all_copy(flag, "_", " "));
+    if (order.dispute == "lost") words.emplace_back("dispute lost");
+    if (order.test.value_or(false)) words.emplace_back("test");
     if (!order.unsent_mails.empty()) words.emplace_back("mail not sent");
     std::erase(words, "");
     return printable(boost::join(words, ", "));
@@ -188,6 +206,7 @@ void print_order(Context& context, const http::Response& response, int decimals)
         return;
     }
     const ShownOrder order = parse_order(response);
+    decimals = order_decimals(order, decimals);
     const Style& style = context.style;
     context.out << style.bold("Order " + decimal(order.number)) << style.dim("  " + utc_text(order.at))
                 << "  key " << printable(order.key) << "\n"
@@ -196,23 +215,25 @@ void print_order(Context& context, const http::Response& response, int decimals)
 
 const Command slip_command{
     .name = "slip",
-    .synopsis = "NUMBER",
-    .summary = "Shows the packing slip of an order.",
+    .synopsis = "NUMBER | --to-pack",
+    .summary = "Shows packing slips.",
     .details =
-        "Plain text in English, without prices; `slip 12 | lp` prints it. The back office prints it in\n"
-        "the shop's language. Needs the admin credential when the shop has one.\n",
-    .arguments_min = 1,
-    .run = &print_paper<&slip_of>,
+        "In the shop's language, without prices; `slip --to-pack | lp` prints a sheet for each order.\n"
+        "Needs the admin credential when the shop has one.\n",
+    .options = slip_options,
+    .arguments_max = 1,
+    .run = &show_slips,
 };
 
 const Command receipt_command{
     .name = "receipt",
     .synopsis = "NUMBER",
     .summary = "Shows the receipt of an order.",
-    .details = "Plain text in English, with the tax by rate; `receipt 12 | lp` prints it. The back office\n"
-               "prints it in the shop's language. Needs the admin credential when the shop has one.\n",
+    .details = "In the shop's language, with the tax by rate; `receipt 12 | lp` prints it.\n"
+               "Needs the admin credential when the shop has one.\n",
+    .options = receipt_options,
     .arguments_min = 1,
-    .run = &print_paper<&receipt_of>,
+    .run = [](Context& context) { return show_paper(context, "receipt"); },
 };
 
 } // namespace bookstore::ctl

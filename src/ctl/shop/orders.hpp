@@ -9,7 +9,15 @@ namespace bookstore::ctl {
 
 extern const Command orders_command, paid_command, ship_command, cancel_command, return_command,
     customer_command, erase_command, slip_command, receipt_command, sales_command, payments_command,
-    mails_command;
+    mails_command, sell_command, ready_command, invoice_command;
+
+struct ListedOrders {
+    std::vector<roles::ShownOrder> orders;
+    std::optional<shop::OrderNumber> next = {};
+    static constexpr auto fields() {
+        return list(field("orders", &ListedOrders::orders), field("next", &ListedOrders::next));
+    }
+};
 
 /// "/v1/orders/N" for the command's first argument. Throws UsageError.
 std::string order_path(const Context& context);
@@ -19,6 +27,16 @@ boost::asio::awaitable<roles::json::Shop> fetch_settings(ShopClient& shop);
 
 /// "2026-01-31" in the shop's time zone.
 std::string shop_day(base::WallTime time, const roles::json::Shop& settings);
+
+/// Of the currency that the order was placed in. A plain purchase records none.
+int order_decimals(const shop::OrderView& order, int shop_decimals);
+
+/// The media type of papers, by --format. Throws UsageError.
+std::string paper_type(const Context& context);
+/// Prints a paper of the shop. Throws CommandFailed.
+boost::asio::awaitable<void> print_paper(Context& context, std::string target, std::string type);
+inline constexpr CommandOption paper_format_option{"format", "text|html",
+                                                   "Plain text, or a page for a browser: text."};
 
 /// "open, unpaid, disputed"
 std::string order_state_text(const roles::ShownOrder& order);

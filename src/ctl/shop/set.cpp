@@ -1,6 +1,8 @@
 #include <utility>
 
 #include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <boost/json/serialize.hpp>
@@ -8,6 +10,7 @@
 #include <bookstore/base/money.hpp>
 
 #include "ctl/shop/books.hpp"
+#include "ctl/shop/orders.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -97,11 +100,22 @@ awaitable<int> patch_book(Context& context, std::string patch, int decimals) {
     co_return 0;
 }
 
+awaitable<void> warn_of_tax_class(Context& context, std::string name) {
+    const roles::json::Shop settings = co_await fetch_settings(context.shop);
+    const auto known = settings.checkout.value_or(roles::json::CheckoutChoices()).tax_classes;
+    if (!known.empty() &&
+        std::ranges::none_of(known, [&](const std::string& one) { return boost::iequals(one, name); }))
+        context.warn("the shop has no tax class '" + name + "', and uses its default rate; it has " +
+                     boost::join(known, ", "));
+}
+
 awaitable<int> set_members(Context& context) {
     const int decimals = co_await fetch_decimals(context.shop);
     boost::json::object patch;
     for (const std::string& argument : std::span(context.options.arguments).subspan(1))
         add_assignment(patch, argument, decimals);
+    if (const auto* name = patch.if_contains("tax_class"); name && name->is_string())
+        co_await warn_of_tax_class(context, std::string(name->get_string()));
     co_return co_await patch_book(context, boost::json::serialize(patch), decimals);
 }
 

@@ -8,15 +8,11 @@ namespace {
 
 using Arguments = std::vector<std::string>;
 
-const std::string berlin_shop =
-    R"({"name":"Pygmy","currency":"EUR","decimals":2,"locale":"de","time_zone":"Europe/Berlin",)"
-    R"("checkout":{"payments":["later"],"deliveries":[],"seller":["Markt 1","Bonn"],"tax_number":"DE1",)"
-    R"("bank_details":["IBAN DE00"]}})";
-
 /// The customer's texts try to clear the screen, forge a line and reverse the text.
 const std::string hostile_customer =
     R"("customer":{"name":"A\u001b[2J","email":"a@example.org","address":)"
-    R"({"line1":"Weg 1\nPaid.","city":"Ulm\u202e","postal_code":"89073","country":"DE"}})";
+    R"({"line1":"Weg 1\nPaid.","city":"Ulm\u202e","postal_code":"89073","country":"DE"}},)"
+    R"("address_lines":["Weg 1\nPaid.","89073 Ulm\u202e","Germany"])";
 
 std::string checkout_order(int number, const std::string& members, int returned = 0) {
     return R"({"order":)" + std::to_string(number) +
@@ -35,6 +31,12 @@ FakeShop::Handler always_json(std::string body) {
     return [body = std::move(body)](const http::Request&) { return http::json_response(body); };
 }
 
+std::size_t changes_sent(const FakeShop& shop) {
+    auto requests = shop.requests();
+    return std::erase_if(requests,
+                         [](const http::Request& request) { return request.verb != http::Verb::get; });
+}
+
 std::string last_request(const FakeShop& shop) {
     const http::Request request = shop.requests().back();
     return std::string(to_string(request.verb)) + " " + request.target + " " + request.body;
@@ -47,7 +49,7 @@ TEST_CASE("an order shows its state, and a customer's text stays text", "[ctl][o
                                                      "  payment   later\n"
                                                      "  pay by    2026-02-14 23:30:00 UTC\n"
                                                      "  delivery  post\n"
-                                                     "  customer  A?[2J, Weg 1?Paid., 89073 Ulm?, DE\n"
+                                                     "  customer  A?[2J, Weg 1?Paid., 89073 Ulm?, Germany\n"
                                                      "  e-mail    a@example.org\n"
                                                      "ITEM  TITLE             PRICE  COPIES  AMOUNT\n"
                                                      "   2  Tides              7.50       2   15.00\n"
@@ -58,37 +60,35 @@ TEST_CASE("an order shows its state, and a customer's text stays text", "[ctl][o
 }
 
 TEST_CASE("an order shows returns, failed refunds, disputes and an erasure", "[ctl][orders]") {
-    const FakeShop shop(always_json(
-        checkout_order(12,
-                       R"("status":"completed","payment":"paid","refunded":750,"dispute":"lost","refunds":)"
-                       R"([{"id":"8","amount":750},{"id":"9","amount":100,"failed":true}])",
-                       1)));
+    const FakeShop shop(always_json(checkout_order(
+        12,
+        R"("status":"completed","payment":"paid","refunded":750,"dispute":"lost","refunds":)"
+        R"([{"id":"8","amount":750},{"id":"9","amount":100,"failed":true}],"flags":["refund_failed"])",
+        1)));
     const std::string out = at(shop.address(), {"order", "12"}).out;
-    for (const char* part : {"completed, paid, returns, partly refunded, refund failed, disputed\n",
+    for (const char* part : {"completed, paid, returns, partly refunded, refund failed, dispute lost\n",
                              "  dispute   lost\n", "  refund    1.00 did not reach the customer\n",
-                             "  customer  (erased)\n", "Tides (1 returned)", "  refunded  "})
+                             "  customer  (erased, or not given)\n", "Tides (1 returned)", "  refunded  "})
         CHECK_THAT(out, Catch::Contains(part));
 }
 
-TEST_CASE("papers have the shop's day, and neither the key nor the e-mail address", "[ctl][orders]") {
-    const FakeShop shop(always_json(unpaid_order), berlin_shop);
-    const std::string address = "A?[2J\nWeg 1?Paid.\n89073 Ulm?\nDE\n\n";
-    CHECK(at(shop.address(), {"slip", "12"}).out == "Pygmy\nMarkt 1\nBonn\n\n" + address +
-                                                        "Packing slip for order 12 of 2026-02-01\n\n"
-                                                        "COPIES  TITLE   ITEM\n"
-                                                        "     2  Tides      2\n"
-                                                        "------  ------  ----\n"
-                                                        "     2  in all\n\n"
-                                                        "Delivery: post\n");
-    CHECK_THAT(at(shop.address(), {"receipt", "12"}).out,
-               Catch::StartsWith("Pygmy\nMarkt 1\nBonn\nTax number DE1\n\n" + address +
-                                 "Receipt for order 12 of 2026-02-01\n\nITEM") &&
-                   Catch::EndsWith("1.24\n\nAmounts are in EUR.\nNot paid yet. Please pay by 2026-02-15.\n\n"
-                                   "IBAN DE00\n\nReference: order 12\n"));
+TEST_CASE("an order keeps its currency, also for the amounts that the staff types", "[ctl][orders]") {
+    const FakeShop shop(always_json(checkout_order(
+        12, R"("status":"open","payment":"paid","currency":"JPY","balance":-1100,"test":true)")));
+    CHECK_THAT(at(shop.address(), {"paid", "12", "--amount=500"}).out,
+               Catch::Contains("open, paid, test\n") && Catch::Contains("the shop owes") &&
+                   Catch::EndsWith(" 1,100\n"));
+    CHECK(last_request(shop) == R"(POST /v1/orders/12/payment {"amount":500})");
+}
 
-    const FakeShop cancelled(always_json(checkout_order(12, R"("status":"cancelled","payment":"paid")")));
-    for (const char* paper : {"slip", "receipt"})
-        CHECK_THAT(at(cancelled.address(), {paper, "12"}).out, Catch::EndsWith("This order is cancelled.\n"));
+TEST_CASE("papers are the shop's, and cannot control the terminal", "[ctl][orders]") {
+    const FakeShop shop([](const http::Request& request) {
+        return http::text_response(std::string(request.header("Accept").value_or("")) + "\n\f\x1b[2J");
+    });
+    CHECK(at(shop.address(), {"slip", "12"}).out == "text/plain\n\f?[2J");
+    CHECK_THAT(at(shop.address(), {"invoice", "12", "--show=2027-0002", "--format=html"}).out,
+               Catch::StartsWith("text/html"));
+    CHECK(last_request(shop) == "GET /v1/orders/12/papers/2027-0002 ");
 }
 
 TEST_CASE("each change to an order is one request", "[ctl][orders]") {
@@ -97,10 +97,11 @@ TEST_CASE("each change to an order is one request", "[ctl][orders]") {
         {{"paid", "12"}, "POST /v1/orders/12/payment {}"},
         {{"ship", "12", "--tracking=\"1Z\""}, R"(POST /v1/orders/12/shipment {"tracking":"\"1Z\""})"},
         {{"cancel", "12", "--reason=twice"}, R"(POST /v1/orders/12/cancellation {"reason":"twice"})"},
+        {{"cancel", "12", "--no-restock"}, R"(POST /v1/orders/12/cancellation {"restock":false})"},
         {{"return", "12"}, "POST /v1/orders/12/returns {}"},
         {{"return", "12", "2:3", "5", "7x2", "--refund=7.50", "--no-restock"},
-         R"(POST /v1/orders/12/returns {"lines":[{"item":2,"quantity":3},{"item":5,"quantity":1},)"
-         R"({"item":7,"quantity":2}],"restock":false,"refund":750})"},
+         R"(POST /v1/orders/12/returns {"restock":false,"lines":[{"item":2,"quantity":3},{"item":5,"quantity":1},)"
+         R"({"item":7,"quantity":2}],"refund":750})"},
         {{"return", "12", "--money-only", "--refund=3,90"},
          R"(POST /v1/orders/12/returns {"lines":[],"refund":390})"},
         {{"customer", "12", "name=A=B", "line2=", "city=Ulm"},
@@ -110,7 +111,7 @@ TEST_CASE("each change to an order is one request", "[ctl][orders]") {
         CHECK_THAT(at(shop.address(), arguments).out, Catch::StartsWith("Order 12 "));
         CHECK(last_request(shop) == request);
     }
-    CHECK(shop.requests().size() == changes.size());
+    CHECK(changes_sent(shop) == changes.size());
 }
 
 TEST_CASE("a doubtful change or question is not sent", "[ctl][orders]") {
@@ -124,7 +125,13 @@ TEST_CASE("a doubtful change or question is not sent", "[ctl][orders]") {
                                 {"return", "12", "--refund=-0.50"},
                                 {"return", "12", "--money-only"},
                                 {"return", "12", "2", "--money-only", "--refund=1.00"},
-                                {"customer", "12", "phone=1"},
+                                {"customer", "12", "fax=1"},
+                                {"paid", "12", "--amount=10"},
+                                {"paid", "12", "--undo", "--amount=1.00"},
+                                {"ship", "12", "--correct"},
+                                {"sell", "name=Ann"},
+                                {"slip"},
+                                {"invoice", "12", "--format=pdf"},
                                 {"customer", "12", "name"},
                                 {"customer", "12", "city=A", "city=B"},
                                 {"orders", "--status=new"},
@@ -136,13 +143,13 @@ TEST_CASE("a doubtful change or question is not sent", "[ctl][orders]") {
         INFO(arguments.back());
         CHECK(at(shop.address(), arguments).status == 2);
     }
-    CHECK(shop.requests().empty());
+    CHECK(changes_sent(shop) == 0);
 }
 
 TEST_CASE("a return is repeated with its key, and names the key when nobody answers", "[ctl][orders]") {
     const FakeShop busy([](const http::Request&) { return http::problem(503, "Later."); });
     const FakeShop good(always_json(unpaid_order));
-    CHECK(at(busy.address() + "," + good.address(), {"return", "12", "--refund=1.00"}).status == 0);
+    CHECK(at(busy.address() + "," + good.address(), {"return", "12"}).status == 0);
     const http::Request first = busy.requests().at(0), second = good.requests().at(0);
     REQUIRE(first.header("Idempotency-Key").has_value());
     CHECK(first.header("Idempotency-Key") == second.header("Idempotency-Key"));
