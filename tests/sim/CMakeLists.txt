@@ -22,4 +22,5 @@ simulator_tests(raft HUNT --seeds 5000 --virtual-seconds 1 FRESH_SEEDS 1000
                 MUTANTS acks-before-sync ignores-log-in-vote reads-without-confirmation counts-learners)
 simulator_tests(shop HUNT --seeds 1000 FRESH_SEEDS 200
                 MUTANTS hits-without-lease takes-copies-again skips-entry forgets-digest ignores-expected-total
-                        ignores-late-payment reads-stale-customer trusts-own-clock drops-refused-mail)
+                        ignores-late-payment reads-stale-customer trusts-own-clock drops-refused-mail
+                        refunds-at-average-rate repeats-invoice-number)

@@ -78,6 +78,8 @@ inline constexpr std::array mutants{
     Mutant{"forgets-payments", "shop", "a repeated event of a forgotten checkout is refunded"},
     Mutant{"ignores-late-payment", "shop", "a payment for a released checkout is dropped"},
     Mutant{"trusts-webhooks-alone", "shop", "nobody asks Stripe about a session whose event was lost"},
+    Mutant{"refunds-at-average-rate", "shop", "a refund for some lines lowers the charges of all"},
+    Mutant{"repeats-invoice-number", "shop", "a new leader gives the last invoice number again"},
     Mutant{"trusts-own-clock", "shop", "each process believes the clock of its host, and every stamp"},
 };
 

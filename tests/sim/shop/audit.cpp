@@ -54,7 +54,9 @@ ctl::ReplicaFacts order_facts(test::StateDisk& disk, const std::vector<shop::Ent
         for (const shop::SoldLine& line : order.lines)
             contents.copies[number(line.item)] += line.quantity;
         add_entries_for(order.number);
-        journal.add_order(as_audit_reads(order));
+        shop::OrderView shown = as_audit_reads(order);
+        shown.version = order.version;
+        journal.add_order(shown);
     }
     add_entries_for(std::nullopt);
     for (const auto& [item, copies] : journal.states().put_back())
@@ -78,6 +80,7 @@ std::vector<std::string> payment_differences(const std::vector<shop::Entry>& ent
         for (const auto& refund : session.refunds)
             comparison.add(outside::stripe::Refund{.id = refund.id,
                                                    .payment_id = paid.payment_id,
+                                                   .entry = shop::EntryNumber{std::stoull("0" + refund.ours)},
                                                    .currency = paid.currency,
                                                    .amount = refund.amount,
                                                    .failed = refund.status == "failed"});

@@ -1,5 +1,6 @@
 // The answers that the HTTP interface promises to checkouts, reservations and orders after a given entry.
 
+#include <numeric>
 #include <ranges>
 
 #include <boost/json/value.hpp>
@@ -47,6 +48,10 @@ public:
             return sent_.status == 200; // check_customers() examines the orders
         case list_payments:
             return sent_.status == 200 && lists_strays();
+        case read_report:
+        case read_ledger:
+        case list_debts:
+            return sent_.status == 200 && (seen_.may_have_gap() || fits_accounts());
         case refund_payment:
         case settle_payment:
             return fits_stray();
@@ -181,19 +186,52 @@ private:
                text_is("status", state.status) && text_is("payment", state.payment) &&
                text_is("tracking", state.tracking) && text_is("dispute", state.dispute) &&
                member_is(shown, "refunded", state.refunded()) && left == order.left(state) &&
-               (order.placed->checkout || !shown.contains("customer"));
+               (order.placed->checkout ? shown.at("balance") == state.balance() &&
+                                             shown.at("invoices").as_array().size() == state.invoices.size()
+                                       : !shown.contains("customer")) &&
+               shown.contains("ready_at") == state.ready && shown.contains("withdrawn_at") == state.withdrawn;
     }
 
     bool allows_return(const Ledger::Order& order, const Ledger::OrderState& state) const {
         auto left = order.left(state);
         const auto refund = sent_.body.at("refund").to_number<std::int64_t>();
         const bool money_only = sent_.body.contains("lines") && lines_in(sent_.body).empty();
-        if (state.status == "open" || (state.status == "cancelled" && !money_only)) return false;
-        if (refund > order.refundable(state)) return false;
+        if (state.status == "cancelled" && !money_only) return false;
+        if (refund > std::max<std::int64_t>(state.money() + state.unexplained, 0)) return false;
+        if (!state.has_account && (state.status == "open" || state.dispute == "lost")) return false;
+        if (state.status == "open" && !money_only) { // clients return one copy, or all
+            const auto copies = left | std::views::values;
+            if (!sent_.body.contains("lines") || std::reduce(copies.begin(), copies.end()) <= 1) return false;
+        }
         if (!sent_.body.contains("lines"))
             return refund > 0 || std::ranges::any_of(left, [](const auto& item) { return item.second > 0; });
         return std::ranges::all_of(lines_in(sent_.body),
                                    [&](const shop::Line& line) { return line.quantity <= left[line.item]; });
+    }
+
+    bool allows_payment(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        if (state.status != "cancelled")
+            return state.payment == "unpaid" ||
+                   (!sent_.body.empty() && order.placed->checkout && order.placed->payment_id.empty());
+        return state.lapsed && state.has_account &&
+               std::ranges::all_of(order.left(state), [this](const auto& line) {
+                   return book_number({line.first}, "stock") >= line.second;
+               });
+    }
+
+    bool allows_change(const Ledger::Order& order, const Ledger::OrderState& state) const {
+        using enum Exchange::Kind;
+        if (sent_.kind == take_back) return allows_return(order, state);
+        if (sent_.kind == pay) return allows_payment(order, state);
+        if (!order.placed->checkout) return false;
+        if (sent_.kind == undo_payment)
+            return order.placed->payment_id.empty() && !state.payments.empty() &&
+                   state.payments.back() <= state.money();
+        if (sent_.kind == correct_tracking) return state.status == "completed";
+        if (sent_.kind == invoice) return state.status != "cancelled" || !state.invoices.empty();
+        if (sent_.kind == withdraw) return state.status != "cancelled" || state.withdrawn;
+        if (sent_.kind == ready && (state.ready || order.placed->checkout->delivery == "post")) return false;
+        return state.status == "open";
     }
 
     bool fits_order() const {
@@ -208,12 +246,58 @@ private:
         if (sent_.kind == erase_customer) return sent_.status == 204;
         if (sent_.kind == correct_customer)
             return sent_.status == 409 || (sent_.status == 200 && shows_order(order, *state));
-        if (sent_.status != 409)
-            return sent_.status == (sent_.kind == take_back ? 201 : 200) && state->keys.contains(sent_.key) &&
-                   shows_order(order, *state);
-        if (sent_.kind == take_back) return !allows_return(order, *state);
-        if (sent_.kind == pay) return state->payment != "unpaid" || state->status == "cancelled";
-        return state->status != "open";
+        if (sent_.status == 409) return !allows_change(order, *state);
+        if (sent_.kind == invoice)
+            return sent_.status == 201 &&
+                   std::ranges::count(state->invoices, std::string(sent_.answer.at("number").as_string())) ==
+                       1;
+        if (sent_.kind == withdraw)
+            return sent_.status == 201 && state->withdrawn && shows_order(order, *state);
+        return sent_.status == (sent_.kind == take_back ? 201 : 200) && state->keys.contains(sent_.key) &&
+               shows_order(order, *state);
+    }
+
+    // ---- Reports, the ledger and indexes ----
+
+    /// The sum of the postings to the accounts that begin with `prefix`.
+    std::int64_t posted(std::string_view prefix) const {
+        std::int64_t sum = 0;
+        for (const json::value& transaction : sent_.answer.at("transactions").as_array())
+            for (const json::value& posting : transaction.at("postings").as_array())
+                if (posting.at("account").as_string().starts_with(prefix))
+                    sum += posting.at("amount").as_int64();
+        return sum;
+    }
+
+    bool fits_accounts() const {
+        std::int64_t money = 0, charged = 0, receivable = 0;
+        std::vector<std::uint64_t> debts, listed;
+        for (const auto& [id, order] : ledger_.orders) {
+            const Ledger::OrderState* state = order.states.at(entry_);
+            if (state == nullptr) continue;
+            money += state->money();
+            charged += state->charged;
+            receivable += state->balance();
+            if (state->payment == "unpaid" && state->status != "cancelled") debts.push_back(id);
+        }
+        std::map<std::string, std::int64_t> strays; // by status
+        for (const auto& states : ledger_.strays | std::views::values)
+            if (const Ledger::Stray* stray = states.at(entry_))
+                strays[stray->status] += stray->amount - stray->gone;
+
+        if (sent_.kind == Exchange::Kind::read_report) {
+            const json::value& total = sent_.answer.at("total");
+            return total.at("takings").as_int64() - total.at("refunds").as_int64() ==
+                   money + strays["settled"];
+        }
+        if (!sent_.answer.at("next").is_null()) return true; // the replica has run out of time
+        if (sent_.kind == Exchange::Kind::read_ledger)
+            return posted("") == 0 && posted("assets:receivable") == receivable &&
+                   posted("assets") == receivable + money + strays["settled"] + strays["unmatched"] &&
+                   posted("income") + posted("liabilities:tax") == -charged - strays["settled"];
+        for (const json::value& order : sent_.answer.at("orders").as_array())
+            listed.push_back(order.at("order").to_number<std::uint64_t>());
+        return listed == debts;
     }
 
     // ---- Payments without an order ----

@@ -43,6 +43,20 @@ std::pair<http::Verb, std::string> route_of(const Exchange& exchange) {
         return {post, "/v1/orders/" + id + "/shipment"};
     case cancel:
         return {post, "/v1/orders/" + id + "/cancellation"};
+    case undo_payment:
+        return {delete_, "/v1/orders/" + id + "/payment"};
+    case correct_tracking:
+        return {patch, "/v1/orders/" + id + "/shipment"};
+    case ready:
+        return {post, "/v1/orders/" + id + "/ready"};
+    case invoice:
+        return {post, "/v1/orders/" + id + "/invoices"};
+    case withdraw:
+        return {post, "/v1/orders/" + id + "/withdrawal"};
+    case read_report:
+        return {get, "/v1/reports/sales"};
+    case read_ledger:
+        return {get, "/v1/ledger"};
     case take_back:
         return {post, "/v1/orders/" + id + "/returns"};
     case correct_customer:
@@ -51,6 +65,7 @@ std::pair<http::Verb, std::string> route_of(const Exchange& exchange) {
         return {delete_, "/v1/orders/" + id + "/customer"};
     case list_orders:
     case find_orders:
+    case list_debts:
         return {get, "/v1/orders"};
     case list_payments:
         return {get, "/v1/payments"};
@@ -69,6 +84,10 @@ http::Request request_of(const Exchange& exchange) {
         make_request(verb, std::move(path), {}, exchange.body.empty() ? "" : json::serialize(exchange.body));
     if (exchange.kind == force_release) request.query.emplace_back("force", "true");
     if (exchange.kind == find_orders) request.query.emplace_back("email", exchange.key);
+    if (exchange.kind == list_debts) request.query.emplace_back("needs", "payment");
+    if (exchange.kind == read_report)
+        request.query = {
+            {"from", "2026-01-29"}, {"to", "2026-02-03"}, {"by", exchange.id == 0 ? "method" : "book"}};
     if (exchange.kind == list_orders) request.query.emplace_back("limit", "2");
     if (exchange.kind == list_orders && exchange.id > 1)
         request.query.emplace_back("after", std::to_string(exchange.id - 1));
@@ -150,7 +169,7 @@ awaitable<void> CheckoutClient::check_out() {
         customer["address"] = json::object{{"line1", "1 Main Street"}, {"city", "Ulm"}, {"country", "DE"}};
     checkout.body = std::move(quote.body);
     checkout.body["customer"] = std::move(customer);
-    checkout.body["payment"] = one_in(random, 5) ? "later" : "stripe";
+    checkout.body["payment"] = one_in(random, 4) ? "later" : "stripe";
     checkout.body["expected_total"] = quote.answer.at("total");
     checkout = co_await send(std::move(checkout));
     if (one_in(random, 5)) { // a reload
@@ -196,7 +215,11 @@ awaitable<void> CheckoutClient::follow_checkout(Exchange checkout) {
     if (!shown.contains("order")) co_return;
     Exchange read = about(Kind::read_order, shown.at("order").to_number<std::uint64_t>(), checkout.key);
     context_.seen.order_numbers.insert(read.id);
-    co_await send(std::move(read));
+    co_await send(read);
+    if (!one_in(random, 8)) co_return;
+    Exchange withdrawal = about(Kind::withdraw, read.id, checkout.key);
+    co_await send(std::move(withdrawal));
+    co_await read_elsewhere(read);
 }
 
 // ---- The staff ----
@@ -218,7 +241,14 @@ awaitable<void> CheckoutClient::random_work() {
     if (percent < 45) return force_release();
     if (percent < 50) return resolve_payments();
     if (percent < 56) return resolve_mail();
+    if (percent < 60) return read_accounts();
     return change_order();
+}
+
+awaitable<void> CheckoutClient::read_accounts() {
+    const bool reports = !context_.seen.clocks_jump && one_in(context_.random, 2);
+    Exchange read = about(reports ? Kind::read_report : Kind::read_ledger, context_.random.below(2));
+    co_await send(std::move(read));
 }
 
 awaitable<json::array> CheckoutClient::unsent_mails(HostId frontend) {
@@ -240,6 +270,7 @@ awaitable<void> CheckoutClient::resolve_mail() {
     http::Request change = dismisses ? make_request(http::Verb::delete_, "/v1/mails")
                                      : make_request(http::Verb::post, "/v1/mails/retry");
     change.query.emplace_back("order", std::to_string(order));
+    if (one_in(context_.random, 2)) change.headers.emplace_back("Idempotency-Key", new_key());
     static_cast<void>(co_await request(random_frontend(), std::move(change), true));
     const auto look = [&](HostId frontend) -> awaitable<void> {
         const json::array after = co_await unsent_mails(frontend);
@@ -279,6 +310,30 @@ awaitable<void> CheckoutClient::force_release() {
 }
 
 /// Mostly does what the order's state allows.
+Exchange CheckoutClient::random_change(const json::object& order) {
+    using enum Exchange::Kind;
+    auto& random = context_.random;
+    Kind kind =
+        sim::pick(random, {pay, ship, cancel, take_back, undo_payment, correct_tracking, ready, invoice});
+    if (!one_in(random, 5)) {
+        kind = !order.contains("payment") ? take_back
+               : order.at("status") == "open"
+                   ? sim::pick(random, {cancel, cancel, ship, ship, take_back, ready, invoice})
+                   : sim::pick(random, {take_back, take_back, correct_tracking, invoice});
+        if (order.contains("payment") && !order.contains("payment_id") && one_in(random, 2))
+            kind = order.contains("payments") && !one_in(random, 3) ? undo_payment : pay;
+    }
+    if (kind == take_back) return random_return(order);
+    Exchange change = about(kind, order.at("order").to_number<std::uint64_t>(), new_key());
+    if (kind == ship || kind == correct_tracking) change.body["tracking"] = change.key;
+    if (kind == cancel && one_in(random, 4)) change.body["restock"] = false;
+    if (kind == pay && one_in(random, 2)) {
+        change.body["amount"] = random_number(1, order.at("total").as_int64() * 3 / 2 + 1);
+        change.body["method"] = sim::pick(random, {"bank", "cash", "card"});
+    }
+    return change;
+}
+
 awaitable<void> CheckoutClient::change_order() {
     auto& random = context_.random;
     const auto& known = context_.seen.order_numbers;
@@ -288,19 +343,13 @@ awaitable<void> CheckoutClient::change_order() {
     const Exchange read = co_await send(look);
     if (read.status != 200) co_return;
     context_.seen.order_numbers.insert(order);
-    Kind kind = sim::pick(random, {Kind::pay, Kind::ship, Kind::cancel, Kind::take_back});
-    if (!one_in(random, 5)) {
-        const json::value* payment = read.answer.if_contains("payment");
-        kind = read.answer.at("status") != "open" ? Kind::take_back
-               : one_in(random, 2)                ? Kind::cancel
-                                                  : Kind::ship;
-        if (payment != nullptr && *payment == "unpaid" && one_in(random, 2)) kind = Kind::pay;
+    json::object shown = read.answer;
+    for (bool again = true; again; again = shown.contains("lines") && one_in(random, 2)) {
+        Exchange change = random_change(shown);
+        change = co_await send(std::move(change));
+        shown = co_await read_elsewhere(look);
+        if (one_in(random, 6)) co_await send(std::move(change));
     }
-    Exchange change = kind == Kind::take_back ? random_return(read.answer) : about(kind, order, new_key());
-    if (kind == Kind::ship) change.body["tracking"] = change.key;
-    change = co_await send(std::move(change));
-    co_await read_elsewhere(look);
-    if (one_in(random, 6)) co_await send(std::move(change));
     if (read.answer.contains("customer") && one_in(random, 2)) co_await edit_customer(read.answer);
 }
 
@@ -312,6 +361,8 @@ awaitable<void> CheckoutClient::edit_customer(json::object order) {
         Exchange edit = about(one_in(random, 4) ? Kind::erase_customer : Kind::correct_customer, id);
         if (edit.kind == Kind::correct_customer) {
             edit.body = customer_with(new_key());
+            if (order.at("delivery") == "post" && one_in(random, 2))
+                edit.body["address"].emplace_object()["country"] = sim::pick(random, {"AT", "DE"});
             if (one_in(random, 2)) email = std::string(edit.body.at("email").as_string());
         }
         Exchange look =
@@ -327,8 +378,7 @@ awaitable<void> CheckoutClient::refund_again(std::vector<std::uint64_t> orders) 
         const Exchange look = about(Kind::read_order, order);
         const Exchange shown = co_await send(look);
         if (shown.status != 200) continue;
-        const std::int64_t owed =
-            shown.answer.at("total").as_int64() - shown.answer.at("refunded").as_int64();
+        const std::int64_t owed = -shown.answer.at("balance").as_int64();
         if (owed <= 0) continue;
         Exchange change = about(Kind::take_back, order, new_key());
         change.body["lines"] = json::array();
@@ -378,6 +428,9 @@ awaitable<void> CheckoutClient::read_event_back(HostId frontend, http::Request e
 
 awaitable<void> CheckoutClient::read_everything(std::vector<std::uint64_t> orders) {
     std::vector<Exchange> reads(1, about(Kind::list_payments, 0));
+    reads.push_back(about(Kind::list_debts, 0));
+    reads.push_back(about(Kind::read_ledger, 0));
+    if (!context_.seen.clocks_jump) reads.push_back(about(Kind::read_report, context_.random.below(2)));
     for (const std::uint64_t order : orders)
         reads.push_back(about(Kind::read_order, order));
     for (const std::uint64_t checkout : context_.seen.payable)

@@ -48,6 +48,8 @@ private:
     boost::asio::awaitable<boost::json::array> unsent_mails(HostId frontend);
     /// `order` is an answer that shows a customer.
     boost::asio::awaitable<void> edit_customer(boost::json::object order);
+    boost::asio::awaitable<void> read_accounts();
+    Exchange random_change(const boost::json::object& order);
     Exchange random_return(const boost::json::object& order);
 
     /// Retries until there is an outcome, at most Scenario::attempts_max times, and records it.

@@ -97,6 +97,7 @@ public:
         for (const Exchange& sent : seen_.exchanges) {
             // Another order may have got the number of a lost one.
             if (seen_.may_have_gap() && seen_.may_be_lost(sent.call)) continue;
+            if (sent.kind == invoice || sent.kind == list_debts) continue;
             if (sent.answer.contains("orders"))
                 add_list(sent);
             else if (sent.kind >= read_order && sent.kind <= erase_customer)

@@ -49,10 +49,6 @@ std::int64_t Ledger::OrderState::refunded() const {
     return std::accumulate(amounts.begin(), amounts.end(), std::int64_t{0});
 }
 
-std::int64_t Ledger::Order::refundable(const OrderState& state) const {
-    return state.payment == "unpaid" ? 0 : std::max<std::int64_t>(0, *placed->total - state.refunded());
-}
-
 std::map<shop::ItemId, std::int64_t> Ledger::Order::left(const OrderState& state) const {
     std::map<shop::ItemId, std::int64_t> rest;
     for (const shop::SoldLine& line : placed->lines)
@@ -150,6 +146,7 @@ void Ledger::place(const Entry& entry) {
     order.placed = &entry;
     OrderState& state = order.states.change(entry);
     state.status = entry.checkout ? "open" : "completed";
+    open_account(entry, state);
     if (!entry.checkout) return;
     count(entry, entry, &Copies::unshipped, 1);
     state.payment = entry.payment_id.empty() ? "unpaid" : "paid";
@@ -164,48 +161,55 @@ void Ledger::change_order(const Entry& entry) {
     Order& order = found->second;
     OrderState& state = order.states.change(entry);
     if (!entry.key.empty()) state.keys.insert(entry.key);
-    const bool cancels = entry.type == entry_type::order_cancelled;
-    if (entry.type == entry_type::order_returned)
+    using namespace shop::entry_type;
+    if (entry.type == order_returned)
         take_back(entry, order, state);
+    else if (entry.type == order_cancelled || entry.type == order_shipped || entry.type == order_reopened)
+        change_status(entry, order, state);
     else
-        require_deltas(entry, order.placed->lines, cancels ? 1 : 0);
+        require_deltas(entry, {}, 0);
 
-    if (entry.type == entry_type::order_paid) {
-        require(state.payment == "unpaid" && state.status != "cancelled", entry,
-                "pays an order that is not due");
-        state.payment = "paid";
-    } else if (cancels || entry.type == entry_type::order_shipped) {
-        require(state.status == "open", entry, "closes an order that is not open");
-        require(entry.refund == (cancels ? order.refundable(state) : 0), entry, "refunds a wrong amount");
-        state.status = cancels ? "cancelled" : "completed";
+    if (entry.type == order_disputed) state.dispute = entry.dispute;
+    if (entry.type == order_shipped || entry.type == tracking_changed) {
+        require(state.status == "completed", entry, "tracks an order that is not shipped");
         state.tracking = entry.tracking;
-        count(entry, *order.placed, &Copies::unshipped, -1);
-        if (cancels) count(entry, *order.placed, &Copies::sold, -1);
-    } else if (entry.type == entry_type::order_disputed) {
-        state.dispute = entry.dispute;
     }
+    if (entry.type == order_ready)
+        require(state.status == "open" && !std::exchange(state.ready, true), entry,
+                "calls the customer without need");
+    if (entry.type == order_withdrawn)
+        require(state.status != "cancelled" && !std::exchange(state.withdrawn, true), entry,
+                "withdraws again");
+    book(entry, order, state);
+}
 
-    if (entry.type == entry_type::refund_failed) {
-        state.refunds.erase(entry.refund_id);
-    } else if (entry.refund > 0) {
-        require(entry.payment_id == order.placed->payment_id, entry, "refunds another payment");
-        const std::string id =
-            entry.refund_id.empty() ? std::to_string(number(entry.number)) : entry.refund_id;
-        require(state.refunds.emplace(id, entry.refund).second, entry, "counts a refund again");
-    }
+void Ledger::change_status(const Entry& entry, const Order& order, OrderState& state) {
+    const bool reopens = entry.type == entry_type::order_reopened,
+               cancels = entry.type == entry_type::order_cancelled;
+    require(reopens ? state.lapsed : state.status == "open", entry, "does not fit the order's status");
+    Entry parcel;
+    for (const auto& [item, quantity] : order.left(state))
+        parcel.lines.push_back({item, "", quantity});
+    const int to_stock = reopens ? -1 : cancels && !entry.stock.empty() ? 1 : 0;
+    require_deltas(entry, parcel.lines, to_stock);
+    count(entry, parcel, &Copies::sold, -to_stock);
+    count(entry, parcel, &Copies::unshipped, reopens ? 1 : -1);
+    state.status = reopens ? "open" : cancels ? "cancelled" : "completed";
+    state.lapsed = cancels && entry.reason == "unpaid";
 }
 
 void Ledger::take_back(const Entry& entry, const Order& order, OrderState& state) {
     // A cancelled order has money left when its refund has failed.
-    require(state.status == "completed" || (state.status == "cancelled" && entry.returned.empty()), entry,
-            "takes back an order that is not completed");
-    require(entry.refund <= order.refundable(state), entry, "refunds more than is left");
+    require(state.status == "cancelled" ? entry.returned.empty()
+                                        : state.status == "completed" || entry.booking,
+            entry, "does not fit the order's status");
     auto left = order.left(state);
     std::vector<shop::SoldLine> lines;
     for (const shop::Line& line : entry.returned) {
         require(line.quantity <= left[line.item], entry, "takes back more copies than are left");
         state.returned[line.item] += line.quantity;
         lines.push_back({line.item, "", line.quantity});
+        if (state.status == "open") copies[line.item].change(entry).unshipped -= line.quantity;
     }
     for (const auto& [item, delta] : entry.stock)
         copies[item].change(entry).sold -= delta;
@@ -216,6 +220,10 @@ void Ledger::change_stray(const Entry& entry) {
     require(!paid.contains(entry.payment_id), entry, "treats the payment of an order as a stray one");
     require_deltas(entry, {}, 0);
     Stray& stray = strays[entry.payment_id].change(entry);
+    if (entry.type == entry_type::payment_adjusted) {
+        stray.gone -= *entry.total;
+        return require(stray.gone >= 0 && entry.reason == stray.status, entry, "does not fit its payment");
+    }
     const bool refund_failed = entry.type == entry_type::refund_failed;
     const bool unmatches = refund_failed || entry.type == entry_type::payment_unmatched;
     const bool is_new = stray.status.empty();

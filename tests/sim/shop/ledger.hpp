@@ -52,13 +52,24 @@ struct Ledger {
         std::map<std::string, std::int64_t> refunds; ///< by id; without those that have failed
         std::set<std::string> keys;                  ///< of the changes so far
 
+        bool has_account = false, lapsed = false, ready = false, withdrawn = false;
+        std::vector<std::int64_t> charges; ///< of the lines and the shipping; empty: only their sum is known
+        std::int64_t charged = 0, charged_back = 0, unexplained = 0, invoiced = 0;
+        std::vector<std::int64_t> payments;
+        std::vector<std::string> invoices; ///< their numbers
+        std::optional<base::WallTime> pay_by;
+
         std::int64_t refunded() const;
+        /// The money that the shop has received and still has.
+        std::int64_t money() const;
+        std::int64_t balance() const;
     };
     struct Order {
         const shop::Entry* placed = nullptr;
         Timeline<OrderState> states;
 
-        std::int64_t refundable(const OrderState& state) const;
+        /// The price of the copies that were not returned, and of the shipping.
+        std::int64_t price_left(const OrderState& state) const;
         /// The copies that were not returned.
         std::map<shop::ItemId, std::int64_t> left(const OrderState& state) const;
     };
@@ -66,6 +77,7 @@ struct Ledger {
     struct Stray {
         std::string status, reason;
         std::int64_t amount = 0;
+        std::int64_t gone = 0; ///< by disputes, and by refunds that no entry has decided
     };
     /// Copies of one book that are not in stock.
     struct Copies {
@@ -98,9 +110,17 @@ private:
     void place(const shop::Entry& entry);
     void change_order(const shop::Entry& entry);
     void take_back(const shop::Entry& entry, const Order& order, OrderState& state);
+    /// The entry cancels, ships or reopens the order.
+    void change_status(const shop::Entry& entry, const Order& order, OrderState& state);
+    // Promise 10, in accounts.cpp. `state` has the entry's other changes already.
+    static void open_account(const shop::Entry& placed, OrderState& state);
+    void book(const shop::Entry& entry, const Order& order, OrderState& state);
+    void issue(const shop::Entry& entry, OrderState& state);
     void change_stray(const shop::Entry& entry);
     Hold& hold_of(const shop::Entry& entry);
     void count(const shop::Entry& entry, const shop::Entry& made, std::int64_t Copies::* kind, int sign);
+
+    std::map<std::string, std::uint64_t> invoice_counts_; ///< by series
 };
 
 /// Throws sim::Failure with `problem` unless `holds`.

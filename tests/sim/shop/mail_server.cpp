@@ -60,12 +60,15 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
     // Mail begins when a leader has stored its cursor, which a recovery may lose.
     const auto first = fates_.lower_bound({1, false});
     if (first == fates_.end() || seen.orders_recovered || seen.catalog_recovered) return std::nullopt;
+    const Ledger ledger(entries);
     const std::set<shop::OrderNumber> with_customer = orders_with_customer(entries, seen);
     for (const shop::Entry& entry : entries | std::views::values) {
         const std::uint64_t id = number(entry.number);
         if (id < first->first.first || dismissed_.contains(number(entry.order))) continue;
+        const bool pays_all = entry.type == shop::entry_type::order_paid &&
+                              ledger.orders.at(number(entry.order)).states.at(id)->payment == "paid";
         const bool tells_customer =
-            outside::may_concern_customer(entry) && with_customer.contains(entry.order);
+            !pays_all && outside::may_concern_customer(entry) && with_customer.contains(entry.order);
         if ((outside::concerns_staff(entry) && !known.contains({id, false})) ||
             (tells_customer && !known.contains({id, true})))
             return "a mail of entry " + std::to_string(id) + " is neither sent nor shown to the staff";

@@ -83,7 +83,12 @@ struct Exchange {
         pay,
         ship,
         cancel,
+        undo_payment,
+        correct_tracking,
+        ready,
+        invoice,
         take_back,
+        withdraw, ///< has the order's key
         correct_customer,
         erase_customer,
         list_orders, ///< those from `id` on
@@ -91,6 +96,9 @@ struct Exchange {
         list_payments,
         refund_payment,
         settle_payment,
+        read_report,
+        read_ledger,
+        list_debts, ///< only while no order changes
     };
 
     bool changes_order() const { return kind >= Kind::pay && kind <= Kind::take_back; }

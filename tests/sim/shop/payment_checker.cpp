@@ -61,6 +61,8 @@ Problem compare_stray(const Session& session, const Ledger& ledger, const Ledger
         return "counts as refunded, but has the refunds " +
                text_of_refunds(refunds_at_stripe(session, ledger));
     }
+    if (stray.gone != (session.dispute == "lost" ? session.amount : refunded))
+        return "has lost " + to_string(stray.gone) + " in the ledger, and another amount at Stripe";
     const bool refund_failed = stray.reason == "refund_failed";
     if (refund_failed ? was_disturbed || !session.dispute.empty() : seen.catalog_recovered.has_value())
         return std::nullopt;
@@ -110,7 +112,15 @@ public:
             require(was_sent(Kind::buy, entry.key), entry, "buys a reservation without a request");
             require(entry.at < *made_by(entry).expires_at, entry, "buys an expired reservation");
         }
-        if (entry.type == type::order_paid) request_of(entry, Kind::pay);
+        if (entry.type == type::order_paid) check_booked_payment(entry);
+        if (entry.type == type::order_unpaid) request_of(entry, Kind::undo_payment);
+        if (entry.type == type::order_ready) request_of(entry, Kind::ready);
+        if (entry.type == type::tracking_changed)
+            require(request_of(entry, Kind::correct_tracking).key == entry.tracking, entry,
+                    "has another tracking number");
+        if (entry.type == type::order_withdrawn)
+            require(was_sent(Kind::withdraw, ledger_.orders.at(number(entry.order)).placed->key), entry,
+                    "belongs to no request");
         if (entry.type == type::order_shipped)
             require(request_of(entry, Kind::ship).key == entry.tracking, entry,
                     "has another tracking number");
@@ -202,15 +212,26 @@ private:
                 "releases copies that can still be paid");
     }
 
+    void check_booked_payment(const Entry& entry) {
+        const boost::json::object& body = request_of(entry, Kind::pay).body;
+        const auto& states = ledger_.orders.at(number(entry.order)).states;
+        const bool fits = body.empty() ? states.at(number(entry.number) - 1)->payment == "unpaid" &&
+                                             states.at(number(entry.number))->balance() == 0
+                                       : body.at("amount") == *entry.total &&
+                                             body.at("method").as_string() == entry.booking->method;
+        require(fits, entry, "differs from its request");
+    }
+
     void check_cancellation(const Entry& entry) {
         if (entry.reason != "unpaid") {
-            request_of(entry, Kind::cancel);
+            require(request_of(entry, Kind::cancel).body.contains("restock") == entry.stock.empty(), entry,
+                    "differs from its request");
             return;
         }
-        const Ledger::Order& order = ledger_.orders.at(number(entry.order));
-        require(order.states.at(number(entry.number))->payment == "unpaid" &&
-                    entry.at >= *order.placed->expires_at,
-                entry, "cancels an order that is not overdue");
+        const Ledger::OrderState& state =
+            *ledger_.orders.at(number(entry.order)).states.at(number(entry.number));
+        require(state.payment == "unpaid" && entry.at >= *state.pay_by && !entry.stock.empty(), entry,
+                "cancels an order that is not overdue");
     }
 
     void check_return(const Entry& entry) {
@@ -222,8 +243,10 @@ private:
                 ? entry.returned == lines_in(body)
                 : std::ranges::all_of(left, [](std::int64_t copies) { return copies == 0; });
         const bool restocks = body.at("restock").as_bool() && !entry.returned.empty();
-        require(has_lines && body.at("refund") == entry.refund && restocks != entry.stock.empty(), entry,
-                "differs from its request");
+        require(has_lines &&
+                    body.at("refund") == entry.refund - (entry.booking ? entry.booking->unexplained : 0) &&
+                    restocks != entry.stock.empty(),
+                entry, "differs from its request");
     }
 
     const Ledger& ledger_;
@@ -250,7 +273,7 @@ std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe&
     for (const auto& [id, order] : ledger.orders) {
         const Ledger::OrderState& state = order.states.last();
         if (state.status == "open" && state.payment == "unpaid" && is_due(*order.placed) &&
-            !seen.deadlines_pause)
+            state.pay_by == order.placed->expires_at && !seen.deadlines_pause)
             return "the unpaid order " + to_string(id) + " is still open";
     }
     return std::nullopt;

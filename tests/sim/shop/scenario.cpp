@@ -108,11 +108,12 @@ void set_checkout(cluster::Config& config, base::Random& random) {
     config.stripe.webhook_secret = "whsec_simulated";
     config.stripe.api_url = "http://stripe.invalid";
     config.mail.server = "smtp://127.0.0.1:1";
-    config.mail.from = config.mail.staff = "staff@shop.invalid";
+    config.mail.from = config.mail.staff = "staff@shop.example";
     cluster::CheckoutSettings& checkout = config.checkout;
     checkout.payments = {"later", "stripe"};
-    checkout.deliveries = {{"pickup", 0}, {"post", Payments::postage, {"DE"}}};
-    checkout.taxes = {{"books", 7'000}};
+    checkout.deliveries = {{"pickup", 0}, {"post", Payments::postage, {"DE", "AT"}}};
+    checkout.taxes = {{"books", 7'000}, {"books", 10'000, {"AT"}}, {"gifts", 19'000}};
+    checkout.always_invoices = one_in(random, 3);
     checkout.url = "http://shop.invalid";
     checkout.hold = base::seconds(pick(random, {1, 1, 2}));
     checkout.unpaid_time = base::seconds(pick(random, {1, 2}));
@@ -133,7 +134,7 @@ void set_payments(Scenario& s, base::Random& random) {
     if (payments.short_keys) s.config.sale_retention = base::seconds(1);
     if (!payments.short_keys) s.config.sale_retention = base::seconds(86'400);
     s.short_retention = false; // nobody can tell what became of the payments in a gap of the journal
-    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7});
+    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7, 9, 9});
     if (s.upgrade) s.upgrade->stalls = false;
     // The other clients change prices and stock, and read the books.
     s.clients = 3;

@@ -117,6 +117,7 @@ SentChange Client::random_edit() {
     } else if (kind < 10) {
         body["listed"] = !one_in(random, 3);
     }
+    if (context_.seen.has_checkout && one_in(random, 2)) body["tax_class"] = or_null("gifts");
     if (!body.empty()) context_.seen.corrected.insert(change.item);
     if (body.empty() || one_in(random, 5)) body["description"] = or_null(json::value(new_description()));
     if (context_.seen.journal_started && one_in(random, 4))

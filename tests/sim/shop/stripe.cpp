@@ -144,7 +144,8 @@ void SimStripe::refund_in_dashboard() {
 void SimStripe::dispute() {
     act_after({}, [this] {
         const auto session = random_paid_session();
-        if (session && stand_in_.dispute(session->id, "needs_response", now()))
+        if (session && session->dispute.empty() &&
+            stand_in_.dispute(session->id, sim::pick(random_, {"needs_response", "lost"}), now()))
             trace(session->id + " is disputed");
     });
 }
