@@ -39,7 +39,7 @@ class BenchWrites(unittest.TestCase):
             with BookstoredCheckouts(20, free_ports, tools) as peer:
                 peer.port = shop.frontend().port
                 self.assertEqual(0, peer.run(4, 20, 0.3, 0)['failed'])
-            order, = wait_until(lambda: shop.get('/v1/orders?payment=unpaid&limit=1').json['orders'])
+            order, = wait_until(lambda: shop.get('/v1/orders?payment=unpaid&limit=1').json()['orders'])
             self.assertEqual((590, 'Berlin'), (order['total'], order['customer']['address']['city']))
 
     def test_a_missing_program_is_left_out(self):

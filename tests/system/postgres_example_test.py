@@ -65,6 +65,9 @@ class Example(unittest.TestCase):
         self.assertEqual(stock_of(shop), dict(self.database.rows('select item, copies from shop.stock')))
         takings = (len(orders), sum(order['total'] for order in orders))
         self.assertEqual([takings], self.database.rows('select sum(orders), sum(total) from shop.takings'))
+        kept = takings[1] - sum(order.get('refunded', 0) for order in orders)
+        money = "select sum(amount), sum(amount) filter (where account like 'assets:%') from shop.balances"
+        wait_until(lambda: self.database.rows(money) == [(0, kept)], what=f'assets of {kept}')
         return f'{len(entries)} entries, {takings[0]} orders, takings {takings[1]}'
 
     def test_two_copies_are_killed_again_and_again_beside_torture(self):
@@ -125,6 +128,9 @@ class Example(unittest.TestCase):
 
         example = self.start_example(shop)
         shop.bought((1, 1))
+        returned = shop.post('/v1/orders/1/returns', {'refund': 7},
+                             headers={**shop.administrator, 'Idempotency-Key': 'r'})
+        self.assertEqual(201, returned.status)
         ctl('backup', shop.folder / 'early', f'--secret-file={shop.secret_file}')
         self.check_equal(shop, example)
 

@@ -1,6 +1,7 @@
 // Makes the data directories of a shop with many orders, each with its entry in the journal: one catalog and
 // one order replica.
 // Usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB SLOTS
+//        make_orders CATALOG-DIR ORDER-DIR CHECKOUTS
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -75,12 +76,63 @@ void follow(shop::CatalogState& catalog, shop::OrderState& orders) {
     catalog.apply(shop::ConfirmJournal{orders.cursor()});
 }
 
+/// Checkouts of two of 500 books, spread over 2025. 20 are shipped unpaid, and 20 are withdrawn.
+void make_checkouts(Group<shop::CatalogState> catalog, Group<shop::OrderState> orders, std::uint64_t count) {
+    using enum shop::ChangeOrder::Action;
+    constexpr std::uint64_t kinds = 500, year_ms = 365 * std::uint64_t{86'400'000},
+                            new_year = 1'735'689'600'000;
+    std::vector<shop::Book> books;
+    for (std::uint64_t id = 1; id <= kinds; ++id)
+        books.push_back({shop::ItemId{id}, "Book " + std::to_string(id), "novels", 1'070, 1'000'000'000});
+    catalog.state.apply(shop::LoadCatalog{0, true, std::move(books)});
+    catalog.state.apply(shop::HashKeys{});
+    catalog.state.apply(shop::MatchQuotedKeys{});
+    catalog.state.apply(shop::StartJournal{at});
+    base::Random random(1);
+    for (std::uint64_t n = 0; n < count; ++n) {
+        const shop::Author author{"", static_cast<base::WallTime>(new_year + year_ms / count * n)};
+        const shop::NewCheckout terms{.method = "later",
+                                      .delivery = "post",
+                                      .tariff = {390, {{"books", n % 5 == 0 ? 10'000 : 7'000}}},
+                                      .currency = "EUR",
+                                      .seconds = 86'400,
+                                      .sale = shop::SaleFacts{.country = n % 5 == 0 ? "AT" : "DE"},
+                                      .anonymous = true};
+        const std::vector<shop::Line> lines{{shop::ItemId{1 + random.below(kinds / 2)}},
+                                            {shop::ItemId{kinds - random.below(kinds / 2)}}};
+        const auto made = std::get<shop::Reserved>(
+                              catalog.state.apply(shop::Reserve{key_of(n), lines, 900, {}, terms, author}))
+                              .reservation;
+        const std::uint64_t place = n % std::max<std::uint64_t>(count / 20, 2);
+        for (const auto action : {pay, ship, withdraw}) {
+            if ((action == pay && place == 0) || (action == withdraw && place != 1)) continue;
+            shop::ChangeOrder change{.action = action, .order = made.order, .opens_account = true};
+            change.known = shop::OrderView::of({made.order, made.key, made.at, made.lines, made.total, 390});
+            change.terms.author = author;
+            const auto outcome = catalog.state.apply(change);
+            INVARIANT(std::holds_alternative<shop::OrderChanged>(outcome));
+        }
+        if (n % orders_at_once != 0 && n + 1 != count) continue;
+        follow(catalog.state, orders.state);
+        catalog.state.apply(shop::ForgetKeys{made.order, 0, 0, orders.state.cursor().number});
+        orders.write();
+        catalog.write();
+    }
+    orders.finish();
+    catalog.finish();
+}
+
 } // namespace
 
 int main(int argc, char** argv) {
+    if (argc == 4) {
+        make_checkouts({std::filesystem::path(argv[1]) / "catalog", 1},
+                       {std::filesystem::path(argv[2]) / "order", 1}, std::strtoull(argv[3], nullptr, 10));
+        return 0;
+    }
     if (argc != 8) {
         std::cerr << "usage: make_orders CATALOG-DIR ORDER-DIR ORDERS REMEMBERED-KEYS REFUSALS REMEMBERED-MB "
-                     "SLOTS\n";
+                     "SLOTS\n       make_orders CATALOG-DIR ORDER-DIR CHECKOUTS\n";
         return 2;
     }
     const auto number = [&](int i) { return std::strtoull(argv[i], nullptr, 10); };

@@ -6,7 +6,10 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/replication/identity.hpp>
 #include <bookstore/server/node.hpp>
+#include <bookstore/shop/catalog_state.hpp>
+#include <bookstore/shop/order_state.hpp>
 
 #include "sim/shop/network.hpp"
 #include "support/cached_response.hpp"
@@ -225,7 +228,8 @@ struct Shop::Impl {
     std::string settings, sections, stripe_section;
     base::Duration health_interval{};
     std::deque<cluster::TemporaryFile> files;
-    std::map<std::string, Host> hosts; ///< by the name of the process
+    std::map<std::string, Host> hosts;                ///< by the name of the process
+    std::map<std::string, test::StateContent> backup; ///< by group
 };
 
 Shop::Shop(const ShopOptions& options)
@@ -336,6 +340,49 @@ void Shop::restart_all() {
     for (auto& [name, host] : impl_->hosts)
         impl_->start(host);
     settle();
+}
+
+void Shop::back_up() {
+    run_for(base::seconds(5)); // until the disks have all rows
+    for (const std::string group : {"catalog", "order"})
+        impl_->backup[group] = impl_->hosts.at(leader(group)).files.at(group).state.written;
+}
+
+void Shop::restore() {
+    std::map<std::string, std::size_t> replicas;
+    for (auto& [name, host] : impl_->hosts) {
+        host.process.reset();
+        host.files.clear();
+        ++replicas[host.role];
+    }
+    const auto store = [&](const std::string& group, base::StateMachine& machine,
+                           const std::function<void()>& fill) {
+        GroupFiles& files = impl_->hosts.at(group + "-0").files[group];
+        const auto position = impl_->backup.at(group).position;
+        test::MemoryState state(files.state);
+        state.load(machine);
+        fill();
+        state.apply(machine.take_changes(), position, machine.digest());
+        state.checkpoint();
+        const std::size_t slots = replicas[group] == 2 ? 3 : replicas[group];
+        test::MemoryLog(files.log).write(replication::new_cluster_from_state(
+                                             position, 0, 0, slots, base::feature_level, impl_->world.random)
+                                             .write);
+    };
+    impl_->hosts.at("catalog-0").files["catalog"].state.written = impl_->backup.at("catalog");
+    shop::CatalogState catalog;
+    store("catalog", catalog, [&] {
+        catalog.apply(
+            shop::RenumberChanges{catalog.last_change(), static_cast<std::uint64_t>(now()) * 1'000});
+    });
+    shop::OrderState orders;
+    store("order", orders, [&] {
+        for (const auto& [key, row] : impl_->backup.at("order").rows)
+            orders.restore(key.first, row, shop::OrderNumber{shop::order_number_max},
+                           catalog.journal().head.number);
+    });
+    restart_all();
+    staff.repeating().get("/v1/orders?limit=1").expect(200);
 }
 
 void Shop::configure(const std::string& settings) {

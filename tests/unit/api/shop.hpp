@@ -8,7 +8,7 @@
 ///
 /// The configuration reader, the HTTP parser, the routers and all roles are real. Loops, clocks and the
 /// network are the simulator's, and disks are in memory. Time starts at 2026-01-31T12:01:40Z, and passes only
-/// inside calls. There are no sockets and no threads, so limits of connections, uploaded files and backups
+/// inside calls. There are no sockets and no threads, so limits of connections, uploads and backup files
 /// need a system test.
 #include <bookstore/base/log.hpp>
 
@@ -62,6 +62,10 @@ public:
     void restart(const std::string& process);
     /// The same for all processes at once.
     void restart_all();
+    /// Lets the shop become quiet, and copies the states of both groups.
+    void back_up();
+    /// Kills all processes, replaces their disks by that copy, as `bookstorectl restore` does, and settles.
+    void restore();
     /// Starts a killed process, and returns at once.
     void start(const std::string& process);
     /// Delays all messages between `process` and the others.

@@ -9,7 +9,7 @@ Pending begin_report(Shop& shop) {
                       {{"Authorization", "Bearer admin"}});
 }
 
-/// Order replicas that have `pages` pages, each with `rows` rows and `books` further books.
+/// Order replicas of release 0.1.0 that have `pages` pages, each with `rows` rows and `books` further books.
 void serve_sales(Shop& shop, std::uint64_t pages, std::uint64_t rows, std::uint64_t books,
                  std::int64_t takings = 1) {
     shop.transport.answerers[method::read_sales] = [=](const Call& call) -> Answer {
@@ -26,13 +26,11 @@ void check_too_large(const http::Response& response, const std::string& reason) 
     CHECK_THAT(response.body, Catch::Contains("report-too-large") && Catch::Contains(reason));
 }
 
-TEST_CASE("a report is limited in the rows that it reads and shows", "[frontend][sales][limits]") {
+TEST_CASE("a report is limited in the rows that it shows", "[frontend][sales][limits]") {
     const auto shop = Shop::open();
     serve_sales(*shop, 10, 200'000, 5'000);
     CHECK_THAT(shop->finish(begin_report(*shop)).body,
                Catch::EndsWith(R"("total":{"copies":50000,"takings":50000,"refunds":0,"tax":0}})"));
-    serve_sales(*shop, 3, 666'667, 1);
-    check_too_large(shop->finish(begin_report(*shop)), "2000000 orders and journal entries");
     serve_sales(*shop, 3, 1, 16'667);
     check_too_large(shop->finish(begin_report(*shop)), "50000 rows");
     serve_sales(*shop, 2, 1, 1, INT64_MAX);

@@ -53,13 +53,13 @@ public:
         shop::Entry entry;
         entry.number = shop::EntryNumber{++entries_};
         entry.type = type;
+        entry.order = order.number;
         entry.refund = refund;
         entry.returned = std::move(returned);
         if (type == happened::refund_failed) entry.refund_id = order.refunds.back().id;
         const shop::OrderView before = order;
         shop::advance(order, entry);
-        by_rate_.add_change(before, order, false, day);
-        by_book_.add_change(before, order, true, day);
+        add(day, before, entry, order);
     }
 
     SalesReport report(const std::string& by, const std::string& currency = "EUR") const {
@@ -74,8 +74,16 @@ public:
 
 private:
     void add(std::uint32_t day, const shop::OrderView& order) {
-        by_rate_.add_order(order, false, day);
-        by_book_.add_order(order, true, day);
+        add(day, order, {{}, {}, {}, std::string(happened::order_placed), order.number}, order);
+    }
+    void add(std::uint32_t day, const shop::OrderView& before, const shop::Entry& entry,
+             const shop::OrderView& after) {
+        for (const bool by_book : {false, true}) {
+            for (SalesPart& part : sales_of(before, entry, after, by_book)) {
+                part.day = day;
+                (by_book ? by_book_ : by_rate_).add(std::move(part));
+            }
+        }
     }
 
     std::uint64_t entries_ = 0;
@@ -93,7 +101,7 @@ TEST_CASE("money counts on the day it is received or refunded", "[roles][sales]"
     ledger.change(1, order, happened::order_paid);
     ledger.change(2, order, happened::order_returned, 1'070, {{shop::ItemId{1}, 1}});
     CHECK(record::to_json(ledger.report("day")) ==
-          R"({"from":"2026-12-01","to":"2026-12-03","by":"day","currency":"EUR","rows":[)"
+          R"({"from":"2026-12-01","to":"2026-12-03","by":"day","currency":"EUR","decimals":2,"rows":[)"
           R"({"day":"2026-12-01","orders":0,"copies":0,"takings":0,"refunds":0,"tax":0,"by_rate":[]},)"
           R"({"day":"2026-12-02","orders":1,"copies":2,"takings":2140,"refunds":0,"tax":140,)"
           R"("by_rate":[{"rate":"7","takings":2140,"refunds":0,"tax":140}]},)"
@@ -214,12 +222,6 @@ TEST_CASE("days begin at midnight in the shop's time zone", "[roles][sales]") {
     // These rules are newer than ICU 72.
     CHECK(starts("2024-07-01", "America/Mexico_City") == "07-01T06:00 07-02T06:00");
     CHECK(starts("2024-07-01", "Africa/Cairo") == "06-30T21:00 07-01T21:00");
-
-    const SalesScope scope = report_request("1970-01-02", "1970-01-03").scope;
-    CHECK(scope.day_of(base::WallTime{86'399'999}) == std::nullopt);
-    CHECK(scope.day_of(base::WallTime{86'400'000}) == 0u);
-    CHECK(scope.day_of(base::WallTime{259'199'999}) == 1u);
-    CHECK(scope.day_of(base::WallTime{259'200'000}) == std::nullopt);
 }
 
 TEST_CASE("a report needs real days in order, and not too many", "[roles][sales]") {

@@ -1,5 +1,6 @@
 #include <bookstore/protocol/order_queries.hpp>
 
+#include "roles/order/ledger_store.hpp"
 #include "support/catch_result.hpp"
 #include "unit/roles/shop_cluster.hpp"
 
@@ -165,13 +166,16 @@ TEST_CASE("a replica that has lost a row of an order refuses to show it", "[role
     CHECK(shop.read({checkout.order}).error() == base::Errc::storage_failed);
     CHECK(shop.ask<OrderList>(method::list_orders, ListOrders{.limit = 1}).error() ==
           base::Errc::storage_failed);
-    CHECK(shop.sales(-1, 1).error() == base::Errc::storage_failed);
+    const auto sales = shop.sales(-1, 1); // the ledger may have read the row in time
+    CHECK((sales ? *sales == SalesFigures{1, 100} : sales.error() == base::Errc::storage_failed));
 }
 
 TEST_CASE("a list is bounded by examined orders, bytes and time", "[roles][orders][limits]") {
     QueriedShop shop;
     shop.sell_at(std::vector<std::int64_t>(ListOrders::examined_max + 1, 0));
     CHECK(shop.listed({.status = "cancelled", .limit = 10}).empty());
+    CHECK(shop.pages == 1); // it has an index
+    CHECK(shop.listed({.payment = "paid", .limit = 10}).empty());
     CHECK(shop.pages == 2);
     CHECK(shop.listed({.newest = true, .after = shop::OrderNumber{4}, .limit = 2}) == OrderNumbers{3, 2, 1});
 
@@ -221,12 +225,52 @@ TEST_CASE("a report has the changes of its days to earlier orders", "[roles][ord
     CHECK(shop.sales(48, 72).value() == SalesFigures{-1, 0, 30});
 }
 
-TEST_CASE("a long report takes several pages", "[roles][orders][sales][limits]") {
+TEST_CASE("a report reads the entries of a day once, and later sales join its sum",
+          "[roles][orders][sales]") {
     QueriedShop shop;
-    for (int i = 0; i < 3; ++i)
-        shop.sell_at(std::vector<std::int64_t>(1'700, 0));
-    CHECK(shop.sales(0, 1).value() == SalesFigures{5'100, 510'000});
-    CHECK(shop.pages == 3); // the first one only searches
+    shop.sell_at(std::vector<std::int64_t>(600, 0));
+    CHECK(shop.sales(0, 1).value() == SalesFigures{600, 60'000});
+    CHECK(shop.rows_read == 600);
+    shop.sell_at({-1, 0, 1});
+    CHECK(shop.sales(0, 1).value() == SalesFigures{601, 60'100});
+    CHECK(shop.rows_read == 0);
+}
+
+/// Orders from before the journal, one each millisecond. No book is in two of them.
+void add_old_orders(order::LedgerStore& store, std::uint64_t first, std::uint64_t last, std::uint64_t books) {
+    std::vector<shop::Order> orders;
+    for (std::uint64_t n = first; n <= last; ++n) {
+        shop::Order& order =
+            orders.emplace_back(shop::Order{shop::OrderNumber{n}, "k", static_cast<base::WallTime>(n), {}});
+        for (std::uint64_t i = 0; i < books; ++i, ++order.total)
+            order.lines.push_back({shop::ItemId{n * books + i}, "t", 1, 1});
+    }
+    store.add({}, orders);
+}
+
+TEST_CASE("a report by book has pages, and a limit", "[roles][sales][limits]") {
+    order::LedgerStore store("");
+    add_old_orders(store, 1, 101, 100);
+    ReadSales wanted{.scope = {{base::WallTime{0}, base::WallTime{1'000}}, true}, .by = "book"};
+    const SalesPage first = store.sales(wanted).value();
+    CHECK(first.parts.size() == SalesPage::books_max);
+    wanted.first = first.next.value();
+    CHECK(store.sales(wanted).value().parts.size() == 100);
+    add_old_orders(store, 102, 501, 100);
+    CHECK(store.sales(wanted).error() == base::Errc::too_large);
+}
+
+TEST_CASE("one call reads a bounded part of the ledger", "[roles][sales][limits]") {
+    order::LedgerStore store("");
+    add_old_orders(store, 1, 20'001, 1);
+    CHECK(store.ledger({}).transactions.size() == ReadLedger::postings_max / 2);
+    const base::WallTime last{20'001};
+    const LedgerPage skipped = store.ledger({.since = last});
+    CHECK(skipped.transactions.empty());
+    CHECK(store.ledger({skipped.next.value(), last}).transactions.size() == 1);
+    const ReadSales wanted{{{base::WallTime{0}, last, base::WallTime{30'000}}}};
+    CHECK(store.sales(wanted).error() == base::Errc::not_ready);
+    CHECK(store.sales(wanted).value().parts.at(0).figures == SalesFigures{20'000, 20'000});
 }
 
 } // namespace
