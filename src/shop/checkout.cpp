@@ -84,8 +84,9 @@ void push_or_pop(std::vector<T>& list, bool push, T value) {
 /// An empty `status` removes the dispute. One without an id is the same as the first that gets one.
 void set_dispute(OrderView& order, Dispute dispute, const std::string& status) {
     std::erase_if(order.disputes, [&](const Dispute& one) { return one.id == dispute.id || one.id.empty(); });
-    order.dispute = dispute.status = status;
+    dispute.status = status;
     if (!status.empty()) order.disputes.push_back(std::move(dispute));
+    order.dispute = order.disputes.empty() ? "" : order.disputes.back().status;
 }
 
 void set_taxation(OrderView& order, const Taxation& taxation) {
@@ -109,6 +110,7 @@ void book(OrderView& order, const Entry& entry, const Booking& booking, bool for
     if (type == order_reopened) {
         order.status = forwards ? order_status::open : order_status::cancelled;
         order.lapsed = !forwards;
+        order.payment = payment_status::unpaid;
     }
     if (type == order_ready) order.ready_at = at;
     if (type == order_withdrawn) order.withdrawn_at = at;

@@ -457,6 +457,7 @@ std::vector<std::string> actions_of(const OrderView& order, bool accounts) {
         if (useful && !obstacle_to(action, order)) actions.emplace_back(name);
     };
     offer("pay", pay);
+    if (obstacle_to(pay, order) && !obstacle_to(pay, order, true)) actions.emplace_back("pay_more");
     offer("undo_payment", undo_payment);
     offer("ship", ship);
     offer("correct_tracking", correct_tracking);

@@ -85,7 +85,7 @@ TEST_CASE_METHOD(ShopWithOrders, "after a jump or a long stop only reservations 
 }
 
 TEST_CASE_METHOD(ShopWithOrders, "a shop that is off every night cancels on time", "[api][time]") {
-    for (int night = 1; night <= 17; ++night) {
+    for (int night = 1; night <= 18; ++night) {
         shop.staff.get("/v1/orders/1").expect(200, R"({"status": "open"})");
         shop.kill("catalog-0");
         shop.kill("order-0");
