@@ -65,7 +65,10 @@ std::vector<SalesPart> sales_of(const shop::OrderView& before, const shop::Entry
                  .currency = entry.currency}};
     }
     const bool gives_back = before.received() - before.refundable() != after.received() - after.refundable();
-    const auto column = gives_back ? &SalesFigures::refunds : &SalesFigures::takings;
+    // Without an account, a return also moves earlier refunds to its lines.
+    const bool moves_refunds =
+        !after.has_account() && entry.type != shop::entry_type::order_placed && !before.is_unpaid();
+    const auto column = gives_back || moves_refunds ? &SalesFigures::refunds : &SalesFigures::takings;
     SalesSum sum;
     if (entry.type != shop::entry_type::order_placed) add_paid_shares(sum, before, -1, column, by_book);
     add_paid_shares(sum, after, 1, column, by_book);

@@ -63,7 +63,7 @@ awaitable<http::Response> answer_order_list(const RouteContext& context, http::R
     wanted.with_mails = context.selector.has_level(shop::outbox_level);
     const bool has_accounts = context.selector.has_level(shop::account_level);
     const std::string need(request.parameter("needs").value_or(""));
-    if (has_accounts) wanted.needs = need;
+    if (has_accounts) wanted.needs = need; // earlier replicas take only the two filters below
     if (need == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
     if (need == "packing" && wanted.status.empty()) wanted.status = shop::order_status::open;
     auto found = decode_answer<OrderList>(

@@ -139,7 +139,9 @@ TEST_CASE("a refund belongs to the books that were returned", "[roles][sales]") 
     Ledger ledger;
     auto order = ledger.check_out(0, {line_of_book(1, 1, 1'070), line_of_book(3, 2, 1'070)}, 107);
     ledger.change(0, order, happened::order_paid);
-    ledger.change(1, order, happened::order_returned, 1'070, {{shop::ItemId{1}, 1}});
+    const std::int64_t earlier = GENERATE(0, 1'070);
+    ledger.change(0, order, happened::order_returned, earlier);
+    ledger.change(1, order, happened::order_returned, 1'070 - earlier, {{shop::ItemId{1}, 1}});
     CHECK(to_csv(ledger.report("book")) == "\xef\xbb\xbf"
                                            "item,title,copies,takings,refunds,tax,currency\r\n"
                                            "3,Book 3,2,21.40,0.00,1.40,EUR\r\n"
