@@ -32,6 +32,13 @@ def overwrite(file, at, data):
         opened.write(data)
 
 
+def without_additions(order: dict[str, object]) -> dict[str, object]:
+    """The order without the members that came with feature level 10."""
+    added = ('currency', 'decimals', 'balance', 'paid', 'refundable', 'invoices', 'test', 'actions', 'flags',
+             'address_lines', 'delivery_label', 'tracking_url')
+    return {name: value for name, value in order.items() if name not in added}
+
+
 def without_version(books):
     return [{name: value for name, value in book.items() if name != 'version'} for book in books]
 
@@ -57,7 +64,7 @@ class ReleaseTest(unittest.TestCase):
         """`shop` has what the old one has shown, answers its requests as it did, and sells.
         Returns the types of the journal's new entries."""
         self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
-        orders = orders_of(shop['order', 0])
+        orders = [without_additions(order) for order in orders_of(shop['order', 0])]
         self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders[:len(shown['orders'])])
         self.assertEqual(list(later_keys), [order['key'] for order in orders[len(shown['orders']):]])
         for purchase in shown['purchases']:
@@ -155,7 +162,8 @@ class Level8(Level7):
     release = 'level8'
 
     def check_shop(self, shop, shown, later_keys=()):
-        self.assertEqual(shown['checkouts'], [read(shop, f'/v1/orders/{o["order"]}') for o in shown['checkouts']])
+        self.assertEqual(shown['checkouts'],
+                         [without_additions(read(shop, f'/v1/orders/{o["order"]}')) for o in shown['checkouts']])
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
         new_types = super().check_shop(shop, shown, later_keys)
         unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']
@@ -163,6 +171,14 @@ class Level8(Level7):
                              ('/v1/orders', {'reservation': 'held'})):
             answer = shop.post(target, body, headers={'Idempotency-Key': 'afterwards'})
             self.assertIn(answer.status, (200, 201), answer.text)
+        for order in shown['checkouts']:
+            if order['status'] == 'completed':
+                path = f'/v1/orders/{order["order"]}'
+                invoice = shop.post(f'{path}/invoices', headers={'Idempotency-Key': f'invoice{path}'})
+                self.assertEqual(order['total'] - order['refunded'], invoice.json().get('total'), invoice.text)
+                returned = shop.post(f'{path}/returns', {'refund': invoice.json()['total']},
+                                     headers={'Idempotency-Key': f'return{path}'})
+                self.assertEqual(0, sum(paper['total'] for paper in returned.json()['invoices']), returned.text)
         self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
         return new_types
 

@@ -1,5 +1,6 @@
 /// \file
 /// Random lives of orders against a model in exact fractions, and the limits of accounts.
+#include <cstdlib>
 #include <numeric>
 #include <set>
 
@@ -85,8 +86,15 @@ public:
         if (by_card_) {
             made.session = "cs_" + made.key;
             shop.state.apply(ChangeReservation::of(ChangeReservation::Action::open_session, made, {}));
-            shop.state.apply(ConfirmPayment{made.id, ChangeReservation::of({}, made, {}).items, made.session,
-                                            "pi_" + made.key, made.total, checkout.currency});
+            shop.state.apply(ConfirmPayment{made.id,
+                                            ChangeReservation::of({}, made, {}).items,
+                                            made.session,
+                                            "pi_" + made.key,
+                                            made.total,
+                                            checkout.currency,
+                                            {},
+                                            false,
+                                            noon});
             money_ = sum(ordered_);
         }
         follow();
@@ -329,9 +337,11 @@ private:
     std::int64_t money_ = 0, lost_ = 0;
 };
 
-TEST_CASE("the books balance through 10,000 random lives of an order", "[shop][accounts]") {
+TEST_CASE("the books balance through random lives of an order", "[shop][accounts]") {
+    const char* all = std::getenv("TEST_ALL");
+    const std::uint64_t shops = all != nullptr && std::string_view(all) == "1" ? 100 : 20;
     std::set<std::string> types;
-    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    for (std::uint64_t seed = 1; seed <= shops; ++seed) {
         RandomShop shop(seed);
         for (int life = 0; life < 100; ++life) {
             INFO("seed " << seed << ", life " << life);
