@@ -207,7 +207,7 @@ class Orders(unittest.TestCase):
         self.begin('Remove books')
         office.click('[name=restock]')
         office.fill(**{f'copies-{plain}': '1\n'})
-        office.find('.balance', '€2.50')
+        office.find('.bill', 'New total\n€12.50\nPaid\n€10.00\nThe customer owes\n€2.50')
         self.assertEqual((9, 9), (self.stock(plain), self.stock(signed)))
         self.confirm('Ready to collect', 'The order is ready to collect.')
         office.click('.page-head a', 'Credit note')
@@ -333,7 +333,7 @@ class Orders(unittest.TestCase):
             return office.sheets()[0]
         slip, receipt = printed('Packing slip'), printed('Receipt')
         for part in ('Example Books Ltd', 'Test Customer 1 Example Street 12345 Exampletown Germany', '2 Walden',
-                     'Express'):
+                     'Delivery: express'):
             self.assertIn(part, slip)
         self.assertNotIn('€', slip)
         for part in ('Tax number: DE000000000', 'Walden 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',
@@ -349,7 +349,7 @@ class Orders(unittest.TestCase):
         office.go('Takings')
         office.find('.bars')
         self.assertEqual(['Atlas', '20', '€21,100.00'], self.texts('.best-sellers td')[:3])
-        self.assertEqual(['5.5%', '€20,994.50', '€1,094.50'], self.texts('.rates td')[:3])
+        office.find('.rates tr', '5.5% €20,994.50 €1,094.50')
         office.find('.countries tr', '5.5% €20,994.50')
         office.find('.methods tr', 'Bank transfer')
         first, last = office.value('from'), office.value('to')
@@ -406,7 +406,7 @@ class Orders(unittest.TestCase):
         self.proxy.faults['GET'].extend([without_stripe] * 100)
         office.open('/office?orders')
         office.find('.attention .alarm', 'Payment disputed')
-        self.assertEqual([], office.all('.page-head a'))
+        self.assertEqual([], office.all('.page-head a', 'Online payments'))
 
     def test_a_checkout_is_released_and_its_late_payment_is_dealt_with(self):
         office, item = self.office, self.add('Villette', stock=1)

@@ -47,7 +47,8 @@ function Restock({value, change, locked}: {value: boolean; change: (value: boole
 function Pay({order, collected, accounts, send, ...rest}: FormProps) {
     const {balance = 0} = order, price = prices_in(order), {bank, cash, card} = t.money_methods;
     const [method, setMethod] = useState(collected ? 'cash' : 'bank');
-    const {amount, field, unreadable} = useAmount(order, order.status === 'cancelled' && !order.paid ? order.total : balance);
+    const is_untouched = !order.paid && !order.lines.some(line => line.returned); // a cancelled order has no balance to suggest
+    const {amount, field, unreadable} = useAmount(order, is_untouched ? order.total : balance);
     const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send('POST', 'payment', accounts ? {amount, method} : {}));
     const hint = order.status === 'cancelled' ? texts.reopens : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
@@ -166,7 +167,7 @@ function Invoice({order: {customer}, send, ...rest}: FormProps) {
 
 function Correct({order, accounts, send, ...rest}: FormProps) {
     const [{address, ...contact}] = useState(order.customer!); // a colleague may erase it meanwhile
-    const person = usePerson(['name', 'email', ...accounts ? ['phone' as const] : [], ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name');
+    const person = usePerson(['name', 'email', ...accounts ? ['phone' as const] : [], ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name', !accounts);
     const {checked, submit} = useChecked(person.is_valid, () => send('PATCH', 'customer', person.body(null)));
     return (
         <Confirm {...rest} title={texts.correct} button={t.save} submit={submit}>
@@ -189,6 +190,7 @@ function Erase({order, send, ...rest}: FormProps) {
 
 /** By the names in an order's `actions`, in the order of their buttons. */
 export const order_forms = {
-    pay: Pay, ready: Ready, ship: Ship, return: Return, refund: Refund, cancel: Cancel, invoice: Invoice, correct_tracking: CorrectTracking, undo_payment: UndoPayment,
+    pay: Pay, ready: Ready, ship: Ship, return: Return, refund: Refund, cancel: Cancel, invoice: Invoice, correct_tracking: CorrectTracking,
+    pay_more: Pay, undo_payment: UndoPayment,
 };
 export const customer_forms = {correct: Correct, erase: Erase};

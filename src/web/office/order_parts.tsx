@@ -3,7 +3,7 @@ import {ComponentChildren} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Order, Problem} from '../common/api';
-import {full_title, is_collected} from '../common/order';
+import {full_title, is_collected, reduced_total} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
@@ -63,7 +63,7 @@ export const delivery_text = (order: Order, shop: Shop) => delivery_label(order.
 
 /** The lines and the money of an order or a quote. */
 export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
-    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order);
+    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = reduced_total(order);
     const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
     return (
         <div class="bill">
@@ -87,6 +87,7 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
                 {order.shipping ? row(bill.shipping, order.shipping) : null}
                 {row(bill.total, order.total, 'total')}
                 {tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
+                {reduced !== undefined && row(bill.reduced, reduced)}
                 {paid > 0 && order.payment && row(t.orders.pills.paid, paid)}
                 {refunded > 0 && row(bill.refunded, -refunded)}
                 {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}

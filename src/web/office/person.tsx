@@ -12,7 +12,7 @@ const texts = t.orders.forms;
 
 /** `needs`: what cannot be left out. Any text needs a name, and a part of an address needs the rest.
  *  `initial` shows in the fields that the staff has not changed. */
-export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address') {
+export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'name' | 'address', needs_email = false) {
     const [typed, setTyped] = useState<Typed>({});
     const text = (part: Part) => typed[part] ?? initial[part] ?? '';
     const value = (part: Part) => part === 'country' ? tidy(text(part)).toUpperCase() : tidy(text(part));
@@ -21,7 +21,7 @@ export function usePerson(parts: Part[], initial: Typed, needs: 'nothing' | 'nam
     const has_address = needs === 'address' || given.some(is_postal), is_empty = needs === 'nothing' && given.length === 0;
     const required = is_empty ? [] : has_address ? ['name', 'line1', 'city', 'country'] : ['name'];
     const problem = (part: Part) => {
-        if (value(part) === '') return required.includes(part) ? t.required : undefined;
+        if (value(part) === '') return required.includes(part) || (needs_email && part === 'email') ? t.required : undefined;
         if (part === 'email' && !is_email(value(part))) return texts.bad_email;
         if (part === 'country' && !is_country(value(part))) return texts.bad_country;
         return is_too_long(part, value(part)) ? t.too_long : undefined;

@@ -12,7 +12,7 @@ import {count_text} from './numbers';
 import {Trouble} from './order_parts';
 import {More, PageHead} from './parts';
 import {staff_request} from './session';
-import {today} from './shop';
+import {today, useShop} from './shop';
 import {t} from './texts';
 
 interface Report<Row> extends Currency { rows: (Row & SalesFigures)[]; total: SalesFigures; test?: SalesFigures; other_currencies?: string[] }
@@ -49,11 +49,12 @@ function usual_periods(): Record<keyof typeof texts.periods, Period> {
 type Asked = Period & {currency?: string};
 const report_path = (period: Asked, by: string) => `v1/reports/sales?${new URLSearchParams({...period, by})}`;
 
-async function read_reports(period: Asked, options: Options) {
+/** Only a shop with `accounts` knows countries and methods. */
+async function read_reports(period: Asked, accounts: boolean, options: Options) {
     const read = <Row,>(by: string) => staff_request<Report<Row>>(report_path(period, by), {...options, timeout_ms: report_ms});
     const [days, books, rates, countries, methods] = await Promise.all([
         read<{day: string}>('day'), read<{item: number; title: string}>('book'), read<{rate: string}>('tax'),
-        read<{country: string; rate: string}>('country'), read<{method: keyof typeof t.money_methods}>('method'),
+        accounts && read<{country: string; rate: string}>('country'), accounts && read<{method: keyof typeof t.money_methods}>('method'),
     ]);
     return {period, days, books, rates, countries, methods};
 }
@@ -148,13 +149,13 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
             {takings === 0 && refunds === 0 && copies === 0 ? <section class="card empty"><p>{texts.nothing}</p></section> : (
                 <>
                     <DayPlot key={`${period.from} ${period.to}`} days={all_days} unit={days} />
-                    <div class="columns halves">
+                    <div class={has_rates || methods ? 'columns halves' : 'stack'}>
                         <BestSellers {...books} />
                         <div class="stack">
                             {has_rates && <Sums name="rates" report={rates} label={rate_label} />}
-                            {countries.rows.some(row => row.country !== no_country) && <Sums name="countries" report={countries}
+                            {countries && countries.rows.some(row => row.country !== no_country) && <Sums name="countries" report={countries}
                                 label={row => `${row.country === no_country ? texts.no_country : country_name(row.country)} · ${rate_label(row)}`} />}
-                            <Sums name="methods" report={methods} label={row => t.money_methods[row.method]} />
+                            {methods && <Sums name="methods" report={methods} label={row => t.money_methods[row.method]} />}
                         </div>
                     </div>
                 </>
@@ -164,9 +165,9 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
 }
 
 export function TakingsPage({from, to}: {from: string | null; to: string | null}) {
-    const currency = route.use().get('currency');
+    const currency = route.use().get('currency'), accounts = Boolean(useShop()?.checkout?.accounts);
     const period = from === null || to === null ? usual_periods().days : {from, to, ...currency && {currency}}, valid = is_valid(period);
-    const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, options));
+    const answer = useAnswer(valid ? JSON.stringify(period) : null, (_, options) => read_reports(period, accounts, options));
     const [has_failed, setFailed] = useState(false);
     const save = () => {
         setFailed(false);

@@ -1,7 +1,7 @@
 /** Parts that several pages use. */
 import type {Quote} from '../common/api';
 import {Cover} from '../common/cover';
-import {full_title} from '../common/order';
+import {full_title, reduced_total} from '../common/order';
 import {Notice} from '../common/parts';
 import {Currency, prices_in, rate_text} from '../common/settings';
 import {choices, delivery_name} from './choices';
@@ -49,8 +49,9 @@ interface Amounts extends Currency {
 }
 
 /** The lines and sums of a quote, a checkout or an order. */
-export function Bill({lines, total, delivery, shipping = 0, tax = [], status, paid = 0, refunded = 0, balance = 0, before = [], is_stale = false, ...currency}: Amounts) {
-    const price = prices_in(currency);
+export function Bill(amounts: Amounts) {
+    const {lines, total, delivery, shipping = 0, tax = [], status, paid = 0, refunded = 0, balance = 0, before = [], is_stale = false} = amounts;
+    const price = prices_in(amounts), reduced = reduced_total(amounts);
     const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
     return (
         <div class="bill" aria-busy={is_stale}>
@@ -75,7 +76,8 @@ export function Bill({lines, total, delivery, shipping = 0, tax = [], status, pa
                 {delivery && row(delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
                 {row(t.total, price(total), 'sum')}
                 {tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
-                {paid > 0 && paid !== total && row(t.states.paid, price(paid))}
+                {reduced !== undefined && row(t.reduced, price(reduced))}
+                {paid > 0 && (paid !== total || refunded > 0) && row(t.states.paid, price(paid))}
                 {refunded > 0 && row(t.refund, price(-refunded), 'refunded')}
                 {balance !== 0 && balance !== total && row(balance > 0 ? t.owing : t.owed, price(Math.abs(balance)), 'balance')}
             </dl>

@@ -91,9 +91,10 @@ TEST_CASE("secrets are sent only to addresses that the user has named", "[ctl][o
 
 TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
     CHECK(complaint({}) == "no command is given; see bookstorectl --help");
-    CHECK(complaint({"sell"}) ==
-          "'sell': not a command; allowed are search, lookup, buy, order, orders, paid, ship, cancel, "
-          "return, slip, receipt, customer, erase, sales, payments, mails, import, export, set, price, "
+    CHECK(complaint({"lend"}) ==
+          "'lend': not a command; allowed are search, lookup, buy, order, orders, sell, paid, ready, "
+          "ship, cancel, return, slip, receipt, invoice, "
+          "customer, erase, sales, payments, mails, import, export, set, price, "
           "unlist, restock, count, journal, init, host, "
           "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
           "torture, check-history, stripe-stand-in, help");
@@ -158,7 +159,7 @@ TEST_CASE("help is general, or a command's", "[ctl][options]") {
         CHECK(answer(words) == answer({"backup", "--help"}));
     for (const Words& words : {Words{"version"}, {"-V"}})
         CHECK(answer(words) == answer({"--version"}));
-    CHECK_THAT(complaint({"help", "sell"}), Catch::StartsWith("'sell': not a command"));
+    CHECK_THAT(complaint({"help", "lend"}), Catch::StartsWith("'lend': not a command"));
     CHECK(parse({"search", "help"}).arguments == Words{"help"});
     CHECK(parse({"search", "--", "-h"}).arguments == Words{"-h"});
     CHECK(parse({"search", "--query=-h"}).setting("query") == "-h");
