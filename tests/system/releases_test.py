@@ -176,6 +176,8 @@ class Level8(Level7):
                 path = f'/v1/orders/{order["order"]}'
                 invoice = shop.post(f'{path}/invoices', headers={'Idempotency-Key': f'invoice{path}'})
                 self.assertEqual(order['total'] - order['refunded'], invoice.json().get('total'), invoice.text)
+                if order['payment'] == 'unpaid':
+                    shop.post(f'{path}/payment', headers={'Idempotency-Key': f'pay{path}'})
                 returned = shop.post(f'{path}/returns', {'refund': invoice.json()['total']},
                                      headers={'Idempotency-Key': f'return{path}'})
                 self.assertEqual(0, sum(paper['total'] for paper in returned.json()['invoices']), returned.text)
