@@ -155,7 +155,12 @@ void describe_delivery(const Shop& settings, roles::ShownOrder& order) {
 // ---- Papers ----
 
 void Printer::add_slip(const Shop& settings, const roles::ShownOrder& order) {
-    add(settings, "slip", order_values(settings, order));
+    const auto puts_in_doubt = [](const std::string& flag) {
+        return flag == "disputed" || flag == "refunded_open" || flag == "refund_unexplained";
+    };
+    Values values = order_values(settings, order);
+    values["hold"] = order.is_open() && std::ranges::any_of(shop::flags_of(order), puts_in_doubt);
+    add(settings, "slip", std::move(values));
 }
 
 void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) {

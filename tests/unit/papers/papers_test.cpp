@@ -231,6 +231,14 @@ TEST_CASE_METHOD(MailedOrder, "no value becomes markup, a tag or a line of a pap
     CHECK((document.find("<i>") == std::string::npos) == (format == Format::html));
 }
 
+TEST_CASE_METHOD(MailedOrder, "a slip warns the packer of a disputed payment", "[papers]") {
+    pay_at_stripe();
+    order.dispute = GENERATE("", "needs_response");
+    Printer printer(GENERATE(Format::html, Format::text));
+    printer.add_slip(Shop::of(config), shown());
+    CHECK((printer.document().find("Do not send") == std::string::npos) == order.dispute.empty());
+}
+
 TEST_CASE("an address has the order of its country", "[papers]") {
     const auto place = [](const char* city, const char* code, const char* state, const char* country) {
         return boost::join(address_lines({"", "", city, code, state, country}, "en"), "/");
