@@ -336,7 +336,7 @@ class Orders(unittest.TestCase):
                      'Delivery: express'):
             self.assertIn(part, slip)
         self.assertNotIn('€', slip)
-        for part in ('Tax number: DE000000000', 'Walden 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',
+        for part in ('Tax number: DE000000000', 'Walden 7% tax 2 €12.50 €25.00', 'Shipping €3.90 Total €40.80',
                      '€25.83 €1.81 €27.64', '€11.06 €2.10 €13.16', 'IBAN DE00 0000'):
             self.assertIn(part, receipt)
 
