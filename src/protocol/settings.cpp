@@ -1,5 +1,7 @@
 #include <bookstore/protocol/settings.hpp>
 
+#include <bookstore/base/time_zone.hpp>
+
 namespace bookstore::roles {
 
 shop::Settings settings_of(const cluster::Config& config, const shop::Settings* saved) {
@@ -20,6 +22,7 @@ shop::Settings settings_of(const cluster::Config& config, const shop::Settings* 
         settings.deliveries.push_back({line.name, line.price, line.countries});
     for (const cluster::TaxOption& line : file.taxes)
         settings.taxes.push_back({line.tax_class, shop::percent_text(line.rate), line.countries});
+    if (file.always_invoices) settings.invoices = "always";
     settings.unpaid_days = std::chrono::ceil<std::chrono::days>(file.unpaid_time).count();
     settings.copies_max = file.copies_max;
     settings.open_per_client_max = file.open_per_client_max;
@@ -31,22 +34,7 @@ shop::Settings settings_of(const cluster::Config& config, const shop::Settings* 
 }
 
 cluster::Config with_settings(cluster::Config config, const shop::Settings& settings) {
-    cluster::CheckoutSettings& texts = config.checkout;
     config.shop_name = settings.name;
-    config.locale = settings.locale;
-    config.time_zone = settings.time_zone;
-    texts.seller = settings.seller;
-    texts.email = settings.email;
-    texts.phone = settings.phone;
-    texts.tax_number = settings.tax_number;
-    texts.bank_details = settings.bank_details;
-    texts.pickup = settings.pickup;
-    texts.terms_url = settings.terms_url;
-    texts.privacy_url = settings.privacy_url;
-    texts.deliveries.clear();
-    for (const shop::Delivery& line : shop::expanded_deliveries(settings))
-        texts.deliveries.push_back(
-            {line.name, line.price, line.countries, line.label, line.days, line.tracking_url});
     return config;
 }
 
@@ -60,6 +48,25 @@ std::vector<std::string> overridden_keys(const cluster::Config& config) {
         key.insert(0, key == "name" || key == "locale" || key == "time-zone" ? "shop." : "checkout.");
     }
     return keys;
+}
+
+shop::Issuer issuer_of(const shop::Settings& settings, base::WallTime now) {
+    using namespace std::chrono;
+    const year_month_day today(
+        floor<days>(sys_time<milliseconds>(milliseconds(static_cast<std::int64_t>(now)))));
+    const sys_days new_year((today.year() + years(1)) / January / 1);
+    const milliseconds start(static_cast<std::int64_t>(base::start_of_day(new_year, settings.time_zone)));
+    return {settings.name,
+            settings.seller,
+            settings.tax_number,
+            settings.bank_details,
+            settings.locale,
+            settings.time_zone,
+            floor<seconds>(new_year.time_since_epoch() - start).count()};
+}
+
+bool is_test_mode(const cluster::Config& config) {
+    return config.stripe.secret_key.find("_test_") == 2;
 }
 
 } // namespace bookstore::roles

@@ -134,7 +134,8 @@ std::optional<Change> Membership::next_change() {
     if (proposed_ || now < next_replacement_at_) return std::nullopt;
     next_replacement_at_ = now + node_.options.heartbeat_interval;
     const Change raise{Change::Kind::raise_level};
-    if (!raft.check_change(raise)) return raise;
+    if (!raft.check_change(raise) && (!node_.allows_higher_level || node_.allows_higher_level()))
+        return raise;
     if (auto retirement = next_retirement()) return retirement;
     return next_replacement(raft, node_.options.election_timeout * lost_after_timeouts, node_.options,
                             awaits_new_replica());

@@ -159,6 +159,7 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     std::size_t stored_reads = 0;           ///< in progress, see RaftNode::read_stored()
     base::LogLimit stored_read_log_limit{}; ///< for those that fail
     std::function<void(std::string)> fatal_handler;
+    std::function<bool()> allows_higher_level; ///< may be empty
 
 private:
     template <typename Part>

@@ -236,6 +236,10 @@ Status RaftNode::status() const {
     return node_->status();
 }
 
+void RaftNode::guard_feature_level(std::function<bool()> allows) {
+    node_->allows_higher_level = std::move(allows);
+}
+
 void RaftNode::on_fatal(std::function<void(std::string)> handler) {
     node_->fatal_handler = std::move(handler);
 }

@@ -36,6 +36,10 @@ OpenDisk open_files_in(const storage::DataDirectory& directory, base::Scheduler&
         disk.snapshot_worker =
             base::make_thread_worker(scheduler, group + "-snap", base::Priority::background);
         disk.space = [folder] { return storage::disk_space_at(folder); };
+        if (group == "order") {
+            disk.cache_file = std::filesystem::path(folder) / "ledger.db";
+            disk.cache_worker = base::make_thread_worker(scheduler, "order-ledger");
+        }
         return disk;
     };
 }
@@ -78,6 +82,11 @@ void answer_announcements(const NodeContext& context) {
         co_return encode(report);
     };
     context.transport.on_call(announcement_method, std::move(handler));
+    auto tell_level = [level = supported_feature_level(context.config)](
+                          std::string, base::TimePoint) -> boost::asio::awaitable<base::result<std::string>> {
+        co_return record::encode(level);
+    };
+    context.transport.on_call(supported_level_method, std::move(tell_level));
 }
 
 } // namespace

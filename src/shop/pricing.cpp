@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include <bookstore/base/money.hpp>
+#include <bookstore/base/text.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -13,10 +14,14 @@ __extension__ using Wide = __int128;
 
 constexpr std::int64_t whole_rate = 100 * TaxRate::per_percent;
 
-TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
+std::int64_t rounded_tax(std::int64_t rate, std::int64_t gross) {
     const Wide divisor = whole_rate + rate;
-    return {percent_text(rate), static_cast<std::int64_t>((2 * Wide{gross} * rate + divisor) / (2 * divisor)),
-            gross};
+    return static_cast<std::int64_t>((2 * Wide{gross} * rate + (gross < 0 ? -divisor : divisor)) /
+                                     (2 * divisor));
+}
+
+TaxPart tax_part(std::int64_t rate, std::int64_t gross) {
+    return {percent_text(rate), rounded_tax(rate, gross), gross};
 }
 
 } // namespace
@@ -27,12 +32,15 @@ std::string percent_text(std::int64_t rate) {
     return std::to_string(rate / TaxRate::per_percent) + (fraction.empty() ? "" : "." + fraction);
 }
 
-std::int64_t Tariff::shipping_for(const std::vector<SoldLine>& lines) const {
-    if (free_from > 0 && total_of(lines) >= free_from) return 0;
-    std::int64_t copies = 0;
-    for (const SoldLine& line : lines)
-        copies += line.quantity;
-    return std::min(shipping + std::max<std::int64_t>(copies - 1, 0) * per_further_copy, amount_max);
+std::int64_t tax_at(std::string_view rate, std::int64_t gross) {
+    return rounded_tax(base::parse_amount(rate, 3).value_or(0), gross);
+}
+
+const TaxRate& rate_of(std::string_view tax_class, const std::vector<TaxRate>& rates) {
+    const auto lowered = [](const TaxRate& rate) { return base::lower_ascii(rate.tax_class); };
+    auto own = std::ranges::find(rates, tax_class, &TaxRate::tax_class);
+    if (own == rates.end()) own = std::ranges::find(rates, base::lower_ascii(tax_class), lowered);
+    return own == rates.end() ? rates.front() : *own;
 }
 
 std::vector<std::int64_t> apportion(std::int64_t amount, const std::vector<std::int64_t>& weights) {
@@ -55,6 +63,14 @@ std::vector<std::int64_t> apportion(std::int64_t amount, const std::vector<std::
     for (std::size_t i = 0; std::cmp_less(i, rest); ++i)
         parts[remainders[i].second] += sign;
     return parts;
+}
+
+std::int64_t Tariff::shipping_for(const std::vector<SoldLine>& lines) const {
+    if (free_from > 0 && total_of(lines) >= free_from) return 0;
+    std::int64_t copies = 0;
+    for (const SoldLine& line : lines)
+        copies += line.quantity;
+    return std::min(shipping + std::max<std::int64_t>(copies - 1, 0) * per_further_copy, amount_max);
 }
 
 Quote make_quote(std::vector<SoldLine> lines, const std::vector<std::string>& classes, const Tariff& tariff) {

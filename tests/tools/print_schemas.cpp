@@ -152,6 +152,10 @@ void add_checkout(Places& places) {
     places.request<json::NewCheckout>("/v1/checkouts post").at("properties").at("customer") =
         schema_of<shop::Customer>(Source::own);
     places.response<json::CheckoutPage>("/v1/checkouts get");
+    places.request<json::Payment>("/v1/orders/{number}/payment post");
+    places.request<json::Tracking>("/v1/orders/{number}/shipment patch");
+    places.request<json::NewInvoice>("/v1/orders/{number}/invoices post");
+    places.response<roles::LedgerPage>("/v1/ledger get");
     places.request<json::Shipment>("/v1/orders/{number}/shipment post");
     places.request<json::Cancellation>("/v1/orders/{number}/cancellation post");
     places.request<shop::Return>("/v1/orders/{number}/returns post");
@@ -200,8 +204,10 @@ int main() try {
     page["required"] = array{"books"};
     page.at("properties").at("next").at("type") = array{"integer", "string", "null"};
     places.response<json::TopicPage>("/v1/topics get");
-    places.response<json::OrderPage>("/v1/orders get").at("properties").at("orders").at("items") =
-        schema_of<roles::ShownOrder>(Source::own); // frontends add the customer
+    object& orders = places.response<json::OrderPage>("/v1/orders get").at("properties").as_object();
+    for (const char* for_audit : {"lost_customers", "versions"}) // only order servers have these
+        orders[for_audit] = schema_of<std::vector<std::uint64_t>>(Source::own);
+    orders.at("orders").at("items") = schema_of<roles::ShownOrder>(Source::own); // frontends add the customer
     places.response<json::Shop>("/v1/shop get");
     places.refusal<shop::StockShort>(); // also OutOfStock
     places.refusal<shop::IsbnTaken>();

@@ -16,7 +16,6 @@ struct DeliveryOption {
     std::string name;
     std::int64_t price = 0;                  ///< in the currency's smallest unit
     std::vector<std::string> countries = {}; ///< empty: it needs no address. A name may have several lines.
-    std::string label = {}, days = {}, tracking_url = {}; ///< only from saved settings
 };
 
 struct TaxOption {
@@ -33,11 +32,11 @@ struct CheckoutSettings {
     std::string url;              ///< without a slash at its end
     base::Duration hold = base::seconds(1'800);
     base::Duration unpaid_time = std::chrono::days(14);
+    bool always_invoices = false; ///< otherwise on request
 
     // Texts for pages, mails and receipts. A list has one element for each line.
     std::vector<std::string> seller, bank_details, pickup;
     std::string tax_number, terms_url, privacy_url;
-    std::string email, phone; ///< only from saved settings
 
     /// From the checkout until its personal data is erased, unless the order is open. 0: never.
     base::Duration keep_customers = std::chrono::days(730);

@@ -60,9 +60,14 @@ struct ServiceCheck {
 
 /// The settings in force: `saved`, or while that is null, those of the file.
 shop::Settings settings_of(const cluster::Config& config, const shop::Settings* saved = nullptr);
-/// `config` with the name, the language and the texts of `settings`, for letters.
+/// `config` with the name in `settings`, for the sender of a mail.
 cluster::Config with_settings(cluster::Config config, const shop::Settings& settings);
 /// The keys that the file sets and saved settings override, such as "checkout.delivery".
 std::vector<std::string> overridden_keys(const cluster::Config& config);
+
+/// The seller for an invoice that is issued `now`.
+shop::Issuer issuer_of(const shop::Settings& settings, base::WallTime now);
+/// Whether payments with Stripe move no money.
+bool is_test_mode(const cluster::Config& config);
 
 } // namespace bookstore::roles

@@ -302,6 +302,8 @@ public:
     /// `handler` runs with the reason when this replica must not continue, e.g. a first start where a group
     /// exists already. The process should exit with status 1. Call before start().
     void on_fatal(std::function<void(std::string)> handler);
+    /// The leader asks `allows` again and again while all members support a higher feature level.
+    void guard_feature_level(std::function<bool()> allows);
 
     /// Completes queued commands, transfers leadership and makes the state durable, at most until `deadline`.
     /// New proposals are refused.

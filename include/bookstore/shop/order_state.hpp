@@ -47,7 +47,7 @@ class Outbox;
 ///       the last entry that each follower has handled
 ///   customers, customer_orders, customer_keys, customer_counters
 ///       see customers.hpp
-///   outbox, stripe_account
+///   outbox, stripe_account, outbox_keys
 ///       see outbox.hpp
 ///   latest_settings(entry, value)
 ///       one row: the latest settings in the journal, as JSON
@@ -71,6 +71,7 @@ public:
         customer_counters_table,
         outbox_table,
         stripe_account_table,
+        outbox_keys_table,
         settings_table,
     };
 

@@ -93,6 +93,12 @@ struct Settings : Seller {
 
     bool is_saved() const { return version != EntryNumber{}; }
     bool has_checkout() const { return !payments.empty(); }
+    bool always_invoices() const { return invoices == "always"; }
+    /// Whether the delivery needs an address, whose country then decides the tax.
+    bool is_shipped(std::string_view delivery) const {
+        const auto line = std::ranges::find(deliveries, delivery, &Delivery::name);
+        return line != deliveries.end() && !line->countries.empty();
+    }
     bool offers(std::string_view payment) const { return std::ranges::count(payments, payment) > 0; }
     /// The line of the delivery that serves `country`, or null. Pickups ignore the country.
     const Delivery* find_delivery(std::string_view delivery, std::string_view country) const;

@@ -19,6 +19,7 @@
 #include "roles/frontend/event_feed.hpp"
 #include "roles/frontend/orders/checkout_routes.hpp"
 #include "roles/frontend/orders/journal_handler.hpp"
+#include "roles/frontend/orders/paper_routes.hpp"
 #include "roles/frontend/orders/purchase_handler.hpp"
 #include "roles/frontend/pages/web_pages.hpp"
 #include "roles/frontend/replica_selector.hpp"
@@ -149,8 +150,10 @@ std::vector<http::Route> FrontendNode::routes() {
                                         shop::ImportBooks::json_bytes_max),
         {.verb = Verb::post,
          .pattern = "/v1/book-files?defaults&columns&encoding&partial",
-         .handler = [this](Request& r,
-                           http::Responder to) { files_.answer(r, std::move(to), context_.config.locale); },
+         .handler =
+             [this](Request& r, http::Responder to) {
+                 files_.answer(r, std::move(to), settings_.last()->settings.locale);
+             },
          .access = Access::administrator,
          .body_bytes_max = context_.config.upload_bytes_max},
         {Verb::post, "/v1/orders", create_order, buyers},
@@ -173,9 +176,10 @@ std::vector<http::Route> FrontendNode::routes() {
          [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
     };
     std::ranges::move(frontend::import_routes(changes_), std::back_inserter(routes));
-    for (const auto more : {&frontend::reservation_routes, &frontend::checkout_routes,
-                            &frontend::order_change_routes, &frontend::order_list_routes,
-                            &frontend::customer_routes, &frontend::settings_routes, &frontend::staff_routes})
+    for (const auto more :
+         {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
+          &frontend::order_list_routes, &frontend::customer_routes, &frontend::settings_routes,
+          &frontend::staff_routes, &frontend::paper_routes})
         std::ranges::move(more(checkout_), std::back_inserter(routes));
     for (http::Route& route : frontend::web_routes(context_, reads_, settings_)) {
         route.pattern += "?*"; // other sites add parameters to their links

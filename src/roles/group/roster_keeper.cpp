@@ -35,7 +35,40 @@ RosterKeeper::RosterKeeper(const NodeContext& context, Role group, replication::
 
 void RosterKeeper::start() {
     context_.directory->on_change([this] { replica_.update_layout(); });
+    replica_.guard_feature_level([this] { return frontends_allow_higher_level(); });
     tick();
+}
+
+/// Most frontends are not members. One of level 9 could not read orders with accounts, and would ignore the
+/// settings. A frontend that does not answer delays nothing.
+bool RosterKeeper::frontends_allow_higher_level() {
+    if (replica_.feature_level() < replication::roster_level) return true;
+    if (probed_at_ && context_.scheduler.now() < *probed_at_ + file_report_lifetime)
+        return old_frontend_.empty();
+    if (!std::exchange(probing_, true))
+        net::spawn(context_.executor, "frontends' releases", [this] { return find_old_frontend(); });
+    return false;
+}
+
+boost::asio::awaitable<void> RosterKeeper::find_old_frontend() {
+    const std::vector<net::Endpoint> frontends = context_.directory->of(Role::frontend);
+    std::string found;
+    for (std::size_t id = 0; id < frontends.size() && found.empty(); ++id) {
+        const std::string name = process_name(Role::frontend, id);
+        if (cluster::is_retired(frontends[id]) || name == context_.config.name()) continue;
+        const auto answer =
+            co_await context_.transport.call(frontends[id], supported_level_method, std::string(),
+                                             context_.scheduler.now() + file_report_timeout);
+        if (answer ? base::ByteReader(*answer).varint() <= replica_.feature_level()
+                   : answer.error() == base::Errc::protocol_error)
+            found = name;
+    }
+    if (!found.empty() && found != old_frontend_)
+        base::log::info("keeping the feature level: a frontend runs an earlier release",
+                        {{"process", found}});
+    old_frontend_ = std::move(found);
+    probed_at_ = context_.scheduler.now();
+    probing_ = false;
 }
 
 void RosterKeeper::note_shop_id() {

@@ -48,6 +48,8 @@ private:
         base::TimePoint complete_from{}; ///< by then each process in `asked` has had time to answer
     };
 
+    bool frontends_allow_higher_level();
+    boost::asio::awaitable<void> find_old_frontend();
     void tick();
     void lead(std::vector<replication::MemberStatus> members);
     RosterFacts facts(std::vector<replication::MemberStatus> members) const;
@@ -66,6 +68,9 @@ private:
     Leadership leadership_;
     std::set<std::string> asking_; ///< one call at a time to each process
     bool proposing_ = false;
+    std::string old_frontend_;                 ///< runs an earlier release; empty: none
+    std::optional<base::TimePoint> probed_at_; ///< when old_frontend_ was last set
+    bool probing_ = false;
     std::unique_ptr<base::Timer> timer_;
 };
 

@@ -67,6 +67,8 @@ const Stats& shops_with_all_routes() {
             INFO("replay: tests/sim/simulate shop --seed " << seed << (payments ? " --payments" : "")
                                                            << " --trace");
             REQUIRE_NOTHROW(total += Simulation({.seed = seed, .payments = payments}).run());
+            if (seed % 10 == 0)
+                WARN(seed << " seeds lack " << Catch::Detail::stringify(unchecked_routes(total)));
         }
         return total;
     }();

@@ -144,8 +144,10 @@ TEST_CASE("a repeated checkout gets its order, whatever was saved since", "[api]
     const std::string body = cart(copies_of(1, 2));
     const Json first = customer.post("/v1/checkouts", body).expect(201).json();
     const std::vector<std::pair<std::string, int>> changes{
-        {post_with("{}"), 201},        {R"({"unpaid_max": 1})", 429},          {R"({"paused": true})", 409},
-        {R"({"copies_max": 1})", 429}, {post_with(R"({"name": "van"})"), 400}, {R"({"payments": []})", 404}};
+        {post_with("{}"), 201},        {R"({"invoices": "always"})", 201},
+        {R"({"unpaid_max": 1})", 429}, {R"({"paused": true})", 409},
+        {R"({"copies_max": 1})", 429}, {post_with(R"({"name": "van"})"), 400},
+        {R"({"payments": []})", 404}};
     for (const auto& [patch, status] : changes) {
         save(shop, patch);
         check_out(shop, body).expect(status);

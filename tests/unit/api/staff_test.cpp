@@ -35,7 +35,8 @@ const std::map<Needs, std::vector<std::string_view>> routes_by_need{
     {Needs::nothing,
      {"GET /", "GET /web/{file}", "GET /openapi.json", "GET /search", "GET /lookup", "GET /v1/shop",
       "GET /v1/books", "GET /v1/books/{id}", "GET /v1/topics", "GET /v1/orders/{number}", "POST /v1/quotes",
-      "POST /v1/checkouts", "GET /v1/checkouts/{id}", "DELETE /v1/checkouts/{id}", "POST /v1/stripe/events"}},
+      "POST /v1/checkouts", "GET /v1/checkouts/{id}", "DELETE /v1/checkouts/{id}", "POST /v1/stripe/events",
+      "POST /v1/orders/{number}/withdrawal", "GET /v1/orders/{number}/papers/{paper}"}},
     {Needs::office, {"GET /office", "POST /v1/sign-ins"}},
     {Needs::own_listener,
      {"GET /ui", "GET /getcatalog", "GET /getorder", "GET /crashed", "GET /v1/status", "GET /v1/events"}},
@@ -59,6 +60,13 @@ const std::map<Needs, std::vector<std::string_view>> routes_by_need{
       "DELETE /v1/orders/{number}/customer",
       "GET /v1/checkouts",
       "GET /v1/overdue",
+      "GET /v1/imports",
+      "POST /v1/imports/{id}/undo",
+      "DELETE /v1/orders/{number}/payment",
+      "PATCH /v1/orders/{number}/shipment",
+      "POST /v1/orders/{number}/ready",
+      "POST /v1/orders/{number}/invoices",
+      "GET /v1/papers/slips",
       "GET /v1/mails",
       "DELETE /v1/mails",
       "POST /v1/mails/retry",
@@ -70,7 +78,8 @@ const std::map<Needs, std::vector<std::string_view>> routes_by_need{
       "DELETE /v1/sign-ins/current"}},
     {Needs::owner,
      {"PATCH /v1/settings", "POST /v1/settings/test-mail", "POST /v1/settings/stripe-check", "GET /v1/staff",
-      "POST /v1/staff", "DELETE /v1/staff/{name}", "GET /v1/reports/sales", "GET /v1/journal"}},
+      "POST /v1/staff", "DELETE /v1/staff/{name}", "GET /v1/reports/sales", "GET /v1/ledger",
+      "GET /v1/journal"}},
     {Needs::cluster, {"GET /invalidate", "GET /heartbeat"}},
 };
 
@@ -134,6 +143,7 @@ TEST_CASE("an employee works under a name, also on routes that are open to all",
     check_out(shop).expect(201);
     packer.get("/v1/sign-ins/current").expect(200, R"({"name": "Jörg M", "role": "staff", "token": null})");
     packer.get("/v1/orders/1").expect(200);
+    packer.get("/v1/orders/1/papers/slip").expect(200);
     packer.get("/v1/books?listed=false").expect(200);
     packer.post("/v1/orders/1/payment", "{}").expect(200);
     packer.patch("/v1/books/2", R"({"cost": 5})").expect(200);

@@ -8,6 +8,7 @@
 #include <boost/algorithm/string/join.hpp>
 
 #include <bookstore/base/hash.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/client_address.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/outside/stripe.hpp>
@@ -34,8 +35,9 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
                               checkout.order,
                               {},
                               {},
-                              checkout.lines,
+                              {},
                               checkout.total};
+    shown.lines = shop::lines_with_facts(checkout.lines, shown);
     if (checkout.is_open()) {
         shown.payment_url = checkout.payment_url;
         shown.expires_at = checkout.expires_at;
@@ -91,26 +93,63 @@ std::uint32_t client_number(const cluster::Config& config, const http::Request& 
         1 + base::hash64(config.credentials.cluster + http::network_of(request.client)) % numbers);
 }
 
+/// Papers name the day by which to pay, so the time ends in that day's last second.
+std::int64_t seconds_to_pay(const cluster::Config& config, const shop::Settings& settings,
+                            base::WallTime now) {
+    using namespace std::chrono;
+    const auto whole_days =
+        settings.is_saved() ? days(settings.unpaid_days) : floor<days>(config.checkout.unpaid_time);
+    if (whole_days == days(0)) return config.checkout.unpaid_time / seconds(1);
+    const sys_days today(
+        floor<days>(milliseconds(static_cast<std::int64_t>(base::local_time(now, settings.time_zone)))));
+    const base::WallTime end = base::start_of_day(today + whole_days + days(1), settings.time_zone);
+    return std::min((static_cast<std::int64_t>(end) - 1 - static_cast<std::int64_t>(now)) / 1'000,
+                    shop::NewCheckout::seconds_max);
+}
+
+shop::SaleFacts sale_facts(const cluster::Config& config, const shop::Settings& settings,
+                           const json::NewCheckout& wanted, const std::string& country, base::WallTime now) {
+    shop::SaleFacts sale{settings.is_shipped(wanted.delivery) ? country : ""};
+    sale.test = wanted.payment == shop::payment_method::stripe && is_test_mode(config);
+    if (settings.always_invoices()) sale.invoice = issuer_of(settings, now);
+    return sale;
+}
+
+/// The circumstances of a request for a checkout.
+struct Caller {
+    std::uint32_t client = 0; ///< see shop::Quota
+    bool is_staff = false;
+    bool accounts = false; ///< the shop has shop::account_level
+    base::WallTime now{};
+};
+
 /// The command, without its key and its customer.
 record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, const shop::Settings& settings,
-                                               json::NewCheckout wanted, std::uint32_t client) {
+                                               json::NewCheckout wanted, const Caller& caller) {
+    const std::uint32_t client = caller.client;
+    if (!caller.is_staff && (!wanted.customer || wanted.customer->email.empty()))
+        return {std::nullopt, wanted.customer ? "email is missing" : "customer is missing"};
     if (wanted.payment.empty() && settings.payments.size() == 1) wanted.payment = settings.payments.front();
-    if (std::ranges::count(settings.payments, wanted.payment) == 0)
+    const bool later = wanted.payment == shop::payment_method::later;
+    if (std::ranges::count(settings.payments, wanted.payment) == 0 && !(later && client == 0))
         return {std::nullopt, "payment must be one of " + boost::join(settings.payments, ", ")};
     if (wanted.delivery.empty() && settings.deliveries.size() == 1)
         wanted.delivery = settings.deliveries.front().name;
     if (wanted.delivery.empty()) return {std::nullopt, "delivery is missing"};
-    const auto& address = wanted.customer.address;
-    const auto tariff = tariff_for(settings, wanted.delivery, address ? address->country : "");
+    const std::string country =
+        wanted.customer ? wanted.customer->address.value_or(shop::Address()).country : "";
+    const auto tariff = tariff_for(settings, wanted.delivery, country);
     if (!tariff.value) return {std::nullopt, tariff.problem};
 
-    const bool later = wanted.payment == shop::payment_method::later;
     shop::NewCheckout checkout{wanted.payment, wanted.delivery, *tariff.value, config.currency,
                                config.checkout.url};
-    const base::Duration unpaid_time =
-        settings.is_saved() ? std::chrono::days(settings.unpaid_days) : config.checkout.unpaid_time;
-    checkout.seconds = (later ? unpaid_time : config.checkout.hold) / base::seconds(1);
+    checkout.seconds =
+        later ? seconds_to_pay(config, settings, caller.now) : config.checkout.hold / base::seconds(1);
+    checkout.anonymous = !wanted.customer;
+    if (caller.accounts) checkout.sale = sale_facts(config, settings, wanted, country, caller.now);
     checkout.settings.version = settings.version;
+    if (caller.accounts && !settings.is_saved())
+        checkout.settings.seller = static_cast<const shop::Seller&>(settings);
     if (client != 0)
         checkout.quota = later ? shop::Quota{client, settings.unpaid_per_client_max, settings.unpaid_max}
                                : shop::Quota{client, settings.open_per_client_max, settings.open_max};
@@ -142,7 +181,13 @@ awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reser
     shop::NewCheckout& terms = command.checkout.value();
     shop::CatalogCommand proposed = command;
     auto outcome = co_await context.link.propose(proposed, deadline);
-    customer.compare_only = outcome && std::holds_alternative<shop::Reserved>(*outcome);
+    customer.compare_only = !terms.anonymous && outcome && std::holds_alternative<shop::Reserved>(*outcome);
+    if (customer.compare_only) { // the setting `invoices` may have changed since
+        const auto& made = std::get<shop::Reserved>(*outcome).reservation.checkout;
+        customer.customer.billing.reset();
+        if (made && made->sale && made->sale->invoice)
+            customer.customer.billing = customer.customer.as_billing();
+    }
     if (customer.compare_only || (outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome))) {
         auto stored = co_await store_customer(context.link, customer, deadline);
         if (auto* refusal = std::get_if<http::Response>(&stored)) co_return std::move(*refusal);
@@ -194,7 +239,8 @@ ShopLink::Call<shop::Reserve> repeated_checkout(ShopLink& link, json::NewCheckou
     command.checkout =
         shop::NewCheckout{.method = made->method,
                           .delivery = wanted.delivery.empty() ? made->delivery : wanted.delivery,
-                          .seconds = 1};
+                          .seconds = 1,
+                          .anonymous = !wanted.customer};
     co_return command;
 }
 
@@ -211,12 +257,14 @@ awaitable<http::Response> checkout_under(const RouteContext& context, const shop
             "bad-idempotency-key");
     const auto body = record::parse_json<json::NewCheckout>(request.body);
     if (!body.value) co_return http::problem(400, body.problem);
-    const bool trusted = !node.config.credentials.administrators.empty() && is_staff(node.config, request);
-    auto command = checkout_command(node.config, settings, *body.value,
-                                    trusted ? 0 : client_number(node.config, request));
+    const bool staff = is_staff(node.config, request);
+    const bool trusted = staff && !node.config.credentials.administrators.empty();
+    const Caller caller{trusted ? 0 : client_number(node.config, request), staff,
+                        context.selector.has_level(shop::account_level), node.scheduler.wall_now()};
+    auto command = checkout_command(node.config, settings, *body.value, caller);
     std::optional<http::Response> refusal;
-    if (!command.value)
-        refusal = settings.has_checkout() ? http::problem(400, command.problem) : no_checkout();
+    if (!command.value) refusal = http::problem(400, command.problem);
+    if (!settings.has_checkout()) refusal = no_checkout();
     const auto add = [](std::int64_t sum, const shop::Line& line) { return sum + line.quantity; };
     const std::int64_t copies =
         std::accumulate(body.value->lines.begin(), body.value->lines.end(), std::int64_t{0}, add);
@@ -228,17 +276,19 @@ awaitable<http::Response> checkout_under(const RouteContext& context, const shop
     if (command.value && !refusal) reserve = std::move(*command.value);
     if (refusal && settings.is_saved())
         reserve = co_await repeated_checkout(context.link, *body.value, key, request.deadline);
-    if (!reserve)
-        co_return refusal&& reserve.error() == base::Errc::not_found ? *refusal
-                                                                     : http::problem_from(reserve.error());
+    if (refusal && reserve.error() == base::Errc::not_found) co_return std::move(*refusal);
+    if (!reserve) co_return http::problem_from(reserve.error());
 
-    if (auto& terms = reserve->checkout;
-        terms && !settings.is_saved() && context.selector.has_level(shop::settings_level))
-        terms->settings.seller = static_cast<const shop::Seller&>(settings);
     reserve->key = key;
-    reserve->author.at = node.scheduler.wall_now();
-    shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)), body.value->customer,
-                                 reserve->author.at, trusted ? 0 : settings.mails_per_address_max};
+    reserve->author.at = caller.now;
+    shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
+                                 body.value->customer.value_or(shop::Customer()), reserve->author.at,
+                                 trusted ? 0 : settings.mails_per_address_max};
+    if (!caller.accounts &&
+        record::feature_level_of<shop::Customer>(record::encode(customer.customer)) >= shop::account_level)
+        co_return context.selector.level_refusal(shop::account_level);
+    if (caller.accounts && settings.always_invoices())
+        customer.customer.billing = customer.customer.as_billing();
     auto response =
         co_await make_checkout(context, std::move(*reserve), std::move(customer), request.deadline);
     co_return std::move(response).with("Idempotency-Key", key);

@@ -17,8 +17,9 @@ using boost::asio::awaitable;
 
 awaitable<http::Response> guard_checkout_route(const RouteContext& context, CheckoutHandler handler,
                                                http::Request request) {
-    // The signature alone decides about an event.
-    if (request.verb == http::Verb::post && !request.body.empty() && request.path != "/v1/stripe/events")
+    // A merge patch has a type of its own. The signature alone decides about an event.
+    const bool takes_json = request.verb == http::Verb::post || request.path.ends_with("/shipment");
+    if (takes_json && !request.body.empty() && request.path != "/v1/stripe/events")
         if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
     const bool has_level = co_await context.has_level(request.deadline);
     if (!has_level) co_return context.selector.level_refusal(shop::checkout_level);

@@ -18,15 +18,12 @@ namespace {
 
 using boost::asio::awaitable;
 
-bool has_stripe_test_key(const cluster::Config& config) {
-    return config.stripe.secret_key.find("_test_") == 2;
-}
-
 ConfiguredServices configured_services(const cluster::Config& config) {
     return {!config.mail.server.empty(), !config.stripe.secret_key.empty() && !config.checkout.url.empty()};
 }
 
-json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed) {
+json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed,
+                         bool accounts) {
     json::Shop shown{.name = config.name_prefix + settings.name,
                      .currency = config.currency,
                      .decimals = base::decimals_of(config.currency),
@@ -41,7 +38,7 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
     shown.checkout = json::CheckoutChoices{.payments = settings.payments,
                                            .deliveries = shop::expanded_deliveries(settings),
                                            .copies_max = settings.copies_max,
-                                           .test_mode = has_stripe_test_key(config),
+                                           .test_mode = is_test_mode(config),
                                            .seller = settings.seller,
                                            .bank_details = settings.bank_details,
                                            .pickup = settings.pickup,
@@ -49,13 +46,17 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
                                            .terms_url = settings.terms_url,
                                            .privacy_url = settings.privacy_url,
                                            .url = config.checkout.url};
+    shown.checkout->accounts = accounts;
+    const shop::Tariff tariff = shop::tariff_for(settings, "", "").value.value_or(shop::Tariff());
+    for (const shop::TaxRate& rate : tariff.rates)
+        shown.checkout->tax_classes.push_back(rate.tax_class);
     return shown;
 }
 
 /// The last answer to GET /v1/shop: expanding the countries takes too long for each request.
 struct ShopDescription {
     SettingsCache::View view;
-    bool closed = false;
+    bool closed = false, accounts = false;
     std::string json;
 };
 
@@ -68,10 +69,12 @@ awaitable<http::Response> answer_shop(const RouteContext& context, ShopDescripti
         if (!current) co_return http::problem_from(current.error());
         view = *current;
     }
-    const bool closed = context.settings.is_closed();
-    if (view != last.view || closed != last.closed)
-        last = {view, closed,
-                record::to_json(describe_shop(context.link.context().config, view->settings, closed))};
+    const bool closed = context.settings.is_closed(),
+               accounts = context.selector.has_level(shop::account_level);
+    if (view != last.view || closed != last.closed || accounts != last.accounts)
+        last = {
+            view, closed, accounts,
+            record::to_json(describe_shop(context.link.context().config, view->settings, closed, accounts))};
     co_return http::json_response(last.json);
 }
 
@@ -215,7 +218,7 @@ awaitable<http::Response> check_stripe_key(const RouteContext& context, http::Re
             answer.error() == base::Errc::unreachable || answer.error() == base::Errc::invalid_argument;
         co_return check_response(false, refused ? "refused" : "unreachable", client.problem());
     }
-    if (has_stripe_test_key(node.config))
+    if (is_test_mode(node.config))
         co_return check_response(true, "test",
                                  "Stripe accepts the key. It is a test key: payments move no money.");
     co_return check_response(true, "live", "Stripe accepts the key.");

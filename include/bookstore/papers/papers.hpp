@@ -1,0 +1,62 @@
+#pragma once
+
+/// \file
+/// Slips, receipts, invoices, credit notes and mails (docs/architecture/papers.md). Pure: the same arguments
+/// give the same bytes.
+
+#include <bookstore/outside/notifications.hpp>
+#include <bookstore/papers/renderer.hpp>
+#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/shop/settings.hpp>
+
+namespace bookstore::papers {
+
+/// Templates have the settings as `shop`.
+struct Shop : shop::Settings {
+    std::string currency = {}; ///< for orders that record none
+    std::string url = {};
+
+    static Shop of(const cluster::Config& config, const shop::Settings& settings) {
+        return {settings, config.currency, config.checkout.url};
+    }
+};
+
+/// Sets the order's `address_lines`, `delivery_label` and `tracking_url`.
+void describe_delivery(const shop::Settings& settings, roles::ShownOrder& order);
+
+enum class Format : bool { html, text };
+
+/// Collects sheets for one document.
+class Printer {
+public:
+    explicit Printer(Format format) : format_(format) {}
+
+    /// It has no prices, because the parcel may be a gift.
+    void add_slip(const Shop& settings, const roles::ShownOrder& order);
+    void add_receipt(const Shop& settings, const roles::ShownOrder& order);
+    /// Also for a credit note. It shows nothing that can change, except that `billing` may be erased.
+    void add_invoice(const Shop& settings, const roles::ShownOrder& order, const shop::Invoice& invoice,
+                     const std::optional<shop::Billing>& billing);
+
+    /// An HTML page, or plain text with a form feed between two sheets.
+    std::string document();
+
+private:
+    void add(const Shop& settings, const std::string& kind, boost::json::object values);
+
+    Format format_;
+    std::optional<Renderer> renderer_; ///< for the locale of the first sheet
+    boost::json::object first_;        ///< its values, for the page's title
+    std::string sheets_;
+};
+
+/// For an entry that outside::may_concern_customer(). Nothing for a payment that leaves no debt.
+std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
+                                                  const roles::ShownOrder& order);
+/// For an entry that outside::concerns_staff(); it has no personal data. A stray payment has no `order`.
+outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
+                                const std::optional<shop::OrderView>& order);
+/// Tells the staff that Stripe refuses the account.
+outside::Letter letter_about_account(const Shop& settings, const std::string& refusal);
+
+} // namespace bookstore::papers
