@@ -20,7 +20,7 @@ void add_paid_shares(SalesSum& sum, const shop::OrderView& order, std::int64_t s
         part.figures.*column = (column == &SalesFigures::refunds ? -sign : sign) * shares[i].gross;
         if (!by_book) {
             part.rate = shares[i].rate.empty() ? std::string(SalesPart::no_rate) : shares[i].rate;
-            part.country = order.country.value_or("");
+            part.country = order.country.value_or(order.is_checkout() ? "unknown" : "");
             part.orders = i == 0 && !order.is_unpaid() ? sign : 0;
         } else if (i < order.lines.size()) {
             part.item = order.lines[i].item;

@@ -165,6 +165,8 @@ TEST_CASE("the export has a line for each day and rate, and titles stay text", "
                                                            "none,3,15,0,0,JPY\r\n"
                                                            "7,0,107,107,0,JPY\r\n"
                                                            "19,0,119,119,0,JPY\r\n");
+    CHECK_THAT(to_csv(ledger.report("country")),
+               Catch::Contains("\nnone,none,3,0.15,0.00,0.00,EUR\r\nunknown,7,0,1.07,"));
     CHECK_THAT(to_csv(ledger.report("book")), Catch::Contains("\r\n5,\"'=SUM(1,\"\"2\"\")\",3,0.15,"));
 }
 
