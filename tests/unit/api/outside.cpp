@@ -53,6 +53,7 @@ std::vector<ReceivedMail> Outside::mails_to(std::string_view address) const {
 }
 
 outside::Reply Outside::answer(const outside::HttpCall& call, base::WallTime now) {
+    if (call.url.starts_with(stripe_url) && stripe_failure) return *stripe_failure;
     if (call.url.starts_with(stripe_url)) return stripe.answer(stripe_calls.emplace_back(call), now);
     webhooks.push_back(call);
     return {webhook_status};

@@ -22,6 +22,7 @@ struct Outside {
 
     outside::StripeStandIn stripe{{.url = stripe_url}};
     std::vector<outside::HttpCall> stripe_calls;
+    std::optional<outside::Reply> stripe_failure; ///< replaces every answer of `stripe`
 
     /// The reply to each mail. Nothing: the server takes the mail, and never says so.
     std::function<std::optional<outside::Reply>(const std::string& to)> mail_server = [](const std::string&) {

@@ -213,6 +213,8 @@ TEST_CASE("the checks of mail and Stripe say what is wrong", "[api][settings]") 
     CHECK(shop.outside.mails_to("owner@books.example").size() == 1);
     for (const int status : {0, 535}) {
         shop.outside.mail_server = [status](const std::string&) { return outside::Reply{status}; };
+        shop.outside.stripe_failure = outside::Reply{status == 0 ? 0 : 401};
+        check("stripe-check", status == 0 ? "unreachable" : "refused");
         check("test-mail", status == 0 ? "unreachable" : "refused");
     }
 }
