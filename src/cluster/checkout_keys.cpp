@@ -259,7 +259,7 @@ const std::array checkout_table{
     Key{"checkout", "privacy-url", "URL", "", "", {}, link_allowed,
         "The shop's privacy notice; the checkout links to it.", &set_link<&Checkout::privacy_url>},
     Key{"checkout", "keep-customers-days", "DAYS", "730", "days", {0, 36'500}, "",
-        "Name, e-mail and address are erased this long after the checkout, unless the order is open. 0: never.",
+        "Name, e-mail and address are erased this long after the checkout, unless the order is open or has a debt. 0: never.",
         &set_checkout_time<&Checkout::keep_customers, std::chrono::days>},
     Key{"checkout", "erase-within-seconds", "S", "86400", "s", {1, 2'592'000}, "",
         "Erased personal data has left the files of every running replica after this time.",

@@ -229,4 +229,11 @@ outside::Letter letter_about_account(const Shop& settings, const std::string& re
     return write_letter(settings, "mail_to_staff.txt", values);
 }
 
+outside::Letter test_letter(const Shop& settings) {
+    Values values;
+    values["shop"] = shop_values(settings);
+    values["check"] = true;
+    return write_letter(settings, "mail_to_staff.txt", values);
+}
+
 } // namespace bookstore::papers

@@ -58,5 +58,7 @@ outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
                                 const std::optional<shop::OrderView>& order);
 /// Tells the staff that Stripe refuses the account.
 outside::Letter letter_about_account(const Shop& settings, const std::string& refusal);
+/// Shows the owner that mail works.
+outside::Letter test_letter(const Shop& settings);
 
 } // namespace bookstore::papers

@@ -7,6 +7,7 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/outside/notifications.hpp>
 #include <bookstore/outside/stripe_client.hpp>
+#include <bookstore/papers/papers.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
@@ -165,8 +166,7 @@ outside::Mail test_mail(const NodeContext& node, const shop::Settings& settings,
                         const shop::Customer& recipient) {
     shop::Entry date;
     date.at = node.scheduler.wall_now();
-    const outside::Letter letter{"Test: " + settings.name, settings.name + "\n" + node.config.mail.from +
-                                                               " → " + recipient.email + " ✓\n"};
+    const outside::Letter letter = papers::test_letter(papers::Shop::of(node.config, settings));
     return outside::make_mail(with_settings(node.config, settings), date, letter, recipient);
 }
 
