@@ -92,6 +92,13 @@ void change_held_order(Catalog& catalog, const Entry& entry, void (*step)(OrderV
     catalog.holdings.put(std::move(changed));
 }
 
+/// The catalog holds every open order. Booking::former of order.reopened is the closed order, as JSON.
+void recall_reopened_order(Catalog& catalog, const Entry& entry) {
+    if (!entry.booking || catalog.holdings.order(entry.order) != nullptr) return;
+    auto closed = record::parse_json<OrderView>(entry.booking->former, record::Source::own);
+    if (closed.value) catalog.holdings.put(HeldOrder{entry.order, entry.number, 0, std::move(*closed.value)});
+}
+
 void count_gone(Catalog& catalog, const Entry& entry, std::int64_t sign) {
     const StrayPayment* known = catalog.holdings.payment(entry.payment_id);
     if (known == nullptr) return;
@@ -136,6 +143,7 @@ void enact_holdings(Catalog& catalog, const Entry& entry) {
     if (entry.subject() == Subject::reservation) return enact_reservation(catalog, entry);
     if (entry.subject() == Subject::payment) return enact_payment(catalog, entry);
     move_copies(catalog, entry);
+    if (entry.type == entry_type::order_reopened) recall_reopened_order(catalog, entry);
     change_held_order(catalog, entry, &advance);
 }
 

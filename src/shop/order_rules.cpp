@@ -80,7 +80,12 @@ Charges charges_after(const OrderView& order, const std::vector<Line>& returned,
         if (const auto back = std::ranges::find(returned, order.lines[i].item, &Line::item);
             back != returned.end())
             prices[i] = std::min(back->quantity * order.lines[i].cost, charges[i]);
-    if (order.is_unpaid()) return plus(charges, prices, -1);
+    std::int64_t kept = copies_left(order);
+    for (const Line& back : returned)
+        kept -= back.quantity;
+    // Nothing else could end a debt for the shipping alone.
+    if (order.is_unpaid())
+        return kept == 0 && !returned.empty() ? Charges(charges.size()) : plus(charges, prices, -1);
 
     const auto lower = [&](const Charges& limits) {
         const std::int64_t part = std::min(refund, sum_of(limits));
@@ -142,6 +147,7 @@ public:
         if (const auto reason =
                 obstacle_to(command.action, order_, command.payment && command.payment->amount))
             return Refused{*reason};
+        issuer_ = command.issuer;
         switch (command.action) {
         case OrderAction::pay:
             return pay(command.payment.value_or(Payment()));
@@ -163,7 +169,7 @@ public:
             if (!order_.is_unpaid() || !order_.pay_by || terms_.at < *order_.pay_by) return done();
             return order_.is_open() ? cancel("unpaid", true, 0) : Refused{Reason::not_open};
         case OrderAction::take_back:
-            return take_back(command.returned);
+            return take_back(command.returned, command.payment.value_or(Payment()).method);
         case OrderAction::note_refund:
             return command.refund && !command.refund->id.empty() ? note_refund(*command.refund)
                                                                  : InvalidCommand{};
@@ -207,7 +213,7 @@ private:
         if (catalog_.holdings.order(order_.number) == nullptr)
             catalog_.holdings.put(HeldOrder{order_.number, catalog_.journal.head().number, 0,
                                             without_account_.value_or(order_)});
-        if (made.refund > 0) {
+        if (made.refund > 0 && booking.method.empty()) {
             made.payment_id = order_.payment_id;
             booking.method = method_of(order_, made);
         }
@@ -241,7 +247,7 @@ private:
     /// After a credit note for the whole invoice. Without `billing` the recipient stays.
     void invoice_again(std::uint64_t billing = 0) {
         if (const Invoice* former = order_.invoice())
-            invoice(former->issuer, billing != 0 ? billing : former->billing);
+            invoice(issuer_.value_or(former->issuer), billing != 0 ? billing : former->billing);
     }
 
     /// An order that becomes unpaid near or after its deadline gets a day, so that the staff can correct it.
@@ -282,7 +288,11 @@ private:
                                       .currency = order_.currency,
                                       .customer = order_.customer};
         made.expires_at = later_deadline();
-        commit(std::move(made), {change_to(prices_of_rest(order_))});
+        // A catalog that takes the entry over may have forgotten the closed order. The entry has to fit a
+        // page.
+        std::string former = record::to_json(without_account_.value_or(order_), record::Hidden::written);
+        if (former.size() > JournalPage::bytes_max) former.clear();
+        commit(std::move(made), {.charges = change_to(prices_of_rest(order_)), .former = std::move(former)});
         invoice_again();
         return missing;
     }
@@ -294,6 +304,7 @@ private:
         Charges charges = order_.charges;
         if (made.total > -balance_of(order_)) {
             std::ranges::transform(charges, prices_of_rest(order_), charges.begin(), std::ranges::min);
+            if (copies_left(order_) == 0) charges.back() = 0;
             if (order_.is_open()) made.expires_at = later_deadline();
         }
         return commit(std::move(made), {change_to(charges), order_.payments.back().method});
@@ -341,12 +352,15 @@ private:
         return refuse_if(order_.is_open() && left == 0, Reason::last_copies);
     }
 
-    CatalogOutcome take_back(const Return& wanted) {
+    /// With a `method` the staff has paid the money back, so Stripe is not asked.
+    CatalogOutcome take_back(const Return& wanted, const std::string& method) {
+        if (method == money_method::stripe) return InvalidCommand{};
         Entry made = entry(entry_type::order_returned);
         if (const auto reason = take_copies_back(wanted, made)) return Refused{*reason};
         if (wanted.refund > refund_max(order_)) return Refused{Reason::too_much_money};
         Booking booking{.unexplained = -std::min(wanted.refund, order_.unexplained)};
         made.refund = wanted.refund + booking.unexplained;
+        if (made.refund > 0) booking.method = method;
         if (made.refund > 0 && !has_room_for_refund(order_)) return Refused{Reason::too_many_refunds};
         if (order_.has_account())
             booking.charges = change_to(charges_after(order_, made.returned, wanted.refund));
@@ -435,6 +449,7 @@ private:
     OrderView order_; ///< after the entries that are published so far
     const Entry terms_;
     std::optional<OrderView> without_account_; ///< the order as it is, until an entry has opened its account
+    std::optional<Issuer> issuer_;             ///< of a new invoice
     EntryNumber last_{};
 };
 

@@ -66,6 +66,9 @@ std::string_view broken_account_rule(const shop::OrderView& order, const shop::E
         return entry.total <= order.refundable() ? "" : "more money is taken back than is left";
     if (entry.type != type::order_returned && entry.type != type::order_refunded)
         return fall == 0 ? "" : "it changes the charges";
+    if (order.is_unpaid() && !entry.returned.empty() &&
+        std::ranges::is_permutation(entry.returned, lines_left(order)))
+        return rest == 0 ? "" : "charges remain";
     const std::int64_t due = order.is_unpaid() ? returned_prices : entry.refund - booking.unexplained;
     if (returned_fall < std::min(due, returned_prices))
         return "the returned lines keep their charges and their tax";

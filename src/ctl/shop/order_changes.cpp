@@ -278,6 +278,7 @@ constexpr CommandOption cancel_options[] = {
 constexpr CommandOption return_options[] = {
     {"refund", "AMOUNT", "The money that goes back, with all decimals: none."},
     {"no-restock", "", "The copies cannot be sold again."},
+    {"method", "METHOD", "You pay the refund yourself: bank, cash or card."},
     {"money-only", "", "Refunds, and takes no copies back."},
     {"key", "K", "The same key again is the same return."},
 };

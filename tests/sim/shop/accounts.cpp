@@ -36,7 +36,10 @@ void change_charges(const shop::Entry& entry, const Ledger::Order& order, Ledger
     using namespace shop::entry_type;
     const std::vector<std::int64_t>& changes = entry.booking->charges;
     const std::int64_t charged = state.charged + sum_of_amounts(changes);
-    if (entry.type == order_returned || entry.type == order_refunded)
+    if (state.payment == "unpaid" && !entry.returned.empty() &&
+        std::ranges::all_of(order.left(state), [](const auto& line) { return line.second == 0; }))
+        require(charged == 0, entry, "leaves a debt without a copy");
+    else if (entry.type == order_returned || entry.type == order_refunded)
         check_reduction(entry, order, state);
     else if (entry.type == order_cancelled || entry.type == order_reopened)
         require(charged == (entry.type == order_cancelled ? 0 : order.price_left(state)), entry,

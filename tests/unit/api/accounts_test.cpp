@@ -79,6 +79,23 @@ TEST_CASE_METHOD(Counter, "a return lowers an unpaid bill", "[api][accounts]") {
     reports(R"({"copies": 1, "takings": 1070, "refunds": 0, "tax": 70})");
 }
 
+TEST_CASE_METHOD(Counter, "an unpaid order that comes back whole owes no shipping", "[api][accounts]") {
+    place(R"({"delivery": "post"})");
+    post("shipment").expect(200);
+    post("returns").expect(201, R"({"balance": 0})");
+}
+
+TEST_CASE_METHOD(Counter, "a refund that the staff has paid does not go to Stripe", "[api][accounts]") {
+    by_card("{}");
+    post("shipment").expect(200);
+    post("returns", R"({"refund": 1070, "method": "stripe"})").expect(400);
+    post("returns", R"({"refund": 1070, "method": "bank"})").expect(201, R"({"balance": 0})");
+    shop.run_for(base::seconds(10));
+    CHECK(stripe.balance("eur") == 1070);
+    shop.staff.get("/v1/journal?order=1")
+        .expect(200, R"({"entries": [{}, {}, {"booking": {"method": "bank"}}]})");
+}
+
 TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded once", "[api][accounts]") {
     const std::string one = copies_of(1, 1, R"({"refund": 1070})");
     by_card(copies_of(1, 2));
@@ -152,8 +169,9 @@ TEST_CASE_METHOD(Counter, "the whole last day counts, and a late transfer opens 
     shop.staff.post("/v1/orders/1/payment").expect(409, R"({"short": [{"item": 2, "stock": 0}]})");
     post("cancellation").expect(200);
     post("payment").expect(409);
+    shop.staff.patch("/v1/settings", R"({"tax_number": "NEW"})").expect(200);
     shop.staff.post("/v1/orders/1/payment").expect(200, R"({"status": "open", "payment": "paid",
-        "invoices": [{"total": 1190}, {"total": -1190}, {"total": 1190}]})");
+        "invoices": [{"total": 1190}, {"total": -1190}, {"total": 1190, "issuer": {"tax_number": "NEW"}}]})");
     CHECK(stock(2) == 0);
 }
 

@@ -206,6 +206,7 @@ private:
         ensure(apply({.action = Action::take_back, .returned = {lines, true, refund}}) == possible,
                "only possible returns are taken");
         if (!possible) return;
+        if (!by_card_ && balance() > 0 && kept == 0 && !lines.empty()) prices = charges_;
         lower_charges(prices, !by_card_ && balance() > 0 ? sum(prices) : refund, !lines.empty());
         money_ -= refund;
     }
@@ -221,6 +222,7 @@ private:
         Amounts prices = ordered_;
         for (std::size_t i = 0; i < order_.lines.size(); ++i)
             prices[i] = order_.lines[i].left() * order_.lines[i].cost;
+        if (std::ranges::none_of(order_.lines, &OrderLine::left)) prices.back() = 0;
         return prices;
     }
 

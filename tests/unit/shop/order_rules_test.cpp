@@ -203,5 +203,27 @@ TEST_CASE("a recovered catalog takes over the business of the order group", "[sh
     recovered.state.check_invariants();
 }
 
+TEST_CASE("a recovered catalog holds an order again that it had forgotten before a late payment",
+          "[shop][accounts]") {
+    CheckoutShop ahead, recovered;
+    OrderNumber lapsed{};
+    for (CheckoutShop* shop : {&ahead, &recovered}) {
+        lapsed = shop->reserved(CheckoutShop::checkout("late", "later")).order;
+        ChangeOrder cancel = shop->command(OrderAction::cancel, lapsed);
+        cancel.text = "unpaid";
+        cancel.opens_account = true;
+        REQUIRE(shop->changes(cancel));
+        shop->forget();
+    }
+    REQUIRE(ahead.changes(ahead.command(OrderAction::pay, lapsed)));
+    ahead.entries();
+    recovered.state.apply(RenumberChanges{0, 1'000});
+    recovered.state.apply(TakeOver{
+        recovered.read, {ahead.journal.begin() + std::ssize(recovered.journal), ahead.journal.end()}});
+    recovered.state.apply(ResumeJournal{ahead.read, {}, EntryNumber{1'000}, OrderNumber{100}, noon});
+    recovered.state.apply(ChangeStock{"count", {{.item = ItemId{2}, .counted = 9}}});
+    CHECK(recovered.state.find(ItemId{2})->stock == 8);
+}
+
 } // namespace
 } // namespace bookstore::shop::order_rules_test

@@ -116,7 +116,18 @@ struct Payment {
 };
 
 struct NewReturn : shop::Return {
-    void fill(shop::ChangeOrder& command) const { command.returned = *this; }
+    std::string method = {}; ///< by which the staff has paid the refund
+    static constexpr auto fields() {
+        return shop::Return::fields() + list(field("method", &NewReturn::method, {.optional = true}));
+    }
+    record::Problem problem() const {
+        if (auto found = shop::Return::problem()) return found;
+        return method.empty() ? record::Problem() : Payment{{}, method}.problem();
+    }
+    void fill(shop::ChangeOrder& command) const {
+        command.returned = {lines, restock, refund};
+        if (!method.empty()) command.payment = shop::Payment{{}, method};
+    }
 };
 
 struct NewInvoice {

@@ -72,6 +72,11 @@ awaitable<http::Response> propose_order_change(const RouteContext& context, http
     const cluster::Config& config = context.link.context().config;
     if (!problem.empty()) co_return http::problem(400, problem);
     if (auto refusal = address_change(context, request, command)) co_return std::move(*refusal);
+    if (command.action == pay && command.opens_account) { // an order that opens again gets a new invoice
+        const auto view = co_await context.settings.read(request.deadline);
+        if (!view) co_return http::problem_from(view.error());
+        command.issuer = issuer_of((*view)->settings, command.terms.author.at);
+    }
     if (command.action == withdraw) {
         const ReadOrder wanted{command.order};
         const auto found = co_await context.link.read(wanted, request.deadline);
@@ -210,6 +215,7 @@ awaitable<std::optional<http::Response>> follow_country(const RouteContext& cont
     command.terms.author = author_of(context.link.context(), request);
     command.terms.expected.emplace(1, order.version); // a late copy must not undo a later correction
     command.opens_account = true;
+    command.issuer = issuer_of(settings, command.terms.author.at);
     command.rates = tariff_for(settings, "", to).value.value_or(shop::Tariff()).rates;
     command.billing = std::get<std::uint64_t>(billing);
     auto made = co_await make_order_change(context, std::move(command), request.deadline);
