@@ -158,7 +158,7 @@ void add_checkout(Places& places) {
     places.response<roles::LedgerPage>("/v1/ledger get");
     places.request<json::Shipment>("/v1/orders/{number}/shipment post");
     places.request<json::Cancellation>("/v1/orders/{number}/cancellation post");
-    places.request<shop::Return>("/v1/orders/{number}/returns post");
+    places.request<json::NewReturn>("/v1/orders/{number}/returns post");
     places.response<roles::FoundStrayPayments>("/v1/payments get");
     places.response<roles::Overdue>("/v1/overdue get");
     places.response<roles::UnsentMails>("/v1/mails get");
