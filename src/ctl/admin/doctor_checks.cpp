@@ -272,6 +272,13 @@ void check_configuration(const Facts& facts, Check& check) {
                  "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
                  "choose a payment in the back office's settings; checkout.sell-without-payment = yes gives "
                  "copies away instead"});
+    for (const Process& frontend : facts.processes)
+        if (roles::member_or_default<bool>(frontend.status, "lacks_stripe"))
+            check.findings.push_back(
+                {Severity::warning, place_of(frontend),
+                 "offers no cards: the settings have the payment stripe, but its file lacks [stripe] or "
+                 "checkout.url",
+                 "add them and restart, or remove the payment in the back office's settings"});
     check_reloads_and_warnings(facts, check);
     check.summary = "the same in all processes";
 }

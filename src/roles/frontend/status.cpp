@@ -275,7 +275,8 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
     if (const auto broken = context.config.unsafe.broken(); !broken.empty())
         page["unsafe"] = bj::array(broken.begin(), broken.end());
     if (settings.is_closed()) page["closed"] = true;
-    if (settings.last()->settings.is_saved()) {
+    if (const shop::Settings& saved = settings.last()->settings; saved.is_saved()) {
+        if (usable_payments(context.config, saved) != saved.payments) page["lacks_stripe"] = true;
         const std::vector<std::string> ignored = overridden_keys(context.config);
         page["ignored_keys"] = bj::array(ignored.begin(), ignored.end());
     }

@@ -169,6 +169,16 @@ TEST_CASE("a checkout that the owner opens ends purchases without payment at onc
     shop.staff.post("/buy?item=1").expect(200);
 }
 
+TEST_CASE("a host that has lost its Stripe key offers no cards", "[api][settings]") {
+    Shop shop({.settings = pay_later + "payment = stripe\n"});
+    save(shop, "{}");
+    shop.configure(pay_later);
+    shop.restart_all();
+    shop.guest.get("/v1/shop").expect(200, R"({"checkout": {"payments": ["later"]}})");
+    check_out(shop, cart(R"({"payment": "stripe"})")).expect(400);
+    shop.peer.get("/v1/status").expect(200, R"({"lacks_stripe": true})");
+}
+
 TEST_CASE("a frontend that is cut off shows no old price", "[api][settings]") {
     Shop shop({.frontends = 2, .settings = pay_later});
     const Client stranger = shop.guest.at("frontend-1");

@@ -129,10 +129,12 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     const std::uint32_t client = caller.client;
     if (!caller.is_staff && (!wanted.customer || wanted.customer->email.empty()))
         return {std::nullopt, wanted.customer ? "email is missing" : "customer is missing"};
-    if (wanted.payment.empty() && settings.payments.size() == 1) wanted.payment = settings.payments.front();
+    const std::vector<std::string> payments = usable_payments(config, settings);
+    if (wanted.payment.empty() && payments.size() == 1) wanted.payment = payments.front();
     const bool later = wanted.payment == shop::payment_method::later;
-    if (std::ranges::count(settings.payments, wanted.payment) == 0 && !(later && client == 0))
-        return {std::nullopt, "payment must be one of " + boost::join(settings.payments, ", ")};
+    if (std::ranges::count(payments, wanted.payment) == 0 && !(later && client == 0))
+        return {std::nullopt, payments.empty() ? "this shop can take no payment at present"
+                                               : "payment must be one of " + boost::join(payments, ", ")};
     if (wanted.delivery.empty() && settings.deliveries.size() == 1)
         wanted.delivery = settings.deliveries.front().name;
     if (wanted.delivery.empty()) return {std::nullopt, "delivery is missing"};

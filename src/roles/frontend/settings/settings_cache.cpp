@@ -5,6 +5,17 @@
 
 namespace bookstore::roles::frontend {
 
+ConfiguredServices configured_services(const cluster::Config& config) {
+    return {!config.mail.server.empty(), !config.stripe.secret_key.empty() && !config.checkout.url.empty()};
+}
+
+std::vector<std::string> usable_payments(const cluster::Config& config, const shop::Settings& settings) {
+    std::vector<std::string> payments = settings.payments;
+    if (settings.is_saved() && !configured_services(config).stripe)
+        std::erase(payments, shop::payment_method::stripe);
+    return payments;
+}
+
 SettingsCache::SettingsCache(const NodeContext& context, cluster::LeaderClient& catalog, LeasedCache& cache,
                              LeaseRenewer& lease, const cluster::HealthMonitor& monitor)
     : context_(context),

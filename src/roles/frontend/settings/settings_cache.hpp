@@ -15,6 +15,10 @@ struct ShopView {
     shop::Staff staff = {};
 };
 
+ConfiguredServices configured_services(const cluster::Config& config);
+/// The payments of `settings` that work with this host's file, which may have lost its Stripe key.
+std::vector<std::string> usable_payments(const cluster::Config& config, const shop::Settings& settings);
+
 /// Thread: the loop. References outlive this, and this its loop's tasks.
 class SettingsCache {
 public:
