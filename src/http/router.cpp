@@ -381,7 +381,7 @@ Router::BodyAllowance Router::allow_body(Request& head) const {
         if (person)
             head.person = *person;
         else if (person.error() != base::Errc::not_found)
-            return {found->route.body_bytes_max, {}, found->route.access == Access::open}; // handle() decides
+            return {found->route.body_bytes_max, {}, true}; // a stranger's upload, until handle() decides
     }
     if (auto refusal = guard_ ? guard_->check(credentials_, head) : std::nullopt)
         return {0, std::move(refusal)};
@@ -436,11 +436,15 @@ void Router::dispatch(Request& request, Responder responder) const {
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));
     const Route& route = found->route;
     if (guard_ && route.access == Access::invited) {
-        if (auto refusal = guard_->refuse(request.client))
+        if (auto refusal = guard_->refuse(request.client, TokenGuard::Limit::of_client))
             return std::move(responder).send(std::move(*refusal));
         responder =
             std::move(responder).edited_by([guard = guard_, client = request.client](Response& response) {
-                if (response.status == 403) guard->count_wrong(client);
+                if (response.status != 403) return;
+                if (auto refusal = guard->refuse(client, TokenGuard::Limit::both))
+                    response = std::move(*refusal);
+                else
+                    guard->count_wrong(client);
             });
     }
     if (is_for_staff(route) && changes(route)) {

@@ -77,17 +77,18 @@ std::optional<Response> TokenGuard::check(const Credentials& credentials, const 
     const bool is_right = administrator(credentials, request).has_value();
     const bool is_known = has_cookie(request, cookie_for(credentials, *token));
     if (is_known && is_right) return std::nullopt;
-    auto refusal = refuse(request.client);
+    auto refusal = refuse(request.client, request.person ? Limit::of_client : Limit::both);
     if (!refusal && !is_right) count_wrong(request.client);
     return refusal;
 }
 
-std::optional<Response> TokenGuard::refuse(const std::string& address) {
+std::optional<Response> TokenGuard::refuse(const std::string& address, Limit limit) {
     const base::TimePoint now = scheduler_.now();
     const std::string client = network_of(address);
     const auto found = clients_.find(client);
     const base::TimePoint paid_at = found == clients_.end() ? now : found->second;
-    const auto wait = std::max(per_client.wait(paid_at, now), for_all.wait(all_paid_at_, now));
+    auto wait = per_client.wait(paid_at, now);
+    if (limit == Limit::both) wait = std::max(wait, for_all.wait(all_paid_at_, now));
     if (wait > base::Duration::zero()) {
         if (log_limit_.pass(now))
             base::log::warning("too many wrong tokens: refusing requests with a token", {{"client", client}});

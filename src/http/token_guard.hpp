@@ -43,8 +43,10 @@ public:
     /// without a token always pass.
     std::optional<Response> check(const Credentials& credentials, const Request& request);
 
+    /// Codes and tokens that the shop has made are too long to guess, so others' guesses do not block them.
+    enum class Limit { of_client, both };
     /// The two steps of check(), for a secret that a handler checks. `address` is a Request::client.
-    std::optional<Response> refuse(const std::string& address);
+    std::optional<Response> refuse(const std::string& address, Limit limit);
     void count_wrong(const std::string& address);
 
     /// The value of Set-Cookie, if the request has an administrator's token and lacks the cookie for it.

@@ -46,6 +46,8 @@ class Settings(unittest.TestCase):
 
     def hand_the_device_to_an_employee(self, owner: Owner) -> None:
         owner.open('/office?settings=staff')
+        owner.enter('person', 'Ann')
+        owner.find('[value=owner]:checked')
         owner.enter('person', 'Bob\n')
         owner.click('.people li:nth-child(2) .quiet:enabled')
         owner.click('.people button', 'Remove Bob')

@@ -142,6 +142,10 @@ class OpenAShop(GuideTest):
         self.assertIn('cancelled, paid', on(1, f'{AS_STAFF} cancel 2 && bookstorectl audit'))
         session, = json.loads(on(1, f'curl -fsS {STAND_IN}/sessions'))
         self.assertEqual([1499], [refund['amount'] for refund in session['refunds']])
+        # Without a PATH, setup fails between writing and restarting.
+        on(1, 'PATH=/nowhere /usr/bin/bookstorectl setup --mail-staff=none', 1)
+        self.assertIn('runs with your changes', on(1, 'bookstorectl setup'))
+        self.assertIn('Nothing has changed', on(1, 'bookstorectl setup'))
         self.follow('Back up')
         on(1, 'bookstorectl verify /var/backups/bookstored/*.shop')
         self.cut_off_a_host_during_changes()

@@ -210,7 +210,7 @@ std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments) 
 }
 
 std::map<std::string, std::string> single_host_files() {
-    const InitPlan plan = make_plan({"localhost"}, false);
+    const InitPlan plan = make_plan({"localhost"}, false, true);
     return {{"bookstored.conf", plan.config}, {"secret", plan.secret}, {"admin-secret", plan.admin_secret}};
 }
 

@@ -158,11 +158,15 @@ void permit_first_start() {
     fs::permissions(data, fs::perms::others_exec, fs::perm_options::add); // whatever root's umask is
 }
 
+/// Exists from before the files change until the processes have read them.
+constexpr std::string_view restart_mark = "/run/bookstored-setup-unfinished";
+
 /// Each step can be repeated, so another run completes one that was interrupted.
 void start_set_up_shop(Context& context, const SetupFiles& files, const cluster::Config& config,
                        bool changed) {
     run_setup_step({"sync", "-f", "/etc/bookstored"});
     if (changed && !files.is_new()) run_setup_step({"systemctl", "try-restart", "bookstored@*"});
+    fs::remove(restart_mark);
     if (std::ranges::any_of(config.replicas, [](const auto& role) { return role.size() != 1; })) {
         if (changed) context.warn("only this host has changed; give the same answers on each other host");
         return;
@@ -217,7 +221,8 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
     if (!files.is_new() && currency != base::lower_ascii(files.value("shop.currency")))
         context.warn("the new currency converts no price; check those of books and deliveries");
     if (files.is_new() && !elsewhere) permit_first_start();
-    const bool changed = files.write();
+    const bool was_interrupted = !elsewhere && !fs::create_directory(restart_mark);
+    const bool changed = files.write() || was_interrupted;
     if (!elsewhere) {
         if (files.is_new()) context.err << dns_advice({files.domain()}, {"localhost"}) << std::endl;
         start_set_up_shop(context, files, config, changed);

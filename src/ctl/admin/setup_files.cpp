@@ -125,7 +125,6 @@ SetupFiles::SetupFiles(fs::path folder)
     }
     const auto files = single_host_files();
     config_ = files.at("bookstored.conf") + std::string(small_shop_keys);
-    set("cluster.new-shop-needs-permit", "yes");
     for (const std::string name : {"secret", "admin-secret"}) {
         const bool is_there = fs::exists(folder_ / name);
         set_secret("cluster." + name + "-file", name,

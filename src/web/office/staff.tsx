@@ -46,19 +46,23 @@ function Person({person, is_last_owner, invite, remove}: {person: StaffMember; i
 }
 
 function InviteForm({staff, invite}: {staff: StaffMember[]; invite: (name: string, role: Role) => Promise<boolean>}) {
-    const [typed, setTyped] = useState(''), [role, setRole] = useState<Role>('staff'), [mistake, setMistake] = useState<string>();
-    const name = tidy(typed);
+    const [typed, setTyped] = useState(''), [chosen, setRole] = useState<Role>(), [mistake, setMistake] = useState<string>();
+    const name = tidy(typed).normalize(), known = staff.find(one => one.name === name), role = chosen ?? known?.role ?? 'staff';
+    const leaves_no_owner = known?.role === 'owner' && role !== 'owner' && !staff.some(one => one !== known && one.role === 'owner');
     const submit = async (event: SubmitEvent) => {
         event.preventDefault();
         if (name === '') setMistake(t.settings.errors.required);
         else if (/\/|^\.\.?$/.test(name)) setMistake(t.settings.errors.characters);
         else if (new TextEncoder().encode(name).length > name_bytes_max) setMistake(t.settings.errors['too-long']);
-        else if (await invite(name, role)) setTyped('');
+        else if ((!leaves_no_owner || confirm(words.last_owner)) && await invite(name, role)) {
+            setTyped('');
+            setRole(undefined);
+        }
     };
     return (
         <form onSubmit={submit}>
             <Card title={words.invite}>
-                <Field name="person" label={words.name} value={typed} problem={mistake} hint={staff.some(one => one.name === name) ? words.known : undefined}
+                <Field name="person" label={words.name} value={typed} problem={mistake} hint={known && words.known}
                     change={text => { setTyped(text); setMistake(undefined); }} />
                 {(['staff', 'owner'] as const).map(one => (
                     <label key={one} class="option">

@@ -15,6 +15,7 @@ class GuardedRouter {
 public:
     explicit GuardedRouter(const std::string& cluster_token = "cluster")
         : router(public_routes({{Verb::get, "/staff", &succeed, Access::administrator, true, false, 100'000},
+                                {Verb::get, "/join/{code}", &join, Access::invited},
                                 {Verb::get, "/open", &succeed}},
                                true),
                  {cluster_token, {{"alice", "right"}, {"bob", "also-right"}}}) {
@@ -51,6 +52,9 @@ public:
     Router router;
 
 private:
+    static Response join(const Request& request) {
+        return text_response("", request.captures.at(0) == "right" ? 201 : 403);
+    }
     static Response succeed(const Request& /*request*/) { return text_response("ok"); }
 };
 
@@ -87,6 +91,23 @@ TEST_CASE("open routes and uploads are no way around the limit", "[http][tokens]
     CHECK(shop.status("10.0.0.1", "right", "/open") == 429);
     Request head = GuardedRouter::request("10.0.0.1", "right");
     CHECK(shop.router.allow_body(head).refusal.value_or(Response{}).status == 429);
+}
+
+TEST_CASE("wrong codes count as wrong tokens, but other clients cannot block a right one", "[http][tokens]") {
+    GuardedRouter shop;
+    for (int guess = 0; guess < TokenGuard::for_all.burst; ++guess)
+        REQUIRE(shop.status(nth_address(guess / TokenGuard::per_client.burst), "", "/join/wrong") == 403);
+    CHECK(shop.status(nth_address(0), "", "/join/right") == 429);
+    CHECK(shop.status("10.1.0.1", "wrong") == 429);
+    CHECK(shop.status("10.1.0.1", "", "/join/wrong") == 429);
+    CHECK(shop.status("10.1.0.1", "", "/join/right") == 201);
+
+    TokenGuard guard(shop.scheduler);
+    for (int guess = 0; guess < TokenGuard::for_all.burst; ++guess)
+        guard.count_wrong(nth_address(guess));
+    Request signed_in = GuardedRouter::request("10.1.0.1", "staff_1");
+    signed_in.person = Person{"packer"};
+    CHECK_FALSE(guard.check({}, signed_in).has_value());
 }
 
 TEST_CASE("an IPv6 network is one client, and a mapped IPv4 address is itself", "[http][tokens]") {
