@@ -36,12 +36,13 @@ bool is_collected(const Shop& settings, const roles::ShownOrder& order) {
 }
 
 /// The name stands above the seller's lines, which often begin with it.
-boost::json::value shop_values(const shop::Settings& all) {
-    shop::Settings settings = all;
+boost::json::value shop_values(const Shop& all) {
+    shop::Settings settings = static_cast<const shop::Settings&>(all);
     settings.deliveries.clear(); // these lists can be long, and no template needs them
     settings.taxes.clear();
     if (!settings.seller.empty() && settings.seller.front() == settings.name)
         settings.seller.erase(settings.seller.begin());
+    settings.name.insert(0, all.name_prefix);
     boost::json::value values = json_of(settings);
     values.as_object()["has_bank"] = !settings.bank_details.empty();
     return values;
@@ -150,6 +151,7 @@ void Printer::add_receipt(const Shop& settings, const roles::ShownOrder& order) 
 void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, const shop::Invoice& invoice,
                           const std::optional<shop::Billing>& billing) {
     Shop issuer;
+    issuer.name_prefix = settings.name_prefix;
     issuer.name = invoice.issuer.name;
     issuer.locale = invoice.issuer.locale;
     issuer.time_zone = invoice.issuer.time_zone;

@@ -14,10 +14,10 @@ namespace bookstore::papers {
 /// Templates have the settings as `shop`.
 struct Shop : shop::Settings {
     std::string currency = {}; ///< for orders that record none
-    std::string url = {};
+    std::string url = {}, name_prefix = {};
 
     static Shop of(const cluster::Config& config, const shop::Settings& settings) {
-        return {settings, config.currency, config.checkout.url};
+        return {settings, config.currency, config.checkout.url, config.name_prefix};
     }
 };
 

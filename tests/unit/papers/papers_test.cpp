@@ -242,6 +242,13 @@ TEST_CASE_METHOD(MailedOrder, "a slip warns the packer of a disputed payment", "
     CHECK((printer.document().find("Do not send") == std::string::npos) == order.dispute.empty());
 }
 
+TEST_CASE_METHOD(MailedOrder, "an invoice of a rehearsal does not look real", "[papers]") {
+    config.name_prefix = "Rehearsal: ";
+    Printer printer(Format::text);
+    printer.add_invoice(seller(), shown(), {.number = "1", .issuer = {.name = "Books"}}, std::nullopt);
+    CHECK(printer.document().starts_with("Rehearsal: Books\n"));
+}
+
 TEST_CASE("an address has the order of its country", "[papers]") {
     const auto place = [](const char* city, const char* code, const char* state, const char* country) {
         return boost::join(address_lines({"", "", city, code, state, country}, "en"), "/");

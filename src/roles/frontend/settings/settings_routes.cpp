@@ -19,10 +19,6 @@ namespace {
 
 using boost::asio::awaitable;
 
-ConfiguredServices configured_services(const cluster::Config& config) {
-    return {!config.mail.server.empty(), !config.stripe.secret_key.empty() && !config.checkout.url.empty()};
-}
-
 json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed,
                          bool accounts) {
     json::Shop shown{.name = config.name_prefix + settings.name,
@@ -36,7 +32,7 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
                      .notice = settings.notice,
                      .paused = settings.paused};
     if (!settings.has_checkout() && !closed) return shown; // the orders of a closed shop need these, too
-    shown.checkout = json::CheckoutChoices{.payments = settings.payments,
+    shown.checkout = json::CheckoutChoices{.payments = usable_payments(config, settings),
                                            .deliveries = shop::expanded_deliveries(settings),
                                            .copies_max = settings.copies_max,
                                            .test_mode = is_test_mode(config),
