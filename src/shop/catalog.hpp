@@ -92,6 +92,8 @@ std::uint64_t request_hash(const Command& command) {
 /// The feature level may rise between a request and its repetition.
 inline std::uint64_t request_hash(ImportBooks import) {
     import.planned = false;
+    for (auto& row : import.books)
+        row.values.new_variant.clear();
     return request_hash<ImportBooks>(import);
 }
 

@@ -111,7 +111,7 @@ private:
         return import_.counted ? std::max<std::int64_t>(copies - held_copies(catalog_, book), 0) : copies;
     }
 
-    /// The new book replaces `withdrawn`, if that is not null.
+    /// `withdrawn`, if not null, becomes the new book, and keeps the details that the row lacks.
     RowDecision decide_new(const ImportRow& row, const StoredBook* withdrawn) {
         for (const auto& [member, name] :
              {std::pair("title", "title"), {"topic", "topic"}, {"cost", "price"}})
@@ -121,7 +121,7 @@ private:
                                       std::string(name));
         Book book = with_defaults(import_, row);
         if (book.variant.empty()) book.variant = row.values.new_variant;
-        if (withdrawn != nullptr) book.id = withdrawn->id;
+        if (withdrawn != nullptr) return decide_withdrawn(row, std::move(book), *withdrawn);
         if (book.id == ItemId{}) book.id = free_id(row.values.new_id);
         if (book.id == ItemId{})
             return refuse_row("needs_id", "there is no id above the highest one; give the book an id");
@@ -129,17 +129,22 @@ private:
         if (const auto taken = isbn_conflict(catalog_, book))
             return refuse_row("isbn_taken", taken->refusal().detail);
         new_ids_.insert(book.id);
-        ImportResult result{std::string(import_result::added), book.id};
-        if (withdrawn == nullptr) return {std::move(result), {std::move(book), {}}};
+        return {{std::string(import_result::added), book.id}, {std::move(book), {}}};
+    }
 
-        record::Patch<Book> whole{std::move(book)};
+    RowDecision decide_withdrawn(const ImportRow& row, Book given, const StoredBook& book) const {
+        record::Patch<Book> patch{std::move(given), {"listed", "stock"}};
         record::for_each_field<Book>([&]<typename F>(F) {
-            if (!F::rules.read_only) whole.members.emplace_back(F::name);
+            if (!F::rules.read_only && (row.has(F::name) || import_.defaults.has(F::name)))
+                patch.members.emplace_back(F::name);
         });
-        // Deliveries since the undone import stay, and the file knows nothing of its open orders.
-        whole.values.stock =
-            std::max(withdrawn->stock, whole.values.stock - held_copies(catalog_, *withdrawn));
-        return {std::move(result), edited(*withdrawn, whole)};
+        // Deliveries since the undone import stay, and the file knows nothing of the sales.
+        patch.values.stock = std::max(book.stock, patch.values.stock - book.sold - book.reserved);
+        Edited edit = edited(book, patch);
+        if (auto problem = record::check(edit.book)) return refuse_row("invalid", std::move(*problem));
+        if (const auto taken = isbn_conflict(catalog_, edit.book))
+            return refuse_row("isbn_taken", taken->refusal().detail);
+        return {{std::string(import_result::added), book.id}, std::move(edit)};
     }
 
     RowDecision decide_known(ImportRow row, const StoredBook& book, bool chosen) const {
@@ -191,6 +196,7 @@ private:
         const StoredBook* old = catalog_.inventory.find(book.id);
         if (old == nullptr || result.result == import_result::added) {
             note(surprise::price_zero, book.cost == 0 && row.has("cost"));
+            note(surprise::held_copies, old != nullptr && old->sold + old->reserved > 0);
             note(surprise::other_variant,
                  old == nullptr && !book.isbn.empty() && !catalog_.inventory.with_isbn(book.isbn).empty());
             return;

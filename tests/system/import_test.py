@@ -97,6 +97,9 @@ class Import(unittest.TestCase):
         dear = self.write('dear.csv', 'title,authors,topic,price\nOdes,Horace,verse,90\n')
         self.assertIn('--match=2=new', self.ctl('import', dear, '--update', status=1))
         self.assertIn('1 book added', self.ctl('import', dear, '--update', '--match=2=new'))
+        both = self.write('both.csv', 'isbn,title,authors,topic,price\n9780262033848,Odes,Keats,verse,9\n,Odes,Keats,verse,8\n')
+        self.assertIn('0 books added, 2 rows refused', self.ctl('import', both, '--clients=1', '--update', status=1))
+        self.assertIn('1 book added, 1 was there', self.ctl('import', both, '--clients=1', '--update', '--match=2=new'))
 
     def test_copies_on_hand_include_reserved_ones(self):
         self.ctl('import', '-', input=b'id,title,topic,price,stock\n800,Buoys,sea,20,1\n')

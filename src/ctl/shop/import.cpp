@@ -41,6 +41,12 @@ std::map<std::uint64_t, ItemId> chosen_books(const Options& options) {
     return chosen;
 }
 
+std::string json_below_imports_level(const BookRow& row) {
+    auto patch = shop::to_patch(row);
+    std::erase(patch.members, "new_variant");
+    return record::to_json(patch);
+}
+
 /// Previews all rows of a file, and then sends those that change something, each with the book that the
 /// preview has found. Only one batch is under way, so new books get their ids in the order of the file.
 /// References outlive it.
@@ -68,6 +74,16 @@ public:
         if (repeated_.overflowed())
             context_.warn(
                 "the file is too long to find all repeated rows; the shop decides about the others");
+    }
+
+    /// True if rows of different batches have meant the same book. The preview then has to be repeated with a
+    /// new report, and asks about these rows.
+    bool forget_contested_preview() {
+        if (contested_.empty()) return false;
+        plan_.clear();
+        matched_.clear();
+        repeated_ = RepeatedRows();
+        return true;
     }
 
     /// `rows`: the same file again.
@@ -175,7 +191,7 @@ private:
         request.body = opening_;
         std::vector<shop::ChosenMatch> matches;
         for (std::size_t i = 0; i < batch.size(); ++i) {
-            (request.body += batch[i].json) += ',';
+            (request.body += shop_plans_ ? batch[i].json : json_below_imports_level(batch[i].row)) += ',';
             if (const auto match = batch[i].match) matches.push_back({i, *match});
         }
         request.body.back() = ']';
@@ -225,7 +241,7 @@ private:
             shop_plans_ = answer.planned;
             if (!shop_plans_ && !chosen_.empty())
                 throw CommandFailed("--match needs a shop whose upgrade is finished");
-            if (shop_plans_ && (counted_ || !chosen_.empty())) {
+            if (shop_plans_) {
                 co_await send(batch);
                 co_return;
             }
@@ -242,8 +258,15 @@ private:
         const BookRow& row = one.row;
         const bool taken = result.result == is::updated;
         const bool known = taken || result.result == is::same || result.result == is::differs;
+        if (known && !one.match && row.book.id != result.item && contested_.contains(number(result.item))) {
+            refuse(row, "",
+                   "another row may mean item " + decimal(result.item) + ", too; " +
+                       match_advice(row, result.item));
+            co_return;
+        }
         if (result.reason == "repeated" ||
             (known && !saving_ && !matched_.insert(number(result.item)).second)) {
+            if (known) contested_.insert(number(result.item));
             refuse_repeated(row);
             co_return;
         }
@@ -256,10 +279,7 @@ private:
         } else if (result.result == is::same) {
             ++report_.same;
         } else if (!result.candidates.empty()) {
-            const std::string option = "--match=" + std::to_string(row.line) + "=";
-            refuse(row, "",
-                   result.problem + ", or decide with " + option + decimal(result.candidates.front()) +
-                       " or " + option + "new");
+            refuse(row, "", result.problem + ", or " + match_advice(row, result.candidates.front()));
         } else if (!known) {
             refuse(row, gives(row, "id") && result.item == row.book.id ? "id" : "", result.problem);
         } else {
@@ -270,6 +290,11 @@ private:
             report_.differences.push_back({row.line, parse<Book>(old), row.book, result.changed, taken});
             report_.differences.back().in_file.stock = result.stock.value_or(row.book.stock);
         }
+    }
+
+    static std::string match_advice(const BookRow& row, ItemId item) {
+        const std::string option = "--match=" + std::to_string(row.line) + "=";
+        return "decide with " + option + decimal(item) + " or " + option + "new";
     }
 
     void refuse_repeated(const BookRow& row) {
@@ -303,7 +328,8 @@ private:
     std::vector<Waiting> batch_;
     std::size_t batch_bytes_ = 0;
     RepeatedRows repeated_;
-    boost::unordered_flat_set<std::uint64_t> matched_; ///< the ids of the known books that rows mean
+    boost::unordered_flat_set<std::uint64_t> matched_;   ///< the ids of the known books that rows mean
+    boost::unordered_flat_set<std::uint64_t> contested_; ///< those that several rows mean
     std::deque<Planned> plan_;
     bool has_answers_ = false, shop_plans_ = false, counted_ = false, saving_ = false;
 };
@@ -386,7 +412,12 @@ awaitable<int> import_file(Context& context) {
     if (!wanted.first_id && file.highest_id > 0 && file.highest_id < shop::item_number_max / 2)
         wanted.first_id = file.highest_id + 1;
 
+    const ImportReport before_preview = report;
     co_await importer.preview(open_rows(input.open(), wanted), file.rows, file.counts_shelf);
+    if (importer.forget_contested_preview()) {
+        report = before_preview;
+        co_await importer.preview(open_rows(input.open(), wanted), file.rows, file.counts_shelf);
+    }
     for (const std::string& warning : report.warnings())
         context.warn(warning);
     std::string failure;

@@ -114,7 +114,7 @@ std::string show_surprise(const std::string& surprise, const Book& row, const sh
         return book + " gets the price " + amount(row.cost, decimals) +
                (is_new ? "" : " instead of " + amount(former.cost, decimals));
     if (surprise == is::other_variant) return book + " has the ISBN of a known book, but another variant";
-    if (surprise == is::held_copies) return book + " has copies in open orders; check its stock with `count`";
+    if (surprise == is::held_copies) return book + " has copies in orders; check its stock with `count`";
     return book + ": " + surprise;
 }
 

@@ -86,8 +86,12 @@ export const has_doubtful_id = (row: Row) => row.reason === 'other_book' || row.
 /** The shop sees one batch at a time, so repeated rows are also looked for here. The one that is saved first counts. */
 function preview_of(contents: Contents, judged: Row[], planned: boolean, matches: Matches): Preview {
     const first_lines = new Map<unknown, number>();
+    // Rows of different batches may name one book in different ways. Only the staff can tell which one means it.
+    const names = new Map<number, Set<unknown>>();
+    for (const {item, book} of judged) if (item) names.set(item, (names.get(item) ?? new Set()).add(identity_of(book)));
+    const is_contested = ({item = 0, book, match}: Row) => planned && match === undefined && book.id !== item && (names.get(item)?.size ?? 0) > 1;
     const rows = judged.map((row): Row => {
-        if (has_doubtful_id(row)) return {...row, result: 'refused', candidates: [row.item!]};
+        if (has_doubtful_id(row) || is_contested(row)) return {...row, result: 'refused', candidates: [row.item!]};
         if (row.result === 'refused' && row.reason !== 'repeated') return row;
         const identity = identity_of({...contents.defaults, ...row.book});
         const first = first_lines.get(row.item) ?? (row.book.id && !row.book.isbn ? undefined : first_lines.get(identity));

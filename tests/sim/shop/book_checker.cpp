@@ -130,11 +130,15 @@ private:
         verify::Instant earliest = 0; ///< no answer can show it before this time
         BookSet books;
         std::set<std::uint64_t> withdrawn; ///< see ImportRules
+        std::map<std::uint64_t, std::int64_t> sold;
     };
 
     /// `step` has the books after `entry`.
     void follow_imports(const shop::Entry& entry, Step& step) {
         if (entry.book && entry.book->listed) step.withdrawn.erase(number(entry.book->id));
+        if (entry.order != shop::OrderNumber{} || entry.reservation != shop::EntryNumber{})
+            for (const auto& [item, delta] : entry.stock)
+                step.sold[number(item)] -= delta;
         if (!entry.import) return;
         const std::uint64_t item = number(entry.items().at(0));
         Step& former = steps_.back();
@@ -185,8 +189,9 @@ private:
             throw sim::Failure("an undoing differs from " + text_of_change(change) + ": " +
                                record::to_json(entry));
         }
-        const Prediction prediction =
-            predict(steps_.back().books, change, {entry.import.has_value(), steps_.back().withdrawn});
+        const Prediction prediction = predict(steps_.back().books, change,
+                                              {entry.import.has_value(), steps_.back().withdrawn,
+                                               steps_.back().sold, seen_.may_have_gap() ? &after : nullptr});
         const json::value* reason = change.body.if_contains("reason");
         if (prediction.status >= 400 || !same_books(prediction.books, after) ||
             (reason != nullptr && *reason != json::value(entry.reason)))

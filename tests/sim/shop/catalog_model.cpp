@@ -242,12 +242,15 @@ Prediction predict_import(const BookSet& books, const json::object& body, const 
         if (!is_new && !body.at("update_stock").as_bool()) row.erase("stock");
         merge_into(book, row);
         if (returns) {
-            const json::object& old = *books[known.front()];
-            book["id"] = known.front();
-            for (const char* held : {"reserved", "unshipped"})
-                if (old.contains(held))
-                    merge_into(book, {{held, old.at(held)}, {"delta", -number_in(old, held)}});
-            book["stock"] = std::max(number_in(book, "stock"), number_in(old, "stock"));
+            const std::uint64_t id = known.front();
+            const std::int64_t left =
+                number_in(book, "stock") - (rules.sold.contains(id) ? rules.sold.at(id) : 0);
+            const json::object given = std::exchange(book, *books[id]);
+            merge_into(book, given);
+            merge_into(
+                book,
+                {{"id", id}, {"listed", true}, {"stock", std::max(left, number_in(*books[id], "stock"))}});
+            if (rules.after_gap != nullptr) book["stock"] = rules.after_gap->at(id)->at("stock");
         }
         prediction.items.push_back(id_in(book));
         prediction.results.emplace_back(is_new                                   ? "added"

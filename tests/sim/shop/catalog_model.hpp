@@ -30,8 +30,11 @@ struct Prediction {
 };
 /// What an import depends on, besides the books.
 struct ImportRules {
-    bool planned = false;              ///< the shop has shop::imports_level
-    std::set<std::uint64_t> withdrawn; ///< books that an undoing has unlisted
+    bool planned = false;                            ///< the shop has shop::imports_level
+    std::set<std::uint64_t> withdrawn;               ///< books that an undoing has unlisted
+    std::map<std::uint64_t, std::int64_t> sold = {}; ///< or reserved, by id
+    const BookSet* after_gap =
+        nullptr; ///< `sold` may lack sales, so these books tell the stock of a withdrawn one
 };
 /// Not for an undoing.
 Prediction predict(const BookSet& books, const SentChange& change, const ImportRules& rules);

@@ -245,6 +245,7 @@ TEST_CASE("undoing keeps later sales and corrections, and the corrected file lis
         shop.guest.new_key().post("/v1/orders", copies_of(item)).expect(201);
     staff.patch("/v1/books/1", R"({"topic": "corrected"})").expect(200);
     staff.patch("/v1/books/3", R"({"isbn": "9780131103627"})").expect(200);
+    staff.patch("/v1/books/8", R"({"publisher": "Gull"})").expect(200);
     shop.restart_all();
     shop.guest.get("/v1/books?topic=verse").expect(200, R"({"books": [{}]})");
 
@@ -261,7 +262,7 @@ TEST_CASE("undoing keeps later sales and corrections, and the corrected file lis
     staff.get("/v1/books/8").expect(200, R"({"stock": 0, "listed": false})");
 
     staff.post("/v1/book-batches", filled(odes, 900, first.number("/import"))).expect(200);
-    staff.get("/v1/books/8").expect(200, R"({"cost": 900, "stock": 3, "listed": null})");
+    staff.get("/v1/books/8").expect(200, R"({"cost": 900, "stock": 2, "listed": null, "publisher": "Gull"})");
     staff.get("/v1/imports")
         .expect(200,
                 R"({"imports": [{"added": 1, "undone": false}, {"added": 1, "updated": 2, "by": "alice"}]})");
