@@ -392,8 +392,11 @@ class Orders(unittest.TestCase):
         office.find('.balance', 'The shop owes\n€5.00')
         office.find('.next-step', 'This is a test')
         self.begin('Refund money')
+        office.click('[value=cash]')
         office.click(CONFIRM, 'Refund €5.00')
         office.find('.notice', 'The refund is recorded.')
+        entries = self.staff('GET', f'/v1/journal?order={number}')['entries']
+        self.assertEqual('cash', entries[-1]['booking']['method'])
         self.assertEqual((890, []), (self.order(number)['refunded'], self.texts('.notice.bad, .alarm')))
 
         self.stripe.act(checkout['payment_url'], 'dispute', 'needs_response')

@@ -17,6 +17,8 @@ export type Texts<Group, Open = never> = {
 };
 
 const language = locale.split('-')[0]!;
+/** The languages that have a file, apart from English. */
+export const translations = () => Object.keys(TRANSLATIONS).filter(name => name.startsWith('shop-')).map(name => name.slice('shop-'.length));
 
 function fill(text: string | Section, values: Record<string, Value>, written_in: string): string {
     const count = Number(values['count']);

@@ -6,7 +6,7 @@ import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {prices_in} from '../common/settings';
 import {count_text, parse_price, price_text} from './numbers';
-import {Choice, Confirm, CopiesLine, copies_within, sum, useChecked} from './order_parts';
+import {Choice, Confirm, CopiesLine, copies_within, is_plain, sum, useChecked} from './order_parts';
 import {Field} from './parts';
 import {address_parts, usePerson} from './person';
 import {Change} from './session';
@@ -112,13 +112,20 @@ function Cancel({order, accounts, send, ...rest}: FormProps) {
 }
 
 /** The refund of a return. The form only suggests an amount: the staff decides, and the shop checks. */
-function useRefund(order: Order, suggested: number) {
+function useRefund(order: Order, accounts: boolean, suggested: number) {
+    const [method, setMethod] = useState(''), {bank, cash, card} = t.money_methods;
     const {refundable: most = 0} = order, price = prices_in(order), {amount, field, unreadable} = useAmount(order, Math.min(suggested, most));
     const refund = most > 0 ? amount : 0, problem = refund === undefined ? unreadable : refund > most ? texts.too_much(price(most)) : undefined;
-    const hint = [texts.refund_hint(price(most)), order.shipping && texts.with_shipping(price(order.shipping)), way_back(order)].filter(Boolean).join(' ');
+    const hint = [texts.refund_hint(price(most)), order.shipping && texts.with_shipping(price(order.shipping)), method ? texts.back_by_hand : way_back(order)].filter(Boolean).join(' ');
     return {
-        refund, problem, shown: refund && !problem ? price(refund) : '',
-        field: (checked: boolean, locked: boolean) => most > 0 && <Field name="refund" label={texts.refund} {...field} hint={hint} problem={checked ? problem : undefined} locked={locked} />,
+        refund, method: refund && method ? method : undefined, problem, shown: refund && !problem ? price(refund) : '',
+        field: (checked: boolean, locked: boolean) => most > 0 && (
+            <>
+                <Field name="refund" label={texts.refund} {...field} hint={hint} problem={checked ? problem : undefined} locked={locked} />
+                {accounts && !is_plain(order) &&
+                    <Choice name="method" label={texts.refund} options={{'': texts.as_paid, bank, cash, card}} value={method} change={setMethod} locked={locked} />}
+            </>
+        ),
     };
 }
 
@@ -131,9 +138,9 @@ function Return({order, send, ...rest}: FormProps) {
     const lines = offered.map(({item, cost}, index) => ({item, cost, quantity: counts[index] ?? 0})).filter(line => line.quantity > 0);
     const count = sum(lines.map(line => line.quantity)), copies = t.copies(count, count_text(count));
     const is_unpaid = order.payment === 'unpaid', words = order.status === 'open' ? texts.remove : texts.take_back;
-    const {refund, problem, shown, field} = useRefund(order, is_unpaid ? 0 : sum(lines.map(line => line.cost * line.quantity)));
+    const {refund, method, problem, shown, field} = useRefund(order, rest.accounts, is_unpaid ? 0 : sum(lines.map(line => line.cost * line.quantity)));
     const {checked, submit} = useChecked(!problem && count > 0 && !counts.includes(undefined),
-        () => send('POST', 'returns', {lines: lines.map(({item, quantity}) => ({item, quantity})), restock, refund}));
+        () => send('POST', 'returns', {lines: lines.map(({item, quantity}) => ({item, quantity})), restock, refund, method}));
     return (
         <Confirm {...rest} title={words.title} button={shown ? words.with_refund(copies, shown) : words.button(copies)} submit={submit}>
             <ul class="returned">
@@ -149,8 +156,8 @@ function Return({order, send, ...rest}: FormProps) {
 }
 
 function Refund({order, send, ...rest}: FormProps) {
-    const {refund, problem, shown, field} = useRefund(order, -(order.balance ?? 0)), title = t.orders.actions.refund;
-    const {checked, submit} = useChecked(!problem && refund !== 0, () => send('POST', 'returns', {lines: [], refund}));
+    const {refund, method, problem, shown, field} = useRefund(order, rest.accounts, -(order.balance ?? 0)), title = t.orders.actions.refund;
+    const {checked, submit} = useChecked(!problem && refund !== 0, () => send('POST', 'returns', {lines: [], refund, method}));
     return (
         <Confirm {...rest} title={title} button={shown ? texts.refund_button(shown) : title} submit={submit}>
             {field(checked, rest.locked)}

@@ -3,6 +3,7 @@ import {useId, useMemo, useState} from 'preact/hooks';
 import type {ServiceCheck, Settings} from '../common/api';
 import {country_name} from '../common/customer';
 import {Notice} from '../common/parts';
+import {translations} from '../common/language';
 import {locale} from '../common/settings';
 import {Card, Field} from './parts';
 import {staff_request} from './session';
@@ -92,6 +93,7 @@ function Check({path, body, label, results}: {path: string; body: object; label:
 }
 
 const usual_locales = ['de-AT', 'de-CH', 'de-DE', 'en-AU', 'en-CA', 'en-GB', 'en-IE', 'en-IN', 'en-NZ', 'en-US', 'fr-BE', 'fr-CA', 'fr-CH', 'fr-FR'];
+const other_languages = translations().filter(language => !usual_locales.some(tag => tag.startsWith(`${language}-`)));
 
 function language_name(tag: string) {
     try {
@@ -113,7 +115,7 @@ export function Details(section: Section) {
             </Card>
             <Card>
                 <div class="row">
-                    <Choice member="locale" values={[...usual_locales, ...navigator.languages]} label={language_name} {...section} />
+                    <Choice member="locale" values={[...usual_locales, ...other_languages, ...navigator.languages]} label={language_name} {...section} />
                     <Choice member="time_zone" values={['UTC', ...Intl.supportedValuesOf('timeZone')]} label={zone => zone.replaceAll('_', ' ')} {...section} />
                 </div>
                 <div class="row"><Text member="terms_url" inputMode="url" {...section} /><Text member="privacy_url" inputMode="url" {...section} /></div>

@@ -110,6 +110,7 @@ function BestSellers({rows, ...currency}: Report<{item: number; title: string}>)
     );
 }
 
+const country_label = (code: string) => code === no_country ? texts.no_country : code === 'unknown' ? texts.unknown_country : country_name(code);
 const rate_label = ({rate}: {rate: string}) => rate === no_rate ? texts.no_rate : rate_text(rate);
 
 function Sums<Row>({name, report, label}: {name: keyof typeof texts.sums; report: Report<Row>; label: (row: Row) => string}) {
@@ -154,7 +155,7 @@ function Figures({period, days, books, rates, countries, methods}: Awaited<Retur
                         <div class="stack">
                             {has_rates && <Sums name="rates" report={rates} label={rate_label} />}
                             {countries && countries.rows.some(row => row.country !== no_country) && <Sums name="countries" report={countries}
-                                label={row => `${row.country === no_country ? texts.no_country : country_name(row.country)} · ${rate_label(row)}`} />}
+                                label={row => `${country_label(row.country)} · ${rate_label(row)}`} />}
                             {methods && <Sums name="methods" report={methods} label={row => t.money_methods[row.method]} />}
                         </div>
                     </div>
