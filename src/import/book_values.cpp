@@ -84,6 +84,7 @@ BookRow BookValues::row_of(const RawBook& raw) {
     row.line = raw.line;
     row.problems = raw.problems;
     row.form = raw.form;
+    row.keeps_cost = raw.keeps_cost;
     if (!row.problems.empty()) return row;
     defaults_.apply_to(row.book);
     take_values(raw, row);

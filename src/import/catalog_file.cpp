@@ -98,6 +98,8 @@ record::Patch<ImportedBook> to_patch(const BookRow& row) {
         patch.values.new_variant = row.form;
         patch.members.emplace_back("new_variant");
     }
+    patch.values.keeps_cost = row.keeps_cost;
+    if (row.keeps_cost) patch.members.emplace_back("keeps_cost");
     return patch;
 }
 

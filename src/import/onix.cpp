@@ -326,6 +326,10 @@ private:
         if (is_block_update) {
             if (book.authors.empty()) book.authors = place.authors;
             if (book.form.empty()) book.form = place.form;
+            if (place.has("price") && (!book.has("price") || (book.keeps_cost && !place.keeps_cost))) {
+                book.cells.erase("price");
+                book.keeps_cost = place.keeps_cost;
+            }
             book.cells.merge(place.cells);
             if (!book.has("title") && !options_.partial)
                 book.refuse(

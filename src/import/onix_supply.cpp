@@ -180,15 +180,13 @@ void OnixSupply::take_price(const XmlElement& product, RawBook& book) {
         offers, {}, [](const Offer& offer) { return std::pair(offer.rank(), offer.ends); });
     // Books are priced without tax in North America, and have none in Britain and Ireland.
     const bool lacks_tax = best.is_net && !is_among(options_.currency, "USD CAD GBP") && country_ != "IE";
-    // Such a price can start a new book, but must not replace one that the shop has.
     for (const auto& [applies, code, flaw] :
          {std::tuple{best.coverage == Coverage::excluded, "price-abroad", "the price is for another country"},
           {best.is_future, "price-future", "the price has not yet begun"},
           {lacks_tax, "price-net", "the price does not include tax"}}) {
         if (!applies) continue;
-        book.why_no_price = flaw;
-        if (options_.partial) return;
-        notes_.count(code, book.line, flaw, best.amount);
+        book.keeps_cost = true;
+        notes_.count(code, book.line, std::string(flaw) + ", so only a new book takes it", best.amount);
     }
     book.put("price", {best.amount, Cell::Kind::number});
     if (best.currency.empty())

@@ -45,7 +45,8 @@ struct RawBook {
     std::vector<RowProblem> problems; ///< with any, the values are not examined
     std::string currency;             ///< the price's, if the file names it outside the cell
     std::string why_no_price;
-    std::string form; ///< BookRow::form
+    std::string form;        ///< BookRow::form
+    bool keeps_cost = false; ///< BookRow::keeps_cost
     bool from_spreadsheet = false;
 
     /// Keeps an earlier value of the field. Ignores a blank one. Throws NotUtf8.

@@ -93,7 +93,7 @@ std::uint64_t request_hash(const Command& command) {
 inline std::uint64_t request_hash(ImportBooks import) {
     import.planned = false;
     for (auto& row : import.books)
-        row.values.new_variant.clear();
+        fit_below_imports_level(row, import.update);
     return request_hash<ImportBooks>(import);
 }
 

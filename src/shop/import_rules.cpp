@@ -149,6 +149,7 @@ private:
 
     RowDecision decide_known(ImportRow row, const StoredBook& book, bool chosen) const {
         if (!import_.update_stock) std::erase(row.members, "stock");
+        if (row.values.keeps_cost) std::erase(row.members, "cost");
         row.values.stock = stock_for_sale(book, row.values.stock);
         Edited edit = edited(book, row);
         // An id from another system must not turn a book into another one.
@@ -296,6 +297,14 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
     for (ImportResult& result : imported.results)
         if (result.result == import_result::added) result.item = {};
     return imported;
+}
+
+void fit_below_imports_level(record::Patch<ImportedBook>& row, bool update) {
+    if (row.values.keeps_cost && update) std::erase(row.members, "cost");
+    std::erase(row.members, "keeps_cost");
+    std::erase(row.members, "new_variant"); // the former rules would not find a book with this variant again
+    row.values.keeps_cost = false;
+    row.values.new_variant.clear();
 }
 
 } // namespace bookstore::shop

@@ -135,6 +135,7 @@ struct BookRow {
     /// The product form of ONIX, such as "Paperback": the variant of a new book. It takes no part in
     /// matching.
     std::string form{};
+    bool keeps_cost = false; ///< the price can start a new book, but must not replace one that the shop has
 };
 
 /// The row for shop::ImportBooks: its `members`, and a numbered id as `new_id`.

@@ -176,16 +176,22 @@ struct ChangeStock {
 struct ImportedBook : Book {
     ItemId new_id{}; ///< the id if the book is new and this id is free; it does not identify the book
     std::string new_variant = {}; ///< the variant if the book is new and has none
+    bool keeps_cost = false;      ///< a known book keeps its cost
     static constexpr auto fields() {
-        // The index of a field is stored, so later fields of Book follow new_variant.
+        // The index of a field is stored, so later fields of Book follow keeps_cost.
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
                record::slice<0, 16>(Book::fields()) +
                list(field("new_variant", &ImportedBook::new_variant,
-                          {.max = 100, .since = imports_level, .optional = true})) +
+                          {.max = 100, .since = imports_level, .optional = true}),
+                    field("keeps_cost", &ImportedBook::keeps_cost,
+                          {.since = imports_level, .optional = true})) +
                record::slice<16>(Book::fields());
     }
     bool operator==(const ImportedBook&) const = default;
 };
+
+/// Removes the members of imports_level from a row, and a cost that `update` must not take.
+void fit_below_imports_level(record::Patch<ImportedBook>& row, bool update);
 
 /// Says which book a row means.
 struct ChosenMatch {

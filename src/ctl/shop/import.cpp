@@ -41,9 +41,9 @@ std::map<std::uint64_t, ItemId> chosen_books(const Options& options) {
     return chosen;
 }
 
-std::string json_below_imports_level(const BookRow& row) {
+std::string json_below_imports_level(const BookRow& row, bool update) {
     auto patch = shop::to_patch(row);
-    std::erase(patch.members, "new_variant");
+    shop::fit_below_imports_level(patch, update);
     return record::to_json(patch);
 }
 
@@ -191,7 +191,9 @@ private:
         request.body = opening_;
         std::vector<shop::ChosenMatch> matches;
         for (std::size_t i = 0; i < batch.size(); ++i) {
-            (request.body += shop_plans_ ? batch[i].json : json_below_imports_level(batch[i].row)) += ',';
+            (request.body +=
+             shop_plans_ ? batch[i].json
+                         : json_below_imports_level(batch[i].row, context_.options.has("update"))) += ',';
             if (const auto match = batch[i].match) matches.push_back({i, *match});
         }
         request.body.back() = ']';

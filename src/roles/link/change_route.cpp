@@ -54,8 +54,8 @@ void use_oldest_command(shop::CatalogCommand& command) {
 void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
     import.planned = level >= shop::imports_level;
     if (import.planned) return;
-    for (auto& row : import.books) // the former rules would not find a book with this variant again
-        row.values.new_variant.clear();
+    for (auto& row : import.books)
+        shop::fit_below_imports_level(row, import.update);
 }
 
 boost::asio::awaitable<http::Response> preview_import(const ChangeContext& context, std::string command,

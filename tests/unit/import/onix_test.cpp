@@ -204,7 +204,11 @@ TEST_CASE("only the retail price here and today updates a book", "[import][onix]
     CatalogFileOptions options = shop_in("EUR");
     options.locale = "fr-BE";
     options.today = "2030-06-01";
-    options.partial = true;
+    options.defaults["price"] = "1";
+    options.partial = GENERATE(false, true);
+    const auto updates = [](const BookRow& row) {
+        return to_patch(row).has("cost") && !to_patch(row).values.keeps_cost;
+    };
     const auto in = [](const char* countries) { return tag("territory", tag("x449", countries)); };
     const auto wrong = [](const std::string& more) { return onix_price("04", "5", "EUR", more); };
     const auto row_of = [&](const std::string& prices, const std::string& more = "") {
@@ -216,17 +220,17 @@ TEST_CASE("only the retail price here and today updates a book", "[import][onix]
           wrong(tag("j162", "20300531")), wrong(tag("pricecondition", tag("x463", "10"))),
           onix_price("04", "0", "EUR"), onix_price("03", "5", "EUR")}) {
         INFO(price);
-        CHECK(row_of(price).members == Texts{"title"});
+        CHECK_FALSE(updates(row_of(price)));
+        CHECK(updates(row_of(price + onix_price("24", "7", "EUR"))));
         CHECK(row_of(price + onix_price("24", "7", "EUR")).book.cost == 700);
     }
     CHECK(row_of(wrong("") + onix_price("02", "7", "EUR", in("NL BE"))).book.cost == 700);
     CHECK(row_of(wrong(tag("j161", "2028")) + onix_price("04", "7", "EUR", tag("j161", "20290301")))
               .book.cost == 700);
-    CHECK(
-        row_of("", tag("productsupply", tag("market", in("FR")) + tag("supplydetail", wrong("")))).members ==
-        Texts{"title"});
+    CHECK(row_of("", tag("productsupply", tag("market", in("FR")) + tag("supplydetail", wrong(""))))
+              .keeps_cost);
     options.currency = "CAD";
-    CHECK(row_of(onix_price("01", "7", "CAD")).book.cost == 700);
+    CHECK(updates(row_of(onix_price("01", "7", "CAD"))));
 }
 
 TEST_CASE("a later record of ONIX updates an earlier one that still waits", "[import][onix]") {
