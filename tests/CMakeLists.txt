@@ -27,6 +27,8 @@ endif()
 
 set_property(GLOBAL PROPERTY BOOKSTORE_TEST_FILES "")
 
+set(BOOKSTORE_TEST_FILTER "" CACHE STRING "The Catch2 tests that CTest runs, e.g. ~[heavy]; empty: all")
+
 function(bookstore_tests name)
   cmake_parse_arguments(ARG "" "FOLDER;LABEL" "NEEDS;SOURCES;LIBRARIES" ${ARGN})
   file(REAL_PATH ${ARG_FOLDER} folder)
@@ -39,7 +41,7 @@ function(bookstore_tests name)
   add_executable(${name} ${sources} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE catch_main ${needed} ${ARG_LIBRARIES} test_options)
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
-  add_test(NAME ${name} COMMAND ${name})
+  add_test(NAME ${name} COMMAND ${name} ${BOOKSTORE_TEST_FILTER})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200 PROCESSORS 4)
 endfunction()
 

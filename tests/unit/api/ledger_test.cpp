@@ -241,7 +241,7 @@ struct Year {
 };
 
 TEST_CASE_METHOD(Year, "after a year with kills and a restore, hledger agrees with Stripe and the reports",
-                 "[api][ledger][year]") {
+                 "[api][ledger][year][heavy]") {
     INFO("replay: unit_api [year] --rng-seed " << Catch::rngSeed());
     const int stride = std::getenv("TEST_ALL") != nullptr ? 1 : 28;
     for (int day = 0; day < 365; day += stride) {

@@ -188,7 +188,7 @@ TEST_CASE("WooCommerce's variations take the values of their product, and its id
     CHECK_THAT(read.notes, Contains("not the sale price"));
 }
 
-TEST_CASE("the products of WooCommerce that are kept have a limit", "[import]") {
+TEST_CASE("the products of WooCommerce that are kept have a limit", "[import][heavy]") {
     const std::string row = "variable,Emma,," + std::string(1'000'000, 'x') + "\n";
     CHECK_THROWS_WITH(contents("Type,Name,Regular price,Categories\n" + times(68, row)),
                       Contains("more than 64 MiB"));

@@ -250,7 +250,8 @@ TEST_CASE("the refusal of a changed row names the backup", "[offline][backup]") 
     CHECK_THROWS_WITH(verify_backup(file), Catch::Contains("shop.backup: "));
 }
 
-TEST_CASE("a flipped bit in a backup is found or changes nothing that is restored", "[offline][backup]") {
+TEST_CASE("a flipped bit in a backup is found or changes nothing that is restored",
+          "[offline][backup][heavy]") {
     const TemporaryFolder folder;
     const auto file = folder.path() / "shop.backup";
     const auto written = SavedShop().write(file);

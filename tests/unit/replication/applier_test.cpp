@@ -46,7 +46,7 @@ struct SlowStore final : replication::Applier::Client {
 
 } // namespace
 
-TEST_CASE("applying pauses while too many changed rows wait for the store") {
+TEST_CASE("applying pauses while too many changed rows wait for the store", "[heavy]") {
     SlowStore slow;
     constexpr auto rows = replication::Applier::changed_rows_max;
     constexpr std::uint64_t entries = 5 * rows / SlowStore::entry_commands;

@@ -205,7 +205,7 @@ public:
 
 } // namespace
 
-TEST_CASE("under random faults no acknowledged command is lost, and replicas agree") {
+TEST_CASE("under random faults no acknowledged command is lost, and replicas agree", "[heavy]") {
     constexpr unsigned seeds = 100;
     unsigned losses = 0;
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {

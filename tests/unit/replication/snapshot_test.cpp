@@ -122,7 +122,7 @@ TEST_CASE("an installing follower still counts for the leader's majority") {
     CHECK(story.group.add(story.leader, "a"));
 }
 
-TEST_CASE("an installation survives a crash at any moment") {
+TEST_CASE("an installation survives a crash at any moment", "[heavy]") {
     const auto how = GENERATE(Crash::kill, Crash::power_cut);
     unsigned between = 0;
     for (std::int64_t after = 1; after <= 60; ++after) {
@@ -358,7 +358,7 @@ TEST_CASE("log from before a snapshot does not count towards the log that is kep
     CHECK(sender.disks.state.snapshots_begun == 1);
 }
 
-TEST_CASE("a slow receiver does not make the leader's log grow without limit") {
+TEST_CASE("a slow receiver does not make the leader's log grow without limit", "[heavy]") {
     Transfer story;
     const auto log_bytes = [&] {
         std::size_t bytes = 0;
@@ -414,7 +414,7 @@ TEST_CASE("a replica that loads a snapshot votes and acknowledges, but serves no
     story.check_equal();
 }
 
-TEST_CASE("a long installation survives a crash at any moment") {
+TEST_CASE("a long installation survives a crash at any moment", "[heavy]") {
     const auto how = GENERATE(Crash::kill, Crash::power_cut);
     unsigned received = 0, verified = 0, installed = 0, filling = 0;
     for (int after = 0; after < 30; ++after) {

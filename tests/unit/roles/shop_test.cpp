@@ -161,7 +161,7 @@ TEST_CASE("an order that a disk has lost is an error, not an unknown order", "[r
     CHECK(answer.error() == Errc::storage_failed);
 }
 
-TEST_CASE("a flood of refused purchases is deleted early and does not stop others", "[roles][shop]") {
+TEST_CASE("a flood of refused purchases is deleted early and does not stop others", "[roles][shop][heavy]") {
     ShopCluster shop(1, 1);
     REQUIRE(shop.run_until_ready());
     REQUIRE(shop.buy(0, "early", {line(2, 6)})->result == Result::out_of_stock);

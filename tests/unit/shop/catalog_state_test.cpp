@@ -289,7 +289,7 @@ TEST_CASE("a change can require a version", "[shop][catalog][version]") {
     shop.check_invariants();
 }
 
-TEST_CASE("the memory for keyed changes is limited", "[shop][catalog][keys]") {
+TEST_CASE("the memory for keyed changes is limited", "[shop][catalog][keys][heavy]") {
     CatalogState shop;
     open(shop);
     const auto key = [](int i) {

@@ -98,7 +98,7 @@ TEST_CASE_METHOD(CheckoutShop, "strangers have a quota of checkouts that are not
     CHECK(reserved(by(1, "b")).key == "b");
 }
 
-TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop][checkout]") {
+TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop][checkout][heavy]") {
     Reserve command = reservation("");
     command.lines.clear();
     for (std::uint64_t id = 100; id < 200; ++id) {

@@ -214,7 +214,7 @@ TEST_CASE("a recovered group sells nothing until it knows which order numbers ar
     shop.check_invariants();
 }
 
-TEST_CASE("the memory for refusals is limited", "[shop][catalog]") {
+TEST_CASE("the memory for refusals is limited", "[shop][catalog][heavy]") {
     CatalogState shop;
     open(shop);
     // Keys and lines of maximum size, with unknown items.

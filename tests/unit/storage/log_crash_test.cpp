@@ -102,7 +102,7 @@ LogWrite several_sectors() {
 
 } // namespace
 
-TEST_CASE("a record that was cut off anywhere is dropped", "[storage][log][crash]") {
+TEST_CASE("a record that was cut off anywhere is dropped", "[storage][log][crash][heavy]") {
     const auto filler = GENERATE(300u, 3'500u); // in the same segment, and in the next
     LastWrite last(several_sectors(), filler);
     for (auto cut = last.from; cut < last.to; ++cut) {

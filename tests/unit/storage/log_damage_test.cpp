@@ -42,7 +42,7 @@ std::size_t scrub_all(LogStore& log, std::size_t piece) {
 
 } // namespace
 
-TEST_CASE("every flipped bit in a record is found; others have no effect", "[storage][log][damage]") {
+TEST_CASE("every flipped bit in a record is found; others have no effect", "[storage][log][damage][heavy]") {
     const TemporaryFolder folder;
     make_log(folder.path());
     const auto all = contents(folder.path());

@@ -184,7 +184,7 @@ TEST_CASE("inspecting a log changes nothing", "[storage][log]") {
 }
 
 TEST_CASE("the log equals its model after random writes, restarts, kills and power cuts",
-          "[storage][log][property]") {
+          "[storage][log][property][heavy]") {
     for (std::uint64_t seed = 1; seed <= 24; ++seed)
         live(seed, 150);
 }

@@ -89,7 +89,7 @@ const std::vector<base::Row> small_books{book(-2, "", 0), book(1, "one", 5)};
 
 } // namespace
 
-TEST_CASE("a snapshot carries the whole state to another replica, in steps", "[storage][snapshot]") {
+TEST_CASE("a snapshot carries the whole state to another replica, in steps", "[storage][snapshot][heavy]") {
     const TemporaryFolder folder;
     Folder source(folder.path() / "source");
     fill_large(*source.state);
@@ -135,7 +135,7 @@ TEST_CASE("a snapshot carries the whole state to another replica, in steps", "[s
 }
 
 TEST_CASE("a snapshot that is made again is the same, so that a transfer can continue",
-          "[storage][snapshot]") {
+          "[storage][snapshot][heavy]") {
     const TemporaryFolder folder;
     Folder source(folder.path());
     fill_large(*source.state);
@@ -146,7 +146,7 @@ TEST_CASE("a snapshot that is made again is the same, so that a transfer can con
     CHECK(first.summary.checksum == second.summary.checksum);
 }
 
-TEST_CASE("a snapshot has one version although the state changes meanwhile", "[storage][snapshot]") {
+TEST_CASE("a snapshot has one version although the state changes meanwhile", "[storage][snapshot][heavy]") {
     const TemporaryFolder folder;
     Folder source(folder.path() / "source");
     fill_large(*source.state);

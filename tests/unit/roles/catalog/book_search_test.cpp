@@ -261,7 +261,8 @@ TEST_CASE_METHOD(SearchTest, "all filters and orders combine", "[roles][search]"
     }
 }
 
-TEST_CASE_METHOD(SearchTest, "searches and topics too large to sort whole lose no book", "[roles][search]") {
+TEST_CASE_METHOD(SearchTest, "searches and topics too large to sort whole lose no book",
+                 "[roles][search][heavy]") {
     for (std::int64_t i = 0; i < static_cast<std::int64_t>(books_sorted_max) + 200; ++i) {
         shop::Book& book = add((i % 100 == 0 ? "rare " : "common ") + std::to_string(i * 7919 % 10'007));
         book.cost = i * 31 % 500;
@@ -277,7 +278,7 @@ TEST_CASE_METHOD(SearchTest, "searches and topics too large to sort whole lose n
     }
 }
 
-TEST_CASE("a page ends when it has examined too many books", "[roles][search]") {
+TEST_CASE("a page ends when it has examined too many books", "[roles][search][heavy]") {
     // The index alone: a state of this size would only make the test slow.
     std::vector<shop::StoredBook> books(books_examined_max + 1);
     BookIndex index;
@@ -296,7 +297,7 @@ TEST_CASE("a page ends when it has examined too many books", "[roles][search]") 
           ItemNumbers{books.size()});
 }
 
-TEST_CASE_METHOD(SearchTest, "a page of very large books is cut short", "[roles][search]") {
+TEST_CASE_METHOD(SearchTest, "a page of very large books is cut short", "[roles][search][heavy]") {
     for (int i = 0; i < 1'000; ++i)
         add(std::string(500, '"'), std::vector<std::string>(19, std::string(100, '"')));
     open();

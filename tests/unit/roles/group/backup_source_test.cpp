@@ -230,7 +230,7 @@ TEST_CASE("a backup needs space above the reserve") {
     CHECK(replica.files() == 0);
 }
 
-TEST_CASE("a backup waits until everything answered is on disk, while it is requested") {
+TEST_CASE("a backup waits until everything answered is on disk, while it is requested", "[heavy]") {
     Saving replica;
     replica.store(0); // older than what the replica has applied
     const auto name = replica.begin();

@@ -248,7 +248,7 @@ void add_old_orders(order::LedgerStore& store, std::uint64_t first, std::uint64_
     store.add({}, orders);
 }
 
-TEST_CASE("a report by book has pages, and a limit", "[roles][sales][limits]") {
+TEST_CASE("a report by book has pages, and a limit", "[roles][sales][limits][heavy]") {
     order::LedgerStore store("");
     add_old_orders(store, 1, 101, 100);
     ReadSales wanted{.scope = {{base::WallTime{0}, base::WallTime{1'000}}, true}, .by = "book"};
@@ -260,7 +260,7 @@ TEST_CASE("a report by book has pages, and a limit", "[roles][sales][limits]") {
     CHECK(store.sales(wanted).error() == base::Errc::too_large);
 }
 
-TEST_CASE("one call reads a bounded part of the ledger", "[roles][sales][limits]") {
+TEST_CASE("one call reads a bounded part of the ledger", "[roles][sales][limits][heavy]") {
     order::LedgerStore store("");
     add_old_orders(store, 1, 20'001, 1);
     CHECK(store.ledger({}).transactions.size() == ReadLedger::postings_max / 2);
