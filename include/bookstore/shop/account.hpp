@@ -141,7 +141,7 @@ struct Booking {
     std::string method = {};      ///< the money_method of the money that moves
     std::int64_t unexplained = 0; ///< added to OrderView::unexplained
     bool opens = false;           ///< the order had only entries from below account_level
-    std::string former = {};      ///< the tracking number or the dispute's status that the entry replaces
+    std::string former = {};      ///< the replaced tracking number or dispute status; a reopened order's JSON
     static constexpr auto fields() {
         using B = Booking;
         constexpr record::Rules optional{.optional = true}, hidden{.optional = true, .hidden = true};

@@ -148,6 +148,18 @@ TEST_CASE("a product form is the variant of a new book only", "[api][import]") {
     CHECK(summary_of(catalog.import(feed)) == "same 1; added 2");
 }
 
+TEST_CASE("a provisional price is for a new book only", "[api][import]") {
+    Catalog catalog;
+    catalog.import(rows(",#,Tides,,,,,9,"));
+    ImportBooks feed = rows(",#,Tides,,,,,8,\n,%,Odes,,,,,8,");
+    for (auto& row : feed.books)
+        row.values.keeps_cost = true;
+    CHECK(summary_of(catalog.import(feed)) == "same 1; added 2");
+    CHECK(catalog.state.find(ItemId{2})->cost == 800);
+    shop::fit_below_imports_level(feed.books[0], true);
+    CHECK_FALSE(feed.books[0].has("cost"));
+}
+
 /// Few values, so that rows and books often resemble each other.
 std::string random_rows(std::mt19937& random) {
     const std::vector<std::vector<const char*>> columns{
