@@ -28,6 +28,14 @@ std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned>
     return second_best;
 }
 
+std::optional<unsigned> ReplicaSelector::leader(Role role) {
+    for (unsigned id = 0; id < monitor_.ids(role); ++id)
+        if (const auto& view = monitor_.view(role, id);
+            view.state == ReplicaState::up && view.last.leader && ejected_until(role, id) <= scheduler_.now())
+            return id;
+    return std::nullopt;
+}
+
 void ReplicaSelector::failed(Role role, unsigned replica, boost::system::error_code why) {
     const bool timed_out = why == Errc::timed_out;
     ejected_until(role, replica) = timed_out ? scheduler_.now() + config_.health.interval : base::TimePoint{};

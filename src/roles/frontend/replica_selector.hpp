@@ -52,6 +52,8 @@ public:
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;
     bool shop_is_closed() const { return monitor_.shop_is_closed(); }
+    /// By the heartbeats; nothing if it is down or has just let a request time out.
+    std::optional<unsigned> leader(cluster::Role role);
 
 private:
     base::TimePoint& ejected_until(cluster::Role role, unsigned replica) {

@@ -226,7 +226,11 @@ awaitable<base::result<std::string>> PurchaseHandler::ask_orders(rpc::Method met
     // Only the read of a recorded order waits for no election.
     const auto& policy = method == method::find_order ? read_retries : purchase_retries;
     ReplicaAttempts attempts(context_, selector_, budget_, cluster::Role::order, deadline, policy);
-    for (auto attempt = co_await attempts.next(); attempt; attempt = co_await attempts.next()) {
+    // Another replica would forward each customer to the leader in a call of its own.
+    auto attempt = attempts.try_next(method == method::store_customer ? selector_.leader(cluster::Role::order)
+                                                                      : std::nullopt);
+    if (!attempt) attempt = co_await attempts.next();
+    for (; attempt; attempt = co_await attempts.next()) {
         auto answer =
             co_await context_.transport.call(*attempt->endpoint, method, request, attempt->deadline);
         if (answer || (answer.error() == base::Errc::protocol_error && method != method::find_order)) {
