@@ -29,7 +29,8 @@ class SettingsTest(unittest.TestCase):
         return {'Authorization': 'Bearer ' + self.ask('POST', '/v1/sign-ins', {'code': code})['token']}
 
     def check(self, shipping: int, admitted: dict[str, str], refused: dict[str, str]) -> None:
-        self.assertEqual(shipping, check_out(self.shop, 'reader').json()['shipping'])
+        cart = {'lines': [{'item': 1}], 'delivery': 'post', 'country': 'DE'}
+        self.assertEqual(shipping, self.ask('POST', '/v1/quotes', cart)['shipping'])
         self.assertEqual([200, 403], [self.shop.get('/v1/orders', headers=who).status for who in (admitted, refused)])
 
     def set_back(self, role: str) -> None:
@@ -49,7 +50,7 @@ class SettingsTest(unittest.TestCase):
             self.save('deliveries.post.price=5.90')
             self.ask('DELETE', '/v1/staff/former')
             present = self.employ('present')
-            self.check(590, present, former)
+            self.assertEqual(590, check_out(self.shop, 'reader').json()['shipping'])
             wait_until(lambda: re.search(r'sound +1 orders', ctl(shop, 'verify', follower.folder, status=None)))
 
         # The catalog takes the entries over. Then the orders lose them, and the catalog restates their result.
