@@ -9,6 +9,7 @@ import uuid
 from contextlib import closing
 from typing import Any
 
+from support.following import CHECKOUT, check_out
 from support.promises import bookstorectl
 from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, TOP, Shop, long_test
 
@@ -65,6 +66,22 @@ class Ledger(unittest.TestCase):
             shop.restart('order', 0)
             self.assertEqual(journal, self.ctl(shop, 'export', 'ledger'), damage)
             self.assertEqual(rebuilds, server.log.read_text().count('cannot use ledger.db'), damage)
+
+    def test_a_checkout_from_a_gap_in_the_journal_is_listed_and_posted(self) -> None:
+        shop = self.enterContext(Shop(1, 1, settings=CHECKOUT + QUICK_ELECTIONS, books=BOOKS))
+        shop.start()
+        backup = str(shop.folder / 'backup')
+        self.ctl(shop, 'backup', backup)
+        for role in ('catalog', 'order'):
+            order = check_out(shop, 'reader').json()['order']
+            self.assertEqual(200, shop.get('/v1/orders').status)
+            shop.kill(role, 0)
+            shutil.rmtree(shop[role, 0].data)
+            self.ctl(shop, 'restore', backup, str(shop[role, 0].data), f'--role={role}')
+            shop.restart(role, 0)
+        self.assertEqual(201, check_out(shop, 'reader').status)
+        self.assertIn(order, [one['order'] for one in shop.get('/v1/orders').json()['orders']])
+        self.assertIn(f' order {order} | order.placed', self.ctl(shop, 'export', 'ledger'))
 
     @long_test
     def test_the_benchmark_runs(self) -> None:

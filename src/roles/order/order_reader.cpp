@@ -21,7 +21,7 @@ bool is_placement(const Entry& entry) {
     return entry.type == shop::entry_type::order_placed;
 }
 
-/// False when the other entries, or the tables `open_orders` and `order_changes`, show that an entry is
+/// False when the tables `open_orders` and `order_changes`, show that an entry is
 /// missing. `history` ends at `last`.
 bool is_whole_history(const shop::Order& row, const std::vector<Entry>& history, bool open,
                       const std::vector<base::Row>& changes, EntryNumber last) {
@@ -29,12 +29,23 @@ bool is_whole_history(const shop::Order& row, const std::vector<Entry>& history,
         if (const auto entry = static_cast<EntryNumber>(std::get<std::int64_t>(change.front()));
             entry <= last && !std::ranges::binary_search(history, entry, {}, &Entry::number))
             return false;
+    return state_after(row, history).is_open() == open;
+}
+
+/// The order is that of a checkout, but `history` does not place it.
+bool lacks_placement(const shop::Order& row, const std::vector<Entry>& history) {
     const auto needs_checkout = [](const Entry& entry) {
         return entry.type != shop::entry_type::order_returned;
     };
     const bool has_checkout = !history.empty() && is_placement(history.front());
-    if (!has_checkout && (row.shipping > 0 || std::ranges::any_of(history, needs_checkout))) return false;
-    return state_after(row, history).is_open() == open;
+    return !has_checkout && (row.shipping > 0 || std::ranges::any_of(history, needs_checkout));
+}
+
+/// After a shop.restored, the numbers of entries continue at its time in microseconds.
+bool may_precede_restore(const shop::Order& row, EntryNumber last) {
+    constexpr std::int64_t clock_difference_seconds_max = 3'600;
+    return row.at <=
+           shop::later_by(static_cast<base::WallTime>(number(last) / 1'000), clock_difference_seconds_max);
 }
 
 } // namespace
@@ -178,6 +189,15 @@ OrderReader::Call<std::vector<Entry>> OrderReader::history(shop::Order row, base
         replica_, replica_.state(), OrderState::select_changes({}, entries.size() + 1, row.number), deadline);
     if (!changes) co_return changes.error();
     if (!is_whole_history(row, entries, open, *changes, last)) co_return Errc::storage_failed;
+    if (lacks_placement(row, entries)) {
+        // An order from a gap in the journal never had that entry, so `customer_orders` lacks it, too.
+        const auto order = static_cast<std::int64_t>(row.number);
+        const base::Selection selection{OrderState::customer_orders_table, order - 1, 1};
+        const auto next = co_await read_archive(replica_, replica_.state(), selection, deadline);
+        if (!next) co_return next.error();
+        const bool had_entry = !next->empty() && next->front().front() == base::Value(order);
+        if (had_entry || !may_precede_restore(row, last)) co_return Errc::storage_failed;
+    }
     co_return entries;
 }
 
