@@ -29,8 +29,7 @@ class SettingsTest(unittest.TestCase):
         return {'Authorization': 'Bearer ' + self.ask('POST', '/v1/sign-ins', {'code': code})['token']}
 
     def check(self, shipping: int, admitted: dict[str, str], refused: dict[str, str]) -> None:
-        cart = {'lines': [{'item': 1}], 'delivery': 'post', 'country': 'DE'}
-        self.assertEqual(shipping, self.ask('POST', '/v1/quotes', cart)['shipping'])
+        self.assertEqual(shipping, check_out(self.shop, 'reader').json()['shipping'])
         self.assertEqual([200, 403], [self.shop.get('/v1/orders', headers=who).status for who in (admitted, refused)])
 
     def set_back(self, role: str) -> None:

@@ -123,6 +123,7 @@ void LeaseRenewer::renew_now() {
 
 void LeaseRenewer::request_lease() {
     if (!running_) return;
+    if (pending_ == 0) cache_.forget_announcements();
     ++pending_;
     net::spawn(executor_, "lease", [this] { return send_request(); });
 }

@@ -39,6 +39,12 @@ public:
     /// The answer to a request that was sent at `asked_at`. True when it is a new registration: then the
     /// cache is empty, and every fence starts anew.
     bool granted(const LeaseAnswer& answer, base::TimePoint asked_at, base::TimePoint now);
+    /// No request for a lease is under way, so the leader's next grant covers all that it has announced. A
+    /// catalog that is restored twice from one backup has the same term again, and may never reach that
+    /// index.
+    void forget_announcements() {
+        if (announced_term_ <= term()) announced_index_ = 0;
+    }
     /// The leader does not know this frontend.
     void lost() { lease_.lost(); }
     bool live(base::TimePoint now) const { return lease_.live(now); }

@@ -528,4 +528,17 @@ TEST_CASE("the status page and the metrics count what the cache does", "[fronten
     shown("lease_losses", "lease_losses", 1);
 }
 
+TEST_CASE("a catalog that returns with its term and a shorter log is read at its own fence",
+          "[frontend][read]") {
+    const auto shop = Shop::open();
+    shop->announce(1'000, {"item/3"}).value();
+    const auto leader = std::exchange(shop->leader, std::nullopt);
+    shop->scheduler.run_for(seconds(2));
+    shop->leader = leader;
+    shop->get("/lookup?item=3");
+    CHECK(shop->transport.made(method::query).back()->as<Query>().minimum_version == shop->grant.fence);
+    CHECK(shop->transport.made(method::read_settings).back()->as<ReadSettings>().minimum_version ==
+          shop->grant.fence);
+}
+
 } // namespace read_test
