@@ -77,6 +77,11 @@ std::string facts_of(const ShownOrder& order, int decimals) {
     add("tracking", order.tracking);
     if (const auto& person = order.person) {
         TextLines postal = order.address_lines;
+        if (const auto& address = person->address; address && postal.empty()) { // from an older frontend
+            postal = {address->line1, address->line2, address->postal_code,
+                      address->city,  address->state, address->country};
+            std::erase(postal, "");
+        }
         postal.insert(postal.begin(), person->name);
         add("customer", boost::join(postal, ", "));
         add("e-mail", person->email);
@@ -174,6 +179,8 @@ awaitable<void> print_paper(Context& context, std::string target, std::string ty
     auto request = request_to(http::Verb::get, std::move(target));
     request.headers.emplace_back("Accept", type);
     const http::Response response = co_await context.shop.send(std::move(request), Repeat::always);
+    if (response.status == 404 && response.body.find("urn:bookstored:") == std::string::npos)
+        throw CommandFailed(problem_text(response) + " (A frontend older than 0.2.0 has no papers.)");
     require_success(response);
     TextLines sheets;
     boost::split(sheets, response.body, [](char c) { return c == '\f'; });
@@ -192,6 +199,10 @@ std::string order_state_text(const ShownOrder& order) {
                                                                              : "refunded");
     for (const std::string& flag : order.flags)
         words.push_back(boost::replace_all_copy(flag, "_", " "));
+    if (!order.balance && order.flags.empty()) { // an older frontend has neither
+        if (std::ranges::any_of(order.refunds, &shop::Refund::failed)) words.emplace_back("refund failed");
+        if (!order.dispute.empty() && order.dispute != "lost") words.emplace_back("disputed");
+    }
     if (order.dispute == "lost") words.emplace_back("dispute lost");
     if (order.test.value_or(false)) words.emplace_back("test");
     if (!order.unsent_mails.empty()) words.emplace_back("mail not sent");
