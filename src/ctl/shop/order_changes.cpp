@@ -173,9 +173,16 @@ awaitable<int> correct_customer(Context& context) {
 
 awaitable<int> erase_customer(Context& context) {
     http::ClientRequest request = order_change(context, http::Verb::delete_, "customer");
-    const roles::ShownOrder order = co_await fetch_shown_order(context);
+    roles::ShownOrder order;
+    bool is_read = true;
+    try {
+        order = co_await fetch_shown_order(context);
+    } catch (const CommandFailed&) {
+        is_read = false; // only the warnings need the order
+    }
     const http::Response response = co_await send_order_change(context, std::move(request), "");
     require_success(response);
+    if (!is_read) context.warn("the order could not be read; check that it is neither open nor unpaid");
     if (order.person) {
         if (order.is_open()) context.warn("the order is still open, and no longer says who gets the books");
         if (order.balance.value_or(0) != 0)
