@@ -7,7 +7,8 @@
 namespace bookstore::api::staff_test {
 namespace {
 
-const std::string with_office = pay_later + "[frontend]\npublic = 127.0.0.1:8080\npublic-office = yes\n";
+const std::string with_office =
+    pay_later + "[frontend]\npublic = 127.0.0.1:8080\npublic-office = yes\nclient-header = X-Forwarded-For\n";
 
 std::string code_in(const Answer& invitation) {
     const std::string link = invitation.expect(201).text("/link");
@@ -103,7 +104,8 @@ std::string outcome_of(const Client& client, std::string route) {
     const int status = answer.status();
     if (status == 405 || (status == 404 && answer.text("/detail").starts_with("There is nothing at /")))
         return "absent";
-    return status == 401 || status == 403 || status >= 500 ? std::to_string(status) : "served";
+    return status == 401 || status == 403 || status == 429 || status >= 500 ? std::to_string(status)
+                                                                            : "served";
 }
 
 TEST_CASE("every route admits exactly its roles, on both listeners", "[api][staff]") {
@@ -118,6 +120,7 @@ TEST_CASE("every route admits exactly its roles, on both listeners", "[api][staf
                                           {"peer", shop.peer}};
     shop.staff.remove("/v1/staff/former").expect(204);
 
+    int tried = 0;
     for (const std::string& route : shop.frontend_routes()) {
         const auto known = std::ranges::find_if(
             routes_by_need, [&](const auto& group) { return std::ranges::count(group.second, route) > 0; });
@@ -125,11 +128,14 @@ TEST_CASE("every route admits exactly its roles, on both listeners", "[api][staf
             FAIL_CHECK("routes_by_need lacks " << route);
             continue;
         }
+        // Three callers have wrong tokens. Stay below the limits for one client and for all.
+        const std::string address = "192.0.2." + std::to_string(++tried);
+        if (has_office) shop.run_for(base::seconds(3));
         for (auto& [caller, client] : callers) {
             for (const bool is_public : {false, true}) {
                 CAPTURE(route, caller, is_public, has_office);
-                CHECK(outcome_of(is_public ? client.in_public() : client, route) ==
-                      expected_of(known->first, caller, is_public, has_office));
+                CHECK(outcome_of(is_public ? client.in_public().with("X-Forwarded-For", address) : client,
+                                 route) == expected_of(known->first, caller, is_public, has_office));
                 if (route == "DELETE /v1/sign-ins/current" && (caller == "staff" || caller == "owner"))
                     client = device_of(shop, caller, caller);
             }
