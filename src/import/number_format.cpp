@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "import/cells.hpp"
 
@@ -29,9 +30,11 @@ NumberFormat::NumberFormat(std::string_view code) {
                 ++i;
         } else if (c == '\\') {
             literal += code.substr(++i, 1);
-        } else if (c == '$' || c == ' ' || (c & 0x80) != 0) {
+        } else if (c == '$' || c == ' ' || c == '-' || (c & 0x80) != 0) {
             literal += c;
         } else {
+            if ((c == '0' || c == '#') && !suffix_.empty())
+                infixes_[letters_.size()] = std::exchange(suffix_, std::string());
             letters_ += c;
         }
     }
@@ -130,6 +133,9 @@ std::string NumberFormat::decimal_text(const std::string& digits) const {
     std::size_t size = std::min(text.find('.'), text.size());
     for (; size < zeros; ++size)
         text.insert(0, 1, '0');
+    for (auto infix = infixes_.rbegin(); infix != infixes_.rend() && !has(","); ++infix)
+        if (infix->first < whole.size() && whole.size() - infix->first < size)
+            text.insert(size - (whole.size() - infix->first), infix->second);
     for (; has(",") && size > 3; size -= 3)
         text.insert(size - 3, 1, ',');
     return text;

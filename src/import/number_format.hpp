@@ -2,6 +2,7 @@
 /// \file
 /// The number formats of workbooks (ECMA-376): how a sheet shows a stored number.
 #include <cstddef>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -28,8 +29,9 @@ private:
     std::string fraction_text(double value) const;
     std::string decimal_text(const std::string& digits) const;
 
-    std::string letters_;         ///< the placeholders, in lower case
-    std::string prefix_, suffix_; ///< literal text
+    std::string letters_;                        ///< the placeholders, in lower case
+    std::string prefix_, suffix_;                ///< literal text
+    std::map<std::size_t, std::string> infixes_; ///< literal text between digits, by its place in letters_
     std::string currency_;
     bool counts_hours_ = false; ///< [h] goes beyond 23
 };
