@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include <bookstore/base/text.hpp>
 
@@ -122,22 +121,25 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patc
     return found;
 }
 
-/// The books that rows have got, and how.
-using ClaimedBooks = std::map<ItemId, Likeness>;
+/// The books that rows have got, each with how, and the row.
+using ClaimedBooks = std::map<ItemId, std::pair<Likeness, std::size_t>>;
 
-RowMatch claim_book(const std::vector<Candidate>& candidates, Likeness likeness, ClaimedBooks& claimed) {
+RowMatch claim_book(std::size_t row, const std::vector<Candidate>& candidates, Likeness likeness,
+                    ClaimedBooks& claimed) {
     RowMatch match;
     for (const Candidate& one : candidates) {
         if (one.likeness != likeness) continue;
         if (const auto claim = claimed.find(one.book->id); claim != claimed.end()) {
-            match.repeated = match.repeated || claim->second == likeness || likeness <= Likeness::identity;
+            const auto [how, holder] = claim->second;
+            if (how == likeness || likeness <= Likeness::identity) match.repeats = holder;
         } else {
             match.books.push_back(one.book);
             match.doubtful = match.doubtful || one.doubtful;
         }
     }
-    if (!match.books.empty()) match.repeated = false;
-    if (match.books.size() == 1 && !match.doubtful) claimed.emplace(match.books.front()->id, likeness);
+    if (!match.books.empty()) match.repeats.reset();
+    if (match.books.size() == 1 && !match.doubtful)
+        claimed.emplace(match.books.front()->id, std::pair(likeness, row));
     return match;
 }
 
@@ -166,21 +168,22 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
 
     std::vector<RowMatch> matches(count);
     std::vector<std::vector<Candidate>> candidates(count);
-    std::set<std::string> identities;
-    std::set<ItemId> ids;
+    std::map<std::string, std::size_t> identities;
+    std::map<ItemId, std::size_t> ids;
     for (std::size_t i = 0; i < count; ++i) {
         const Book row = with_defaults(import, import.books[i]);
         const std::string identity = identity_of(row);
-        const bool named_before = !identity.empty() && !identities.insert(identity).second;
-        matches[i].repeated = row.id == ItemId{} ? named_before : !ids.insert(row.id).second;
+        std::size_t first = identity.empty() ? i : identities.emplace(identity, i).first->second;
+        if (row.id != ItemId{}) first = ids.emplace(row.id, i).first->second;
+        if (first != i) matches[i].repeats = first;
         candidates[i] = candidates_for(catalog, import.books[i], row, chosen[i]);
     }
     ClaimedBooks claimed;
     for (const Likeness likeness : {Likeness::chosen, Likeness::id, Likeness::identity, Likeness::isbn,
                                     Likeness::name, Likeness::title})
         for (std::size_t i = 0; i < count; ++i)
-            if (matches[i].books.empty() && !matches[i].repeated)
-                matches[i] = claim_book(candidates[i], likeness, claimed);
+            if (matches[i].books.empty() && !matches[i].repeats)
+                matches[i] = claim_book(i, candidates[i], likeness, claimed);
     return matches;
 }
 

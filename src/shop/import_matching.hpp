@@ -8,9 +8,9 @@
 namespace bookstore::shop {
 
 struct RowMatch {
-    Inventory::Books books = {}; ///< none: a new book; several: any of them
-    bool doubtful = false;       ///< the row may also be a new book
-    bool repeated = false;       ///< another row means the same book
+    Inventory::Books books = {};             ///< none: a new book; several: any of them
+    bool doubtful = false;                   ///< the row may also be a new book
+    std::optional<std::size_t> repeats = {}; ///< the row that has got the same book
 };
 
 /// The row with the defaults. They help to recognise a book, so that a repetition finds what was added.

@@ -47,6 +47,15 @@ std::int64_t held_copies(const Catalog& catalog, const StoredBook& book) {
     return book.reserved + catalog.holdings.ordered_copies(book.id);
 }
 
+/// As far as further decisions depend on it.
+StoredBook stored_after(const StoredBook& before, const Edited& edit) {
+    StoredBook after = StoredBook::of(edit.book);
+    after.reserved = before.reserved;
+    const bool described = edit.changes("description") || !edit.book.description.empty();
+    after.description_hash = described ? description_hash(edit.book.description) : before.description_hash;
+    return after;
+}
+
 /// Decides rows while the catalog stays as it is. References outlive it.
 class ImportPlanner {
 public:
@@ -55,15 +64,17 @@ public:
     std::vector<RowDecision> plan() {
         for (const ImportRow& row : import_.books)
             named_ids_.insert(row.values.id);
-        std::vector<RowDecision> decisions;
-        decisions.reserve(import_.books.size());
-        for (const RowMatch& match : match_rows(catalog_, import_)) {
-            const std::size_t index = decisions.size();
-            const ImportRow& row = import_.books[index];
-            RowDecision& decision = decisions.emplace_back(decide(row, match, is_chosen(index)));
+        const std::vector<RowMatch> matches = match_rows(catalog_, import_);
+        std::vector<RowDecision> decisions(matches.size());
+        for (std::size_t i = 0; i < matches.size(); ++i) {
+            if (matches[i].repeats) continue;
+            RowDecision& decision = decisions[i] = decide(import_.books[i], matches[i], is_chosen(i));
             if (decision.writes()) reserve_isbn(decision);
-            if (decision.writes()) add_surprises(row, decision);
+            if (decision.writes()) add_surprises(import_.books[i], decision);
         }
+        for (std::size_t i = 0; i < matches.size(); ++i)
+            if (const auto first = matches[i].repeats)
+                decisions[i] = decide_repeated(import_.books[i], decisions[*first]);
         return decisions;
     }
 
@@ -83,7 +94,6 @@ private:
     }
 
     RowDecision decide(const ImportRow& row, const RowMatch& match, bool chosen) {
-        if (match.repeated) return refuse_repeated_row();
         if (match.books.empty()) return decide_new(row, nullptr);
         if (match.books.size() > 1 || match.doubtful) return ask_which_book(match.books);
         const StoredBook& book = *match.books.front();
@@ -92,6 +102,22 @@ private:
             import_.planned && catalog_.withdrawn_books.find(book.id) != nullptr && row.values.listed &&
             (book.sold + book.reserved == 0 || row.values.id != book.id || row.values.title == book.title);
         return returns ? decide_new(row, &book) : decide_known(row, book, chosen);
+    }
+
+    /// A further row about a book applies on top of `first`. Clients that import a file leave such rows out.
+    RowDecision decide_repeated(const ImportRow& row, const RowDecision& first) {
+        if (first.result.result == import_result::refused) return refuse_repeated_row();
+        const auto [place, is_first] = repeated_books_.try_emplace(first.result.item);
+        StoredBook& book = place->second;
+        if (is_first) {
+            if (const StoredBook* stored = catalog_.inventory.find(first.result.item)) book = *stored;
+            if (first.writes()) book = stored_after(book, first.edit);
+        }
+        RowDecision decision = decide_known(row, book, false);
+        if (decision.edit.changes("isbn") || decision.edit.changes("variant")) reserve_isbn(decision);
+        if (decision.writes()) book = stored_after(book, decision.edit);
+        if (decision.result.reason.empty()) decision.result.reason = "repeated";
+        return decision;
     }
 
     /// 0: there is none.
@@ -217,6 +243,7 @@ private:
     const Catalog& catalog_;
     const ImportBooks& import_;
     std::set<ItemId> named_ids_, new_ids_;
+    std::map<ItemId, StoredBook> repeated_books_;
     std::set<std::string> editions_;            ///< identities of the planned books that have an ISBN
     std::map<std::string, std::size_t> joined_; ///< the number of books that get each ISBN
 };
@@ -276,10 +303,13 @@ CatalogOutcome change(Catalog& catalog, const ImportBooks& import, Entry entry) 
     const ImportRecord* begun = catalog.imports.find(import.import);
     const EntryNumber next{catalog.shop.journal ? number(catalog.journal.head().number) + 1 : 0};
     const EntryNumber id = begun != nullptr && begun->pending == begun->last ? begun->id : next;
-    for (RowDecision& decision : ImportPlanner(catalog, import).plan()) {
-        publish_row(catalog, decision, id, entry);
+    std::vector<RowDecision> plan = ImportPlanner(catalog, import).plan();
+    for (const bool repeated : {false, true})
+        for (RowDecision& decision : plan)
+            if ((decision.result.reason == "repeated") == repeated) publish_row(catalog, decision, id, entry);
+    imported.results.reserve(plan.size());
+    for (RowDecision& decision : plan)
         imported.results.push_back(std::move(decision.result));
-    }
     if (catalog.imports.find(id) != nullptr) imported.import = id;
     return imported;
 }
@@ -295,7 +325,8 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
         for (const ImportRow& row : import.books)
             imported.results.push_back(ImportPlanner(catalog, import).decide_alone(row).result);
     for (ImportResult& result : imported.results)
-        if (result.result == import_result::added) result.item = {};
+        if (result.result == import_result::added || catalog.inventory.find(result.item) == nullptr)
+            result.item = {};
     return imported;
 }
 

@@ -146,7 +146,9 @@ private:
             if (entry.import->added) step.withdrawn.insert(item);
             return;
         }
-        const auto before = item < former.books.size() ? former.books[item] : nullptr;
+        auto before = item < former.books.size() ? former.books[item] : nullptr;
+        for (const ImportedRow& earlier : imports_[number(entry.import->id)])
+            if (earlier.after->at("id") == item) before = earlier.after;
         imports_[number(entry.import->id)].push_back({before, step.books.at(item), entry.import->added});
         // A recovery may have lost the entry that unlisted the book.
         if (seen_.may_forget() && entry.import->added && before && before->contains("listed"))

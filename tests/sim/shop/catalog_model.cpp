@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <functional>
+#include <ranges>
 
 #include <boost/json/value.hpp>
 
@@ -229,8 +230,7 @@ Prediction predict_import(const BookSet& books, const json::object& body, const 
     for (const json::value& value : body.at("books").as_array()) {
         json::object row = value.as_object();
         Ids known = recognised_by(row, prediction.books);
-        if (rules.planned && ((row.contains("authors") && !settle_namesakes(row, books, rules, known)) ||
-                              (!known.empty() && std::ranges::count(prediction.items, known.front()) > 0))) {
+        if (rules.planned && row.contains("authors") && !settle_namesakes(row, books, rules, known)) {
             prediction.items.push_back(0);
             prediction.results.emplace_back("refused");
             continue;
@@ -299,7 +299,7 @@ bool is_undoing(BookSet books, const std::vector<ImportedRow>& rows, const BookS
     const auto is_unknown = [](const json::object& book) {
         return book.contains("description") && book.at("description").is_null();
     };
-    for (const auto& [before, after, added] : rows) {
+    for (const auto& [before, after, added] : rows | std::views::reverse) {
         json::object book = *books.at(id_in(*after)), patch;
         const std::int64_t delta = number_in(*after, "stock") - (before ? number_in(*before, "stock") : 0);
         patch["stock"] = std::max<std::int64_t>(number_in(book, "stock") - delta, 0);

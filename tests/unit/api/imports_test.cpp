@@ -52,10 +52,12 @@ struct Catalog {
     /// Also compares the outcome with its preview.
     shop::Imported import(const ImportBooks& batch) {
         const auto preview = std::get<shop::Imported>(state.preview(batch));
+        const auto known = state.all({}, SIZE_MAX);
         auto made = std::get<shop::Imported>(state.apply(batch));
         auto results = made.results;
         for (shop::ImportResult& row : results)
-            if (row.result == "added") row.item = {};
+            if (row.result == "added" || std::ranges::count(known, row.item, &shop::StoredBook::id) == 0)
+                row.item = {};
         REQUIRE((results == preview.results));
         state.check_invariants();
         return made;
@@ -118,9 +120,9 @@ TEST_CASE("the second file finds the book that it means, or asks", "[api][import
         {",,Tides,Roe,,,,20,", ",#,Tides,Roe,,Tern,2020,21,", "updated 1"},
         {",,Odes,,,,,300,", ",#,Odes,Roe,,,,7,", "ambiguous 1"},
         {rare, ",,Odes,,,,,300,\n,#,Odes,Roe,,,,7,", "added 2; added 3"},
-        {rare, ",,Odes,,,,,3,\n,,ODES,,,,,4,", "added 2; repeated"},
+        {rare, ",,Odes,,,,,3,\n,,ODES,,,,,4,", "added 2; repeated 2"},
         {rare, ",,Odes,,,,,3,\n2,,Maps,,,,,0,", "added 3; added 2 price_zero"},
-        {cloth, ",#,,,cloth,,,21,\n1,,,,,,,22,", "repeated; updated 1"},
+        {cloth, ",#,,,cloth,,,21,\n1,,,,,,,22,", "repeated 1; updated 1"},
         {cloth, "1,,Jam,,,,,10,", "updated 1 other_title price_jump"},
         {cloth, "1,%,Jam,,,,,20,", "other_book 1"},
         {cloth, ",#,,,,,,0,", "updated 1 price_zero"},
@@ -160,6 +162,14 @@ TEST_CASE("a provisional price is for a new book only", "[api][import]") {
     CHECK_FALSE(feed.books[0].has("cost"));
 }
 
+TEST_CASE("further rows of a batch about one book apply on top of the first", "[api][import]") {
+    Catalog catalog;
+    const auto made = catalog.import(rows(",#,Tides,,,,,9,2\n,#,,,,,,8,\n,#,,,,,,8,2"));
+    CHECK(made.results.at(1).result == "updated");
+    CHECK(made.results.at(2).result == "same");
+    CHECK(catalog.state.find(ItemId{1})->cost == 800);
+}
+
 /// Few values, so that rows and books often resemble each other.
 std::string random_rows(std::mt19937& random) {
     const std::vector<std::vector<const char*>> columns{
@@ -193,8 +203,8 @@ TEST_CASE("random files: the preview is the result, a repetition and an export c
             INFO(summary_of(catalog.import(again)));
             REQUIRE(catalog.state.digest() == digest);
         };
-        // The other rows may have removed the cause of a refusal.
-        if (std::ranges::count(made.results, "refused", &shop::ImportResult::result) == 0) {
+        // The other rows may have removed the cause of a refusal, and files leave repeated rows out.
+        if (std::ranges::all_of(made.results, [](const auto& row) { return row.reason.empty(); })) {
             changes_nothing(batch);
             ++repetitions;
         }
