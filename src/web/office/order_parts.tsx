@@ -86,8 +86,8 @@ export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
             <dl>
                 {order.shipping ? row(bill.shipping, order.shipping) : null}
                 {row(bill.total, order.total, 'total')}
-                {tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
-                {reduced !== undefined && row(bill.reduced, reduced)}
+                {reduced === undefined && tax.map(({rate, amount}, index) => row(gross_by_rate ? bill.tax_in(rate_text(rate), price(gross_by_rate[index]!)) : bill.tax(rate_text(rate)), amount, 'soft'))}
+                {reduced !== undefined && [row(bill.reductions, reduced - order.total), row(bill.reduced, reduced, 'total')]}
                 {paid > 0 && order.payment && row(t.orders.pills.paid, paid)}
                 {refunded > 0 && row(bill.refunded, -refunded)}
                 {balance !== 0 && row(balance > 0 ? bill.owing : bill.owed, Math.abs(balance), 'total balance')}

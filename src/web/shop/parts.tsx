@@ -76,8 +76,8 @@ export function Bill(amounts: Amounts) {
                 {delivery && row(t.subtotal, price(total - shipping))}
                 {delivery && row(amounts.delivery_label ?? delivery_name(delivery), shipping === 0 ? t.free : price(shipping))}
                 {row(t.total, price(total), 'sum')}
-                {tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
-                {reduced !== undefined && row(t.reduced, price(reduced))}
+                {reduced === undefined && tax.filter(({rate}) => Number(rate) > 0).map(({rate, amount}) => row(t.includes_tax(rate_text(rate)), price(amount), 'soft small'))}
+                {reduced !== undefined && [row(t.reductions, price(reduced - total)), row(t.reduced, price(reduced), 'balance')]}
                 {paid > 0 && (paid !== total || refunded > 0) && row(t.states.paid, price(paid))}
                 {refunded > 0 && row(t.refund, price(-refunded), 'refunded')}
                 {balance !== 0 && balance !== total && row(balance > 0 ? t.owing : t.owed, price(Math.abs(balance)), 'balance')}
