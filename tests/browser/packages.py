@@ -23,7 +23,7 @@ def web_packages(test):
     folder = Path(test.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-web-'))) / 'src' / 'web'
     shutil.copytree(SOURCES, folder, ignore=shutil.ignore_patterns('node_modules', 'dist'))
     (folder.parents[1] / 'docs').symlink_to(SOURCES.parents[1] / 'docs')     # the types come from openapi.json
-    (folder.parent / 'papers').symlink_to(SOURCES.parent / 'papers')         # and the texts from the languages
+    shutil.copytree(SOURCES.parent / 'papers', folder.parent / 'papers')     # a link would change the scripts' hashes
     npm(test, folder, 'ci')
     return folder
 
