@@ -113,6 +113,11 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patc
     }
     if (found.empty() && row.id == ItemId{} && !row.title.empty())
         found = namesakes_of(inventory, given, row);
+    // The staff may have completed a book before its import was undone.
+    const bool names_edition = !row.isbn.empty() || !row.publisher.empty() || !row.published.empty();
+    if (!names_edition && found.size() == 1 && found.front().likeness == Likeness::name &&
+        !found.front().doubtful && catalog.withdrawn_books.find(found.front().book->id) != nullptr)
+        return found;
     // A row that is said to be new still finds its identity, so two imports at once add the book once.
     std::erase_if(found, [&](const Candidate& one) {
         return one.likeness != Likeness::identity &&
