@@ -109,6 +109,9 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
         follow(catalog, orders);
         orders.apply(shop::AdvanceFollower{"mail", orders.cursor().number});
         orders.apply(shop::NoteStripeAccount{"refused", base::WallTime{9'000'000}}); // and a mail about it
+        shop::ChangeMails retry{shop::ChangeMails::Action::retry};
+        retry.key_hash = 1;
+        orders.apply(retry);
     };
     saved.catalog.clear();
     saved.orders.clear();
