@@ -15,7 +15,7 @@ using Ids = std::vector<std::uint64_t>;
 
 std::string_view text_in(const json::object& object, std::string_view name) {
     const json::value* value = object.if_contains(name);
-    return value == nullptr ? std::string_view() : std::string_view(value->as_string());
+    return value == nullptr || value->is_null() ? std::string_view() : std::string_view(value->as_string());
 }
 
 std::int64_t number_in(const json::object& object, std::string_view name) {
