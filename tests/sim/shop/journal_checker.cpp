@@ -247,10 +247,18 @@ private:
                               (stored == expected.end() ? "nothing" : stored->second));
     }
 
-    static void check_recency(const JournalRead& read, const std::vector<KnownEntry>& known) {
+    /// A page also ends when its stored entries have reached a size.
+    bool is_full(const JournalRead& read) const {
+        std::size_t bytes = 0;
+        for (const std::uint64_t entry : read.entries | std::views::keys)
+            bytes += record::to_json(entries_.at(entry), record::Hidden::written).size();
+        return bytes >= shop::JournalPage::bytes_max;
+    }
+
+    void check_recency(const JournalRead& read, const std::vector<KnownEntry>& known) const {
         if (read.waits || read.entries.size() == read.limit) return;
         const std::uint64_t last = known_before(known, read.call);
-        if (read.next < last)
+        if (read.next < last && !is_full(read))
             reject_read(read, "ends before entry " + to_string(last) + ", which was answered earlier");
     }
 
