@@ -320,6 +320,11 @@ private:
             corrected_ = best_correction(typed);
             has_dropped = corrected_.empty();
             if (has_dropped && has_fillers) corrected_ = best_correction(telling);
+        } else if (!Relevance(telling.text()).is_title_among(sample)) {
+            // A slip can turn a word of a title into a filler: "black les".
+            const std::string title = best_correction(typed);
+            has_dropped = !Relevance(title).is_title_among(first_matches(TextQuery(title)).books);
+            if (!has_dropped) corrected_ = title;
         }
         if (corrected_.empty()) {
             const auto is_wanted = [&](std::uint64_t id) { return passes_filters(query_, books_.at(id)); };

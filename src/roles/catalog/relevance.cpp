@@ -99,6 +99,12 @@ Relevance::Relevance(std::string_view typed)
       words_(typed),
       whole_words_(words_.completed()) {}
 
+bool Relevance::is_title_among(const std::vector<const StoredBook*>& books) const {
+    return std::ranges::any_of(books, [&](const StoredBook* book) {
+        return same_letters(without_article(main_title_key(*book)), without_article(key_));
+    });
+}
+
 std::uint64_t Relevance::rank(const StoredBook& book) const {
     const std::string key = title_key(book.title);
     const Match match = std::min(title_match(book, key), author_match(book));

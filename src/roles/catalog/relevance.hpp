@@ -37,6 +37,8 @@ public:
     const std::string& key() const { return key_; }
     const storage::TextQuery& words() const { return words_; }
 
+    /// Whether the query is the title of one of the books, but for its article, subtitle or series.
+    bool is_title_among(const std::vector<const shop::StoredBook*>& books) const;
     /// Among equal kinds of match, the shorter title wins.
     std::uint64_t rank(const shop::StoredBook& book) const;
     static std::uint64_t kind_of(std::uint64_t rank) { return rank / ranks_per_kind; }

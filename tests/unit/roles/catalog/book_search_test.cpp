@@ -332,6 +332,8 @@ TEST_CASE_METHOD(SearchTest, "relevance forgives further words and other spellin
     add("The 39 Steps");
     add("Die drei Musketiere");
     add("홍길동전");
+    add("House Rules");
+    add("House Lies");
     open();
     for (const auto& [words, id] : {std::pair{"bleak house by charles dickens", 1u},
                                     {"the bleak house", 1u},
@@ -345,7 +347,8 @@ TEST_CASE_METHOD(SearchTest, "relevance forgives further words and other spellin
                                     {"thirty nine", 4u},
                                     {"thirty-nine", 4u},
                                     {"3 die", 5u},
-                                    {"길동", 6u}}) {
+                                    {"길동", 6u},
+                                    {"house les", 8u}}) {
         INFO(words);
         CHECK(all(page_query(Sort::relevance, words, 1)) == ItemNumbers{id});
     }
