@@ -224,7 +224,7 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
     const bool was_interrupted = !elsewhere && !fs::create_directory(restart_mark);
     const bool changed = files.write() || was_interrupted;
     if (!elsewhere) {
-        if (files.is_new()) context.err << dns_advice({files.domain()}, {"localhost"}) << std::endl;
+        if (files.is_new()) context.err << dns_advice({files.domain()}, {"localhost"}) << '\n' << std::flush;
         start_set_up_shop(context, files, config, changed);
         co_await invite_first_owner(context, config, changed);
     } else if (context.json()) {
