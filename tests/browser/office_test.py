@@ -400,10 +400,12 @@ class BackOffice(unittest.TestCase):
 
     def test_a_column_is_corrected_a_copy_sold_and_the_import_undone(self):
         office, known, new = self.office, self.add('Mast'), next(isbns)
-        text = f'ISBN,Title,Topic,Price,Sticker,Stock\n{known["isbn"]},Mast,Sea,4.00,9.50,12\n{new},Boom,Sea,3.00,7.00,2\n'
+        text = ('ISBN,Title,Topic,Price,Sticker,Stock\n'
+                f'{known["isbn"]},Mast,Sea,4.00,9.50,12\n{new},Boom,Sea,3.00,7.00,2\n')
 
         def books():
-            return [(book['cost'], book['stock'], book.get('listed', True)) for book in self.by_isbn(known['isbn'], new)]
+            return [(book['cost'], book['stock'], book.get('listed', True))
+                    for book in self.by_isbn(known['isbn'], new)]
         self.upload(text)
         office.find('.rows.surprises tr', '$9.00 → $4.00')
         office.find('.file-columns tr', '9.50 · 7.00').find_element('css selector', '[value=price]').click()
