@@ -3,6 +3,8 @@
 /// \file
 /// The messages between roles for checkouts and orders. They need shop::checkout_level.
 
+#include <numeric>
+
 #include <bookstore/base/money.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/shop/ledger.hpp>
@@ -128,6 +130,7 @@ struct ShownOrder : shop::OrderView {
     std::vector<std::string> flags = {};
     std::vector<std::string> address_lines = {};
     std::string tracking_url = {}, delivery_label = {};
+    std::optional<std::int64_t> reduced_total = {}; ///< the sum of the charges, unless that is `total`
     static constexpr auto fields() {
         using S = ShownOrder;
         constexpr std::size_t original = record::original_count<OrderView>;
@@ -142,7 +145,8 @@ struct ShownOrder : shop::OrderView {
                     field("refundable", &S::refund_max, added), field("actions", &S::actions, added),
                     field("flags", &S::flags, added), field("address_lines", &S::address_lines, added),
                     field("tracking_url", &S::tracking_url, added),
-                    field("delivery_label", &S::delivery_label, added));
+                    field("delivery_label", &S::delivery_label, added),
+                    field("reduced_total", &S::reduced_total, added));
     }
 
     /// Adds what follows from the account. `accounts`: the shop has shop::account_level.
@@ -152,6 +156,8 @@ struct ShownOrder : shop::OrderView {
         if (currency.empty()) currency = shop_currency;
         decimals = base::decimals_of(currency);
         paid = received();
+        const auto present = shop::charges_of(*this);
+        if (const auto sum = std::reduce(present.begin(), present.end()); sum != total) reduced_total = sum;
         if (!for_staff) return;
         refund_max = shop::refund_max(*this);
         actions = shop::actions_of(*this, accounts);

@@ -28,7 +28,7 @@ ShownOrder parse_order(const http::Response& response) {
     return {shop::OrderView::of(parse<Order>(response))};
 }
 
-std::string bill_of(const shop::OrderView& order, int decimals, const Style& style) {
+std::string bill_of(const ShownOrder& order, int decimals, const Style& style) {
     TextTable table({{"ITEM", Align::right},
                      {"TITLE", Align::left},
                      {"PRICE", Align::right},
@@ -48,8 +48,13 @@ std::string bill_of(const shop::OrderView& order, int decimals, const Style& sty
     if (order.shipping.value_or(0) > 0) add("shipping", order.shipping.value_or(0));
     table.rule();
     table.add({"", "total", "", "", style.bold(amount(order.total, decimals))});
-    for (const shop::TaxPart& part : order.tax.value_or(std::vector<shop::TaxPart>()))
-        add("includes " + part.rate + " % tax", part.amount);
+    if (order.reduced_total) { // `tax` is that of the first total; the receipt has the present one
+        add("reductions", *order.reduced_total - order.total);
+        add("new total", *order.reduced_total);
+    } else {
+        for (const shop::TaxPart& part : order.tax.value_or(std::vector<shop::TaxPart>()))
+            add("includes " + part.rate + " % tax", part.amount);
+    }
     for (const shop::Payment& payment : order.payments)
         add("paid, " + payment.method, payment.amount.value_or(0));
     if (order.refunded.value_or(0) > 0) add("refunded", order.refunded.value_or(0));

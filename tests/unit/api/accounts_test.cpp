@@ -123,7 +123,7 @@ TEST_CASE_METHOD(Counter, "a return that is repeated after a restore is refunded
 TEST_CASE_METHOD(Counter, "a missing book leaves the parcel, and stays off sale", "[api][accounts]") {
     by_card(book_and_map);
     post("returns", copies_of(2, 1, R"({"refund": 1190, "restock": false})"))
-        .expect(201, R"({"status": "open", "balance": 0})");
+        .expect(201, R"({"status": "open", "balance": 0, "reduced_total": 1070})");
     post("returns", copies_of(1)).expect(409);
     const bool restock = GENERATE(false, true);
     post("cancellation", filled(R"({"restock": $})", restock))
@@ -145,6 +145,7 @@ TEST_CASE_METHOD(Counter, "too little, too much and mistakes are booked", "[api]
             .expect(200, R"({"balance": 70, "payment": "unpaid"})");
     post("payment").expect(200, R"({"payment": "paid"})");
     post("payment").expect(409);
+    CHECK(shows(R"({"reduced_total": null})").text("/actions/0") == "pay_more");
     shop.staff.remove(path + "/payment").expect(200, R"({"balance": 70, "payment": "unpaid"})");
     post("payment", R"({"amount": 100, "method": "cash"})")
         .expect(200, R"({"balance": -30, "flags": ["overpaid"]})");

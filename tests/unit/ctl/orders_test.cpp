@@ -72,6 +72,12 @@ TEST_CASE("an order shows returns, failed refunds, disputes and an erasure", "[c
         CHECK_THAT(out, Catch::Contains(part));
 }
 
+TEST_CASE("a reduced order shows its new total, and not the tax of the former one", "[ctl][orders]") {
+    const FakeShop shop(always_json(checkout_order(12, R"("status":"open","reduced_total":1140)", 1)));
+    CHECK_THAT(at(shop.address(), {"order", "12"}).out,
+               Catch::Contains(" -7.50\n") && Catch::EndsWith(" 11.40\n") && !Catch::Contains("% tax"));
+}
+
 TEST_CASE("an order keeps its currency, also for the amounts that the staff types", "[ctl][orders]") {
     const FakeShop shop(always_json(checkout_order(
         12, R"("status":"open","payment":"paid","currency":"JPY","balance":-1100,"test":true)")));
