@@ -56,6 +56,7 @@ void RowChanges::add(std::string_view value) {
     cells_.push_back(
         {static_cast<std::int64_t>(texts_.size()), static_cast<std::uint32_t>(value.size()), true});
     texts_.append(value);
+    weigh(value.size());
 }
 
 void RowChanges::add_copy(const Value& value) {
@@ -83,6 +84,7 @@ void RowChanges::append(const RowChanges& more) {
     for (const Cell& cell : more.cells_)
         cells_.emplace_back(cell).number += cell.is_text ? static_cast<std::int64_t>(texts_.size()) : 0;
     texts_ += more.texts_;
+    large_bytes_ += more.large_bytes_;
 }
 
 void RowChanges::sort() {

@@ -158,7 +158,7 @@ BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& 
     visit_part("order", part, [&](std::uint8_t table, const base::Row& row) {
         if (!orders.tables()[table].archived) orders.load(table, row);
         rows.put(table, row);
-        if (rows.size() >= changes_at_once) flush();
+        if (rows.weight() >= changes_at_once) flush();
     });
     flush();
 

@@ -64,7 +64,7 @@ std::uint64_t write_catalog(storage::StateStore& state, BackupReader& backup,
     backup.visit_catalog([&](std::uint8_t table, const base::Row& row) {
         if (machine.tables()[table].in_digest) digest += base::row_hash(table, row);
         changes.put(table, row);
-        if (changes.size() == changes_at_once) write();
+        if (changes.weight() >= changes_at_once) write();
     });
     write();
     state.load(machine); // verifies what a process will load

@@ -63,8 +63,8 @@ AnyArchive::AnyArchive(Tables& tables, TableName name, std::span<const base::Col
     layout_.in_digest = digest != nullptr;
 }
 
-void AnyArchive::erase(std::int64_t key) {
-    changed_.rows.erase(index_, key);
+void AnyArchive::erase(std::int64_t key, std::size_t bytes) {
+    changed_.rows.erase(index_, key, bytes);
     changed_.note(key);
 }
 

@@ -14,8 +14,8 @@
 namespace bookstore::storage {
 namespace {
 
-/// After verifying so many rows, a copy drops its page cache and checks whether it is still wanted.
-constexpr std::uint64_t rows_per_step = 65'536;
+/// After verifying so many bytes, a copy drops its page cache and checks whether it is still wanted.
+constexpr std::size_t verified_bytes_per_step = 4u << 20;
 constexpr std::size_t rows_at_once = 1'024;
 
 /// Of a file's bytes, read in steps. Sender and receiver need the same step size.
@@ -207,8 +207,10 @@ std::optional<SnapshotSummary> copy_sqlite_state(const std::string& directory,
     const auto stored = read_position(copy);
     RowReader rows(copy, tables);
     std::uint64_t count = 0;
-    while (rows.next()) {
-        if (++count % rows_per_step != 0) continue;
+    for (std::size_t bytes = 0; rows.next(); ++count) {
+        bytes += bytes_of(rows.row());
+        if (bytes < verified_bytes_per_step) continue;
+        bytes = 0;
         file.drop_cache(0, file.size());
         if (!wanted()) return std::nullopt;
     }

@@ -15,7 +15,11 @@ namespace {
 
 /// How long a write waits for the lock of another process, such as an operator's sqlite3 shell.
 constexpr int busy_wait_ms = 1'000;
-constexpr int instructions_per_question = 1'000; ///< a row takes about three
+// run_while() asks after so many instructions or written pages. A row takes about three instructions, even
+// if it fills a hundred pages.
+constexpr int instructions_per_question = 1'000;
+constexpr int pages_per_question = 64;
+constexpr int instructions_per_look = 10;
 
 /// Tells SQLite that the file cannot change.
 std::string immutable_uri(const std::string& path) {
@@ -165,11 +169,19 @@ void Statement::run() {
 bool Statement::run_while(const std::function<bool()>& proceed) {
     struct Progress {
         const std::function<bool()>& proceed;
+        sqlite3* handle;
+        int instructions = 0, pages = 0; ///< since the last question
         bool stopped = false;
         std::exception_ptr failure{}; ///< SQLite's C functions cannot pass it on
-    } progress{proceed};
+    } progress{proceed, database_->handle()};
     const auto ask = [](void* context) {
         auto& asked = *static_cast<Progress*>(context);
+        int written = 0, unused = 0;
+        sqlite3_db_status(asked.handle, SQLITE_DBSTATUS_CACHE_WRITE, &written, &unused, 1);
+        asked.pages += written;
+        asked.instructions += instructions_per_look;
+        if (asked.instructions < instructions_per_question && asked.pages < pages_per_question) return 0;
+        asked.instructions = asked.pages = 0;
         try {
             asked.stopped = !asked.proceed();
         } catch (...) {
@@ -177,7 +189,7 @@ bool Statement::run_while(const std::function<bool()>& proceed) {
         }
         return asked.stopped || asked.failure ? 1 : 0;
     };
-    sqlite3_progress_handler(database_->handle(), instructions_per_question, ask, &progress);
+    sqlite3_progress_handler(database_->handle(), instructions_per_look, ask, &progress);
     try {
         run();
     } catch (...) {

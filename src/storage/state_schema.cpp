@@ -245,6 +245,15 @@ base::Row read_row(const sqlite::Statement& select, const base::Table& table, st
     return row;
 }
 
+std::size_t bytes_of(const base::Row& row) {
+    std::size_t bytes = 0;
+    for (const base::Value& value : row) {
+        const auto* text = std::get_if<std::string>(&value);
+        bytes += text != nullptr ? text->size() : sizeof(std::int64_t);
+    }
+    return bytes;
+}
+
 std::uint64_t checksum_of(const sqlite::Statement& select, const base::Table& table) {
     return static_cast<std::uint64_t>(select.integer(static_cast<int>(table.columns.size())));
 }

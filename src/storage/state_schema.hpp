@@ -72,6 +72,7 @@ int bind_change(sqlite::Statement& statement, int at, const base::RowChanges::Ch
 base::Row read_row(const sqlite::Statement& select, const base::Table& table, std::uint8_t index);
 /// The stored base::row_hash() of the archived row that `select` has reached.
 std::uint64_t checksum_of(const sqlite::Statement& select, const base::Table& table);
+std::size_t bytes_of(const base::Row& row);
 
 /// The version that the rows belong to, and the sum of their hashes.
 struct StoredPosition {

@@ -62,15 +62,6 @@ std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& pat
     return database;
 }
 
-std::size_t bytes_of(const base::Row& row) {
-    std::size_t bytes = 0;
-    for (const base::Value& value : row) {
-        const auto* text = std::get_if<std::string>(&value);
-        bytes += text != nullptr ? text->size() : sizeof(std::int64_t);
-    }
-    return bytes;
-}
-
 /// One pass of a scrub. Reading the archived rows can take hours, and one transaction for them would make the
 /// write-ahead log grow all that time. So each piece is a transaction of its own, and rows that are put
 /// outside the unread range enter the digest when they are committed. Then one transaction reads all other
@@ -105,7 +96,8 @@ public:
     }
 
     /// The amount that `changes`, which are not stored yet, add to the rows outside the unread range.
-    std::uint64_t effect_of(const base::RowChanges& changes) {
+    /// Nothing when they remove a row of the digest: then the pass cannot go on.
+    std::optional<std::uint64_t> effect_of(const base::RowChanges& changes) {
         if (in_transaction()) return 0; // which sees an earlier version
         std::uint64_t sum = 0;
         std::map<std::pair<std::uint8_t, std::int64_t>, std::uint64_t> erasable; // the rows' last hashes
@@ -113,7 +105,7 @@ public:
             const auto change = changes[i];
             const base::Table& table = tables_[change.table()];
             if (!table.archived || !table.in_digest) continue;
-            INVARIANT(change.kind() == base::RowChanges::Kind::put);
+            if (change.kind() != base::RowChanges::Kind::put) return std::nullopt;
             const auto key = std::get<std::int64_t>(change[0]);
             const auto [after, last] = unread_[change.table()];
             if (key > after && key <= last) continue;
@@ -333,14 +325,15 @@ void StateFile::write(Write write) {
 void StateFile::apply(const base::RowChanges& changes, Position position, std::uint64_t digest) {
     write([&] {
         extend_tables(changes);
-        const std::uint64_t effect = scrub_ ? scrub_->effect_of(changes) : 0;
+        const auto effect = scrub_ ? scrub_->effect_of(changes) : std::nullopt;
+        if (!effect) scrub_.reset();
         sqlite::Transaction transaction(*database_, "apply");
         for (std::size_t at = 0; at < changes.size();)
             at += put_or_erase(changes, at);
         save_position(*database_, {position, digest});
         transaction.commit();
         stored_ = {position, digest};
-        if (scrub_) scrub_->add_committed(effect);
+        if (scrub_ && effect) scrub_->add_committed(*effect);
     });
     if (database_->wal_pages() < wal_pages_kept_ + wal_pages_max) return;
     try {

@@ -35,7 +35,7 @@ struct Table {
     std::string_view name;
     std::span<const Column> columns;
     /// The state machine does not keep these rows in memory. The key is an integer. A row that is in the
-    /// digest is added once and never changed, unless the table is `erasable`.
+    /// digest is never changed, unless the table is `erasable`. Removing one makes a scrub begin again.
     bool archived = false;
     bool in_digest = true;   ///< false: only archived rows can be
     std::uint64_t since = 0; ///< the feature level that added it
@@ -62,7 +62,9 @@ public:
         (add(values), ...);
     }
     void put(std::uint8_t table, const Row& row);
-    void erase(std::uint8_t table, const Value& key) {
+    /// `bytes`: of the row, for weight().
+    void erase(std::uint8_t table, const Value& key, std::size_t bytes = 0) {
+        weigh(bytes);
         begin(Kind::erase, table);
         add_copy(key);
     }
@@ -83,10 +85,16 @@ public:
     void sort();
 
     std::size_t size() const { return entries_.size(); }
+    /// As size(), but a large row counts as the many ordinary rows that have its bytes. So a limit on rows
+    /// also limits memory and the time of a write.
+    std::size_t weight() const { return size() + large_bytes_ / ordinary_row_bytes; }
     bool empty() const { return entries_.empty(); }
     Change operator[](std::size_t at) const;
 
 private:
+    static constexpr std::size_t ordinary_row_bytes = 128;
+    static constexpr std::size_t large_bytes_min = 1'024;
+
     struct Cell {
         std::int64_t number = 0; ///< for a text: its offset in texts_
         std::uint32_t text_bytes = 0;
@@ -101,6 +109,7 @@ private:
     };
 
     void begin(Kind kind, std::uint8_t table);
+    void weigh(std::size_t bytes) { large_bytes_ += bytes >= large_bytes_min ? bytes : 0; }
     void add_copy(const Value& value);
     ValueView view(const Cell& cell) const;
     bool less(const Entry& a, const Entry& b) const;
@@ -108,6 +117,7 @@ private:
     std::vector<Entry> entries_;
     std::vector<Cell> cells_;
     std::string texts_;
+    std::size_t large_bytes_ = 0;
 };
 
 /// View of one change. Valid until its RowChanges is modified or destroyed.
@@ -183,7 +193,7 @@ public:
 
     /// Rows changed since the last call, with their current contents.
     virtual RowChanges take_changes() = 0;
-    /// A lower bound for the size of take_changes(). Untaken changes stay in memory.
+    /// A lower bound for the weight() of take_changes(). Untaken changes stay in memory.
     virtual std::size_t changed_rows() const = 0;
     /// The store now has the changes that take_changes() returned last: archived rows can be read from it.
     virtual void changes_stored() {}

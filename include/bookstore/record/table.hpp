@@ -188,13 +188,14 @@ private:
 /// An archived table (base::Table::archived): rows stay in memory only until they are stored.
 class AnyArchive : public AnyTable {
 public:
-    // Only for a table that is not in the digest.
-    void erase(std::int64_t key);
+    /// The caller takes the row out of the digest. `bytes`: see base::RowChanges::erase().
+    void erase(std::int64_t key, std::size_t bytes = 0);
+    /// Only for a table that is not in the digest.
     void erase_until(std::int64_t last);
 
     void load(RowReader& in) override { in.reject_row("is archived, and cannot be loaded"); }
     void take_changes(base::RowChanges& into) override;
-    std::size_t changed_rows() const override { return changed_.rows.size(); }
+    std::size_t changed_rows() const override { return changed_.rows.weight(); }
     void changes_stored() override { in_store_ = {}; }
     std::uint64_t digest() const override { return digest_ == nullptr ? 0 : *digest_; }
     std::vector<base::Row> not_stored(const base::Selection& selection) const override;
