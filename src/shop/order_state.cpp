@@ -8,6 +8,7 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/record/codec.hpp>
 #include <bookstore/shop/customers.hpp>
+#include <bookstore/shop/image_store.hpp>
 #include <bookstore/shop/outbox.hpp>
 
 #include "shop/rows.hpp"
@@ -282,6 +283,8 @@ struct OrderState::Impl {
     OrderOutcome apply(const ForgetCustomers& command) { return customers.apply(command); }
     OrderOutcome apply(const ChangeMails& command) { return outbox.apply(command); }
     OrderOutcome apply(const NoteStripeAccount& command) { return outbox.apply(command); }
+    OrderOutcome apply(const StoreImage& command) { return images.apply(command); }
+    OrderOutcome apply(const RemoveImages& command) { return images.apply(command); }
 
     OrderOutcome apply(const SetShopId& command) {
         if (cursor.shop_id != 0) return Done{};
@@ -320,6 +323,7 @@ struct OrderState::Impl {
     record::Table<FollowerRow> followers{tables, {followers_table, "followers", checkout_level}};
     Customers customers{tables};
     Outbox outbox{tables};
+    ImageStore images{tables};
     record::Table<Versioned<Settings>> settings{tables, {settings_table, "latest_settings", settings_level}};
     std::vector<StoredEntry> followed; ///< the present page; entries are large, so its memory is used again
 };
@@ -428,6 +432,10 @@ const Outbox& OrderState::outbox() const {
     return impl_->outbox;
 }
 
+const ImageStore& OrderState::images() const {
+    return impl_->images;
+}
+
 std::vector<std::uint64_t> OrderState::open_customers() const {
     std::vector<std::uint64_t> ids;
     for (const OpenOrder& row : impl_->open_orders.rows())
@@ -476,6 +484,10 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
     case outbox_keys_table:
     case stripe_account_table:
         impl_->outbox.restore(table, row, cursor().number);
+        return;
+    case images_table:
+    case image_files_table:
+        impl_->images.restore(table, row);
         return;
     case customer_orders_table:
     case customer_counters_table:

@@ -126,6 +126,7 @@ struct Config {
     bool public_office = false;                             ///< [frontend] public-office
     std::vector<std::string> cover_origins;                 ///< [frontend] cover-origins
     std::size_t upload_bytes_max = 16u << 20;               ///< [frontend] upload-mb
+    std::uint64_t images_bytes_max = 512u << 20;            ///< [frontend] images-mb
     bool get_buy = true;                                    ///< [frontend] get-buy: GET /buy is served
     std::size_t cache_bytes_max = 64u << 20;                ///< [cache] size-mb
     std::size_t cache_entries_max = 100'000;                ///< [cache] entries

@@ -15,6 +15,7 @@
 #include <bookstore/base/time.hpp>
 #include <bookstore/shop/checkout_commands.hpp>
 #include <bookstore/shop/customer.hpp>
+#include <bookstore/shop/images.hpp>
 #include <bookstore/shop/mail.hpp>
 #include <bookstore/shop/outcomes.hpp>
 
@@ -506,8 +507,9 @@ struct AdvanceFollower {
     bool operator==(const AdvanceFollower&) const = default;
 };
 
-using OrderCommand = std::variant<RecordOrder, FollowJournal, AdvanceFollower, StoreCustomer, ChangeCustomers,
-                                  ForgetCustomers, SetShopId, ChangeMails, NoteStripeAccount>;
+using OrderCommand =
+    std::variant<RecordOrder, FollowJournal, AdvanceFollower, StoreCustomer, ChangeCustomers, ForgetCustomers,
+                 SetShopId, ChangeMails, NoteStripeAccount, StoreImage, RemoveImages>;
 
 // ---- record::encode() and record::decode(), compiled once ----
 

@@ -15,6 +15,7 @@
 namespace bookstore::shop {
 
 class Customers;
+class ImageStore;
 class Outbox;
 
 /// Orders and entries are in the store, not in memory: this knows which orders are recorded, the cursor and
@@ -51,6 +52,8 @@ class Outbox;
 ///       see outbox.hpp
 ///   latest_settings(entry, value)
 ///       one row: the latest settings in the journal, as JSON
+///   images, image_files
+///       see image_store.hpp
 class OrderState final : public record::Machine {
 public:
     /// Indexes into tables().
@@ -73,6 +76,8 @@ public:
         stripe_account_table,
         outbox_keys_table,
         settings_table,
+        images_table,
+        image_files_table,
     };
 
     OrderState();
@@ -101,6 +106,7 @@ public:
     /// Valid until clear().
     const Customers& customers() const;
     const Outbox& outbox() const;
+    const ImageStore& images() const;
     /// The customers of the open orders, sorted.
     std::vector<std::uint64_t> open_customers() const;
 

@@ -103,7 +103,7 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
           [this] { return replica_.feature_level(); }) {
     services_.push_back(order::make_order_queries({context_, replica_, journal_, link_}, disk_));
     for (const auto make : {&order::make_customer_service, &order::make_notifier, &order::make_mailer,
-                            &order::make_payment_service})
+                            &order::make_payment_service, &order::make_image_service})
         services_.push_back(make({context_, replica_, journal_, link_}));
     if (context.config.role == cluster::Role::order)
         serving_ = std::make_unique<Serving>(context_, replica_, catalog_);

@@ -34,6 +34,8 @@ std::unique_ptr<Service> make_order_queries(const ServiceContext& context, Group
 std::unique_ptr<Service> make_customer_service(const ServiceContext& context);
 /// Sends mail, and keeps what is not sent.
 std::unique_ptr<Service> make_mailer(const ServiceContext& context);
+/// Stores, reads and removes images.
+std::unique_ptr<Service> make_image_service(const ServiceContext& context);
 /// Webhooks.
 std::unique_ptr<Service> make_notifier(const ServiceContext& context);
 /// Asks Stripe about open checkouts, and makes refunds.

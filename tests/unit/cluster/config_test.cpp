@@ -65,6 +65,7 @@ TEST_CASE("the table's defaults are those of the structures", "[cluster][config]
     CHECK(read_in.locale == built_in.locale);
     CHECK(read_in.empty_catalog == built_in.empty_catalog);
     CHECK(read_in.public_office == built_in.public_office);
+    CHECK(read_in.images_bytes_max == built_in.images_bytes_max);
     CHECK(read_in.upload_bytes_max == built_in.upload_bytes_max);
 }
 

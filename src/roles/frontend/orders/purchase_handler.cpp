@@ -8,6 +8,7 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/protocol/image_protocol.hpp>
 #include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/event_feed.hpp"
@@ -226,9 +227,9 @@ awaitable<base::result<std::string>> PurchaseHandler::ask_orders(rpc::Method met
     // Only the read of a recorded order waits for no election.
     const auto& policy = method == method::find_order ? read_retries : purchase_retries;
     ReplicaAttempts attempts(context_, selector_, budget_, cluster::Role::order, deadline, policy);
-    // Another replica would forward each customer to the leader in a call of its own.
-    auto attempt = attempts.try_next(method == method::store_customer ? selector_.leader(cluster::Role::order)
-                                                                      : std::nullopt);
+    // Another replica would forward each customer or image to the leader in a call of its own.
+    const bool is_for_leader = method == method::store_customer || method == method::change_images;
+    auto attempt = attempts.try_next(is_for_leader ? selector_.leader(cluster::Role::order) : std::nullopt);
     if (!attempt) attempt = co_await attempts.next();
     for (; attempt; attempt = co_await attempts.next()) {
         auto answer =
