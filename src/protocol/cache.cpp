@@ -95,15 +95,17 @@ struct Entry {
     std::size_t bytes = 0;
     std::vector<Dependency> dependencies; ///< never grows: the lists point into it
     std::list<std::string> aliases;       ///< oldest first
+    bool had_hit = false;
 };
 
 // Memory that the containers need for each entry, tag and alias, measured with glibc.
-constexpr std::size_t entry_overhead_bytes = 288;
+constexpr std::size_t entry_overhead_bytes = 352;
 constexpr std::size_t tag_overhead_bytes = 176;
 constexpr std::size_t alias_overhead_bytes = 96;
 
 std::size_t bytes_of(std::string_view key, const CachedResponse& response) {
-    std::size_t bytes = entry_overhead_bytes + key.size() + response.body.size() + response.head.size();
+    std::size_t bytes = entry_overhead_bytes + key.size() + response.body.size() + response.head.size() +
+                        response.gzip_body.size() + response.gzip_head.size();
     for (const Tag& tag : response.tags)
         bytes += tag_overhead_bytes + tag.size();
     return bytes;
@@ -123,10 +125,12 @@ struct Cache::Impl {
     explicit Impl(CacheLimits l) : limits(l), fences(l.fences_max) {}
 
     bool is_stale(const Ticket& ticket, const CachedResponse& response) const;
+    bool store(std::string_view key, CachedResponse response);
     void insert(std::string_view key, CachedResponse response, std::size_t bytes);
     void erase(const Entry& entry);
     void erase_all();
     std::size_t erase_dependents(std::string_view tag);
+    void resize(Entry& entry, std::size_t bytes);
     void drop_oldest_alias(Entry& entry);
     void evict_to(std::size_t entries_max, std::size_t bytes_max);
     const CachedResponse* hit(Entries::iterator entry);
@@ -135,7 +139,8 @@ struct Cache::Impl {
     Fences fences;
     std::uint64_t registration = 0; ///< number of resets
     StringMap<DependentList> by_tag;
-    Entries entries;
+    Entries unread, popular; ///< without and with a hit
+    std::size_t popular_bytes = 0;
     StringViewMap<Entries::iterator> by_key;
     StringViewMap<Entries::iterator> by_alias;
     CacheStats stats;
@@ -147,7 +152,7 @@ Cache::~Cache() = default;
 void Cache::reset(std::uint64_t fence) {
     Impl& cache = *impl_;
     ++cache.registration;
-    cache.stats.drops += cache.entries.size();
+    cache.stats.drops += cache.stats.entries;
     cache.erase_all();
     cache.fences.reset(fence);
 }
@@ -156,7 +161,9 @@ void Cache::Impl::erase_all() {
     trace_cache("cache emptied", "all");
     by_key.clear();
     by_alias.clear();
-    entries.clear();
+    unread.clear();
+    popular.clear();
+    popular_bytes = 0;
     by_tag.clear();
     stats.entries = 0;
     stats.bytes = 0;
@@ -176,8 +183,20 @@ const CachedResponse* Cache::find_alias(std::string_view alias) {
 
 const CachedResponse* Cache::Impl::hit(Entries::iterator entry) {
     ++stats.hits;
-    entries.splice(entries.begin(), entries, entry);
+    popular.splice(popular.begin(), entry->had_hit ? popular : unread, entry);
+    if (!std::exchange(entry->had_hit, true)) popular_bytes += entry->bytes;
     return &entry->response;
+}
+
+const CachedResponse* Cache::peek(std::string_view key) const {
+    const auto found = impl_->by_key.find(key);
+    return found == impl_->by_key.end() ? nullptr : &found->second->response;
+}
+
+void Cache::Impl::resize(Entry& entry, std::size_t bytes) {
+    stats.bytes = stats.bytes - entry.bytes + bytes;
+    if (entry.had_hit) popular_bytes = popular_bytes - entry.bytes + bytes;
+    entry.bytes = bytes;
 }
 
 void Cache::add_alias(std::string_view key, std::string_view alias) {
@@ -188,9 +207,7 @@ void Cache::add_alias(std::string_view key, std::string_view alias) {
     Entry& entry = *found->second;
     if (entry.aliases.size() == aliases_max) cache.drop_oldest_alias(entry);
     cache.by_alias.emplace(entry.aliases.emplace_back(alias), found->second);
-    const std::size_t bytes = alias_overhead_bytes + alias.size();
-    entry.bytes += bytes;
-    cache.stats.bytes += bytes;
+    cache.resize(entry, entry.bytes + alias_overhead_bytes + alias.size());
     cache.evict_to(cache.limits.entries_max, cache.limits.bytes_max);
 }
 
@@ -199,8 +216,7 @@ void Cache::Impl::drop_oldest_alias(Entry& entry) {
     const std::size_t bytes = alias_overhead_bytes + oldest.size();
     by_alias.erase(oldest);
     entry.aliases.pop_front();
-    entry.bytes -= bytes;
-    stats.bytes -= bytes;
+    resize(entry, entry.bytes - bytes);
 }
 
 Cache::Ticket Cache::ticket(const std::vector<Tag>& tags) const {
@@ -218,14 +234,30 @@ bool Cache::fill(std::string_view key, const Ticket& ticket, CachedResponse resp
         ++cache.stats.fills_rejected;
         return false;
     }
-    if (stored != cache.by_key.end()) cache.erase(*stored->second);
+    return cache.store(key, std::move(response));
+}
 
+bool Cache::fill_from(std::string_view key, const std::vector<CachedPart>& parts, CachedResponse response) {
+    for (const CachedPart& part : parts) {
+        const CachedResponse* stored = peek(part.key);
+        if (stored == nullptr || stored->body != part.body) {
+            if (MUTANT("keeps-outdated-parts")) continue;
+            return false;
+        }
+        response.version = std::max(response.version, stored->version);
+        response.tags.insert(response.tags.end(), stored->tags.begin(), stored->tags.end());
+    }
+    return impl_->store(key, std::move(response));
+}
+
+bool Cache::Impl::store(std::string_view key, CachedResponse response) {
+    if (const auto stored = by_key.find(key); stored != by_key.end()) erase(*stored->second);
     remove_duplicates(response.tags);
     const std::size_t bytes = bytes_of(key, response);
-    if (bytes > cache.limits.bytes_max / 8 || cache.limits.entries_max == 0) return false;
-    cache.evict_to(cache.limits.entries_max - 1, cache.limits.bytes_max - bytes);
-    cache.insert(key, std::move(response), bytes);
-    ++cache.stats.fills;
+    if (bytes > limits.bytes_max / 8 || limits.entries_max == 0) return false;
+    evict_to(limits.entries_max - 1, limits.bytes_max - bytes);
+    insert(key, std::move(response), bytes);
+    ++stats.fills;
     return true;
 }
 
@@ -239,9 +271,9 @@ bool Cache::Impl::is_stale(const Ticket& ticket, const CachedResponse& response)
 
 void Cache::Impl::insert(std::string_view key, CachedResponse response, std::size_t bytes) {
     trace_cache("cache stored", key);
-    entries.push_front({std::string(key), std::move(response), bytes, {}, {}});
-    Entry& entry = entries.front();
-    by_key.emplace(entry.key, entries.begin());
+    unread.push_front({std::string(key), std::move(response), bytes, {}, {}});
+    Entry& entry = unread.front();
+    by_key.emplace(entry.key, unread.begin());
     entry.dependencies = std::vector<Dependency>(entry.response.tags.size());
     for (std::size_t i = 0; i < entry.dependencies.size(); ++i) {
         Dependency& dependency = entry.dependencies[i];
@@ -250,7 +282,7 @@ void Cache::Impl::insert(std::string_view key, CachedResponse response, std::siz
         dependency.tag->second.push_back(dependency);
     }
     stats.bytes += bytes;
-    stats.entries = entries.size();
+    ++stats.entries;
 }
 
 void Cache::Impl::erase(const Entry& entry) {
@@ -264,14 +296,16 @@ void Cache::Impl::erase(const Entry& entry) {
         dependency.unlink();
         if (dependency.tag->second.empty()) by_tag.erase(by_tag.find(dependency.tag->first));
     }
-    stats.bytes -= erased->bytes;
-    entries.erase(erased);
-    stats.entries = entries.size();
+    resize(*erased, 0);
+    (erased->had_hit ? popular : unread).erase(erased);
+    --stats.entries;
 }
 
 void Cache::Impl::evict_to(std::size_t entries_max, std::size_t bytes_max) {
-    while (entries.size() > entries_max || stats.bytes > bytes_max) {
-        erase(entries.back());
+    while (stats.entries > entries_max || stats.bytes > bytes_max) {
+        const bool exceeds_share =
+            popular.size() * 5 > limits.entries_max * 4 || popular_bytes > limits.bytes_max / 5 * 4;
+        erase((exceeds_share || unread.empty() ? popular : unread).back());
         ++stats.evictions;
     }
 }
@@ -291,7 +325,7 @@ void Cache::drop(std::string_view tag) {
 std::size_t Cache::Impl::erase_dependents(std::string_view tag) {
     std::size_t erased = 0;
     if (tag == all_tag()) {
-        erased = entries.size();
+        erased = stats.entries;
         erase_all();
     }
     // Erasing the last dependent entry erases the tag.

@@ -69,10 +69,16 @@ struct CacheLimits {
 struct CachedResponse {
     int status = 200;
     std::string body;
-    std::uint64_t version = 0;       ///< log index at which it was read
-    std::vector<Tag> tags;           ///< dependencies
-    std::string head{};              ///< prepared HTTP headers; may be empty
-    std::uint64_t change_number = 0; ///< of the book, if the response is one book; else 0
+    std::uint64_t version = 0;            ///< log index at which it was read
+    std::vector<Tag> tags;                ///< dependencies
+    std::string head{};                   ///< prepared HTTP headers; may be empty
+    std::uint64_t change_number = 0;      ///< of the book, if the response is one book; else 0
+    std::string gzip_head{}, gzip_body{}; ///< for clients that accept gzip; may be empty
+};
+
+/// A response that another one is made from.
+struct CachedPart {
+    std::string key, body;
 };
 
 struct CacheStats {
@@ -87,9 +93,10 @@ struct CacheStats {
     std::size_t bytes = 0;            ///< current
 };
 
-/// An LRU cache. Does not know about leases: callers check theirs before every find(). Thread: the event
-/// loop. find() takes O(1) time, fill() O(tags of the response), invalidate() and drop() O(dependent entries
-/// and their tags).
+/// A segmented LRU cache: entries that had a hit may keep four fifths of it, however many others are stored
+/// once and never read, as by a crawler. Does not know about leases: callers check theirs before every
+/// find(). Thread: the event loop. find() takes O(1) time, fill() O(tags of the response), invalidate() and
+/// drop() O(dependent entries and their tags).
 class Cache {
 public:
     /// Taken when a miss is sent; fill() needs it to detect changes that were made meanwhile.
@@ -126,6 +133,11 @@ public:
     /// below the ticket's fence or the fence of one of its tags. Also ignores responses that are older than
     /// the stored one or larger than an eighth of bytes_max. Evicts the least recently used entries.
     bool fill(std::string_view key, const Ticket& ticket, CachedResponse response);
+    /// Stores a response that was made from `parts`, if each of them is stored now with the same body. Adds
+    /// their tags to those of the response, so that it is removed with the first of them.
+    bool fill_from(std::string_view key, const std::vector<CachedPart>& parts, CachedResponse response);
+    /// Like find(), but counts neither as a hit or miss nor as a use.
+    const CachedResponse* peek(std::string_view key) const;
 
     /// A change to `tag` is about to be proposed at log index `index`: removes dependent entries and raises
     /// the tag's fence. "new" raises the fences of all tags, since a new book can appear in any response.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <catch2/catch.hpp>
 
@@ -238,6 +239,32 @@ TEST_CASE("entries_max limits the number of entries", "[shop][cache]") {
     CHECK(cache.stats().entries == 2);
 }
 
+TEST_CASE("a crawler does not evict popular entries", "[shop][cache]") {
+    for (const CacheLimits limits : {CacheLimits{.entries_max = 20}, CacheLimits{.bytes_max = 12'000}}) {
+        Cache cache{limits};
+        for (int i = 0; i < 1'000; ++i) {
+            cache.fill(std::to_string(i), cache.ticket({}), answer(1, {item3}));
+            if (i < 10) cache.find(std::to_string(i));
+        }
+        CHECK(cache.peek("0") != nullptr);
+        CHECK(cache.peek("10") == nullptr);
+        CHECK(cache.peek("999") != nullptr);
+    }
+}
+
+TEST_CASE("a page is stored only while its parts are current", "[shop][cache]") {
+    Cache cache{CacheLimits{}};
+    cache.fill("3", cache.ticket({}), answer(1, {item3}, "three"));
+    cache.fill("4", cache.ticket({}), answer(1, {item4}, "four"));
+    const std::vector<CachedPart> parts{{"3", "three"}, {"4", "four"}};
+    CHECK(cache.fill_from("page", parts, {}));
+    cache.invalidate(item4, 2);
+    CHECK(cache.peek("page") == nullptr);
+    CHECK_FALSE(cache.fill_from("page", parts, {}));
+    cache.fill("4", cache.ticket({}), answer(2, {item4}, "sold"));
+    CHECK_FALSE(cache.fill_from("page", parts, {}));
+}
+
 TEST_CASE("bytes_max limits the memory", "[shop][cache]") {
     Cache cache{{.bytes_max = 64'000}};
     const Cache::Ticket ticket = cache.ticket({});
@@ -300,6 +327,7 @@ public:
     const CachedResponse* find(const std::string& key) {
         const auto found = at(key);
         if (found == entries_.end()) return nullptr;
+        popular_.insert(key);
         std::rotate(entries_.begin(), found, found + 1);
         return &entries_.front().second;
     }
@@ -317,7 +345,8 @@ public:
         if (ticket.registration != registration_) return false;
         if (answer.version < std::max(ticket.fence, fence(answer.tags))) return false;
         if (kept != entries_.end()) entries_.erase(kept);
-        if (entries_.size() == entries_max_) entries_.pop_back();
+        if (entries_.size() == entries_max_) evict();
+        popular_.erase(key);
         entries_.insert(entries_.begin(), {key, answer});
         return true;
     }
@@ -337,6 +366,15 @@ public:
 private:
     using Entries = std::vector<std::pair<std::string, CachedResponse>>;
 
+    void evict() {
+        const auto is_popular = [&](const auto& entry) { return popular_.contains(entry.first); };
+        const bool too_many =
+            static_cast<std::size_t>(std::ranges::count_if(entries_, is_popular)) * 5 > entries_max_ * 4;
+        auto oldest = entries_.end() - 1;
+        while (is_popular(*oldest) != too_many)
+            --oldest;
+        entries_.erase(oldest);
+    }
     Entries::iterator at(const std::string& key) {
         return std::find_if(entries_.begin(), entries_.end(), [&](const auto& e) { return e.first == key; });
     }
@@ -349,6 +387,7 @@ private:
 
     std::size_t entries_max_;
     Entries entries_;
+    std::set<std::string> popular_;
     std::map<Tag, std::uint64_t> fences_;
     std::uint64_t base_ = 0;
     std::uint64_t registration_ = 0;
