@@ -130,8 +130,8 @@ private:
     std::array<bool, 256> members_{};
 };
 
-/// '%' and '#' need checks that RequestParser makes.
-constexpr CharSet target_chars([](char c) { return c > ' ' && c < '\x7f' && c != '%' && c != '#'; });
+/// '#', and '%' in a path, need checks that RequestParser makes.
+constexpr CharSet target_chars([](char c) { return c > ' ' && c < '\x7f' && c != '#'; });
 constexpr CharSet value_chars([](char c) { return (c >= ' ' && c < '\x7f') || c == '\t'; });
 
 /// Fields that no handler reads. Cookie counts only beside Authorization, which this parser does not take.
@@ -215,7 +215,10 @@ struct FastParser {
         const auto line = take_line(in);
         if (!line || !line->ends_with(version)) return false;
         request.target = line->substr(0, line->size() - version.size());
-        return request.target.starts_with('/') && target_chars.has_all_of(request.target);
+        const auto path = request.target.substr(0, request.target.find('?'));
+        if (path == "/robots.txt" || path == "/sitemap.xml") return false; // their routes read Host
+        return path.starts_with('/') && path.find('%') == std::string_view::npos &&
+               target_chars.has_all_of(request.target);
     }
     bool take_field(std::string_view line) {
         const auto colon = line.find(':');
@@ -267,7 +270,7 @@ std::optional<FastRequest> parse_fast(std::string_view in, std::size_t body_byte
 void FastRequest::copy_to(Request& request) const {
     request.verb = verb;
     request.target = target;
-    parse_target(target, request); // which cannot fail: nothing is percent-encoded
+    parse_target(target, request); // which cannot fail: the path is not percent-encoded
     std::size_t count = 0;
     const auto add = [&](std::string_view name, std::optional<std::string_view> value) {
         if (!value) return;

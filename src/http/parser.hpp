@@ -23,7 +23,7 @@ struct ParserLimits {
 /// A request as views into the buffer that it came in.
 struct FastRequest {
     Verb verb = Verb::get;   ///< get or post
-    std::string_view target; ///< as sent, in origin form, nothing in it percent-encoded
+    std::string_view target; ///< as sent, in origin form, nothing in its path percent-encoded
     std::optional<std::string_view> content_type;
     std::optional<std::string_view> idempotency_key;
     std::optional<std::string_view> origin;

@@ -146,8 +146,8 @@ bool Session::serve_fast(const FastRequest& fast) {
     }
     if (fast.verb == Verb::get && manager_->cached_responder && stays_open() && !overdue_) {
         const auto origin = manager_->common_headers.find_origin(fast.origin);
-        const int status =
-            manager_->cached_responder(fast.target, arrived_, manager_->common_lines(origin), out_);
+        const int status = manager_->cached_responder(fast.target, fast.accept_encoding.value_or(""),
+                                                      arrived_, manager_->common_lines(origin), out_);
         if (status != 0) {
             used_ += fast.bytes;
             has_turn_ = false;

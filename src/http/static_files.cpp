@@ -4,24 +4,19 @@
 #include <array>
 
 #include <boost/beast/http/rfc7230.hpp>
+#include <openssl/evp.h>
+#include <openssl/sha.h>
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
 
+#include "http/parser.hpp"
 #include "http/wire.hpp"
 
 namespace bookstore::http {
 namespace {
-
-std::string content_security_policy(std::span<const std::string> image_origins) {
-    std::string policy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'";
-    for (const std::string& origin : image_origins)
-        policy.append(" ").append(origin);
-    return policy + "; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-}
 
 std::string_view content_type(std::string_view name) {
     constexpr auto types = std::to_array<std::pair<std::string_view, std::string_view>>({
@@ -34,20 +29,6 @@ std::string_view content_type(std::string_view name) {
     for (const auto& [extension, type] : types)
         if (name.ends_with(extension)) return type;
     return "application/octet-stream";
-}
-
-/// Whether Accept-Encoding lists gzip, with a weight above 0 or none.
-bool accepts_gzip(const Request& request) {
-    for (const auto& [coding, parameters] :
-         boost::beast::http::ext_list(request.header("Accept-Encoding").value_or(""))) {
-        if (!iequals(coding, "gzip")) continue;
-        const auto refuses = [](const auto& parameter) {
-            return iequals(parameter.first, "q") &&
-                   parameter.second.find_first_not_of("0.") == std::string_view::npos;
-        };
-        return std::none_of(parameters.begin(), parameters.end(), refuses);
-    }
-    return false;
 }
 
 const StaticFile* find(std::span<const StaticFile> files, std::string_view name) {
@@ -70,6 +51,47 @@ const StaticFile* find_other_version(std::span<const StaticFile> files, std::str
 
 } // namespace
 
+bool accepts_gzip(std::string_view accept_encoding) {
+    if (accept_encoding.starts_with("gzip,")) return true; // as browsers write it
+    for (const auto& [coding, parameters] : boost::beast::http::ext_list(accept_encoding)) {
+        if (!iequals(coding, "gzip")) continue;
+        const auto refuses = [](const auto& parameter) {
+            return iequals(parameter.first, "q") &&
+                   parameter.second.find_first_not_of("0.") == std::string_view::npos;
+        };
+        return std::none_of(parameters.begin(), parameters.end(), refuses);
+    }
+    return false;
+}
+
+Response from_prepared_head(std::string_view head) {
+    ResponseParser parser({2 * head.size(), SIZE_MAX}, true);
+    const ParseState state = parser.feed(head);
+    INVARIANT(state == ParseState::done);
+    Response response = parser.take();
+    std::erase_if(response.headers, [](const auto& header) {
+        return header.first == "Content-Type" || header.first == "Content-Length";
+    });
+    return response;
+}
+
+std::string content_security_policy(std::span<const std::string> image_origins, std::string_view style,
+                                    bool has_forms) {
+    std::string policy = "default-src 'none'; script-src 'self'; style-src 'self'";
+    if (!style.empty()) {
+        std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
+        std::array<unsigned char, 2 * hash.size()> base64{};
+        SHA256(reinterpret_cast<const unsigned char*>(style.data()), style.size(), hash.data());
+        const int length = EVP_EncodeBlock(base64.data(), hash.data(), SHA256_DIGEST_LENGTH);
+        policy.append(" 'sha256-").append(base64.begin(), base64.begin() + length).append("'");
+    }
+    policy += "; font-src 'self'; img-src 'self'";
+    for (const std::string& origin : image_origins)
+        policy.append(" ").append(origin);
+    return policy + "; connect-src 'self'; base-uri 'none'; form-action " +
+           (has_forms ? "'self'" : "'none'") + "; frame-ancestors 'none'";
+}
+
 std::string_view content_of(std::span<const StaticFile> files, std::string_view name) {
     const StaticFile* file = find(files, name);
     INVARIANT(file != nullptr);
@@ -88,7 +110,8 @@ Response static_file_response(std::span<const StaticFile> files, const Request& 
         response.body = file->bytes;
         return response;
     }
-    const bool compressed = accepts_gzip(request) && file->gzip.size() < file->bytes.size();
+    const bool compressed = accepts_gzip(request.header("Accept-Encoding").value_or("")) &&
+                            file->gzip.size() < file->bytes.size();
     const std::string tag = "\"" + std::string(file->name) + (compressed ? "-gzip\"" : "\"");
     Response response;
     response.content_type = content_type(file->name);

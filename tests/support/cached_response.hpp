@@ -24,9 +24,12 @@ inline std::string target_of(const http::Request& request) {
 /// The cached response to `request`; nothing when the router has to handle it.
 inline std::optional<http::Response> cached_response(const http::CachedResponder& answer,
                                                      const http::Request& request, base::TimePoint now) {
-    if (!answer || request.verb != http::Verb::get || !request.headers.empty()) return std::nullopt;
+    const auto encodings = request.header("Accept-Encoding");
+    if (!answer || request.verb != http::Verb::get || request.headers.size() > (encodings ? 1u : 0u))
+        return std::nullopt;
     std::string bytes;
-    const int status = answer(request.target, now, "Date: Sun, 06 Nov 1994 08:49:37 GMT\r\n", bytes);
+    const int status =
+        answer(request.target, encodings.value_or(""), now, "Date: Sun, 06 Nov 1994 08:49:37 GMT\r\n", bytes);
     if (status == 0 && bytes.empty()) return std::nullopt;
     http::ResponseParser parser({64u << 10, 64u << 20}, false);
     std::string_view rest = bytes;

@@ -66,11 +66,12 @@ using UpgradeHandler = std::function<void(net::Stream stream, std::string read_a
 
 /// Answers a GET from a cache, before the route table is asked: appends the whole response to `out`
 /// (append_prepared_head) and returns its status, or returns 0 and leaves `out` alone. Only requests whose
-/// response depends on nothing but the target are offered. `target` is as sent; `arrived` was read after the
-/// whole request had come and before the look-up; `common_lines` belong into the head. Must not allocate or
-/// block, and must leave large responses to the route.
-using CachedResponder = std::function<int(std::string_view target, base::TimePoint arrived,
-                                          std::string_view common_lines, std::string& out)>;
+/// response depends on nothing but the target and Accept-Encoding are offered. `target` is as sent; `arrived`
+/// was read after the whole request had come and before the look-up; `common_lines` belong into the head.
+/// Must not allocate or block, and must leave large responses to the route.
+using CachedResponder =
+    std::function<int(std::string_view target, std::string_view accept_encoding, base::TimePoint arrived,
+                      std::string_view common_lines, std::string& out)>;
 
 /// Throws what Server::listen() would throw at this moment, and listens nowhere.
 void check_address(const net::Endpoint& where, bool shared);

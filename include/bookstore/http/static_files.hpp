@@ -25,6 +25,17 @@ std::string_view content_of(std::span<const StaticFile> files, std::string_view 
 /// files: for a name with another hash, the response is the file that this process has, and is not cached.
 Response static_file_response(std::span<const StaticFile> files, const Request& request);
 
+/// Whether the header lists gzip, with a weight above 0 or none. Does not allocate.
+bool accepts_gzip(std::string_view accept_encoding);
+
+/// The response from which prepare_head() has made `head`, without its body.
+Response from_prepared_head(std::string_view head);
+
+/// Allows what the page's own server has, images from `image_origins`, and a style element with the contents
+/// `style`.
+std::string content_security_policy(std::span<const std::string> image_origins, std::string_view style = {},
+                                    bool has_forms = false);
+
 /// An HTML page, which browsers check for a newer version each time. Its content security policy allows what
 /// its own server has, and nothing in the page itself.
 class HtmlPage {

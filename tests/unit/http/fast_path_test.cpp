@@ -197,12 +197,12 @@ TEST_CASE("neither a cached response nor the way to a handler allocates", "[http
     const http::Router router({{http::Verb::post, "/v1/orders", empty}}, {"secret", {}});
     http::Server server(fixture.loop, *fixture.scheduler, router, {}, fixture.metrics);
     const std::string head = http::prepare_head(http::text_response("hello"));
-    server.set_cached_responder(
-        [&head](std::string_view, base::TimePoint, std::string_view common, std::string& out) {
-            http::append_prepared_head(out, head, common);
-            out += "hello";
-            return 200;
-        });
+    server.set_cached_responder([&head](std::string_view, std::string_view, base::TimePoint,
+                                        std::string_view common, std::string& out) {
+        http::append_prepared_head(out, head, common);
+        out += "hello";
+        return 200;
+    });
     RawClient client(fixture.loop, server.listen({"127.0.0.1", 0}));
     client.socket().non_blocking(true);
     const std::string request = GENERATE(

@@ -58,7 +58,8 @@ private:
     Response hello() const { return text_response(greeting).with("X-Shop", "open"); }
 
     CachedResponder cached_hello() {
-        return [this](std::string_view target, base::TimePoint, std::string_view common, std::string& out) {
+        return [this](std::string_view target, std::string_view, base::TimePoint, std::string_view common,
+                      std::string& out) {
             if (target != "/hello") return 0;
             ++cached;
             append_prepared_head(out, prepare_head(hello()), common);

@@ -9,6 +9,8 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/message.hpp>
+#include <bookstore/http/server.hpp>
+#include <bookstore/http/static_files.hpp>
 #include <bookstore/net/loop.hpp>
 
 namespace bookstore::roles::frontend {
@@ -58,13 +60,16 @@ base::result<InvalidationAnswer> LeasedCache::invalidate(const Invalidation& mes
     return InvalidationAnswer{session_.session};
 }
 
-int LeasedCache::respond(std::string_view target, base::TimePoint now, std::string_view common_lines,
-                         std::string& out) {
+int LeasedCache::respond(std::string_view target, std::string_view accept_encoding, base::TimePoint now,
+                         std::string_view common_lines, std::string& out) {
     if (!live(now) && !MUTANT("hits-without-lease")) return 0;
     const auto* cached = cache_.find_alias(target);
     if (cached == nullptr) return 0;
-    http::append_prepared_head(out, cached->head, common_lines);
-    out += cached->body;
+    const bool compressed = !cached->gzip_body.empty() && http::accepts_gzip(accept_encoding);
+    const std::string& body = compressed ? cached->gzip_body : cached->body;
+    if (body.size() >= http::large_body_bytes) return 0;
+    http::append_prepared_head(out, compressed ? cached->gzip_head : cached->head, common_lines);
+    out += body;
     return cached->status;
 }
 

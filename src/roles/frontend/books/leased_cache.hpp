@@ -59,13 +59,14 @@ public:
 
     /// A http::CachedResponder. Checks the lease. `now` may have been read for several requests at once,
     /// after the last of them had come: a write that is announced later is not before any of them.
-    int respond(std::string_view target, base::TimePoint now, std::string_view common_lines,
-                std::string& out);
+    int respond(std::string_view target, std::string_view accept_encoding, base::TimePoint now,
+                std::string_view common_lines, std::string& out);
 
     // Reads; only under a live lease. Returned pointers are valid until the next call.
 
     /// The answer cached for `key`, or null.
     const CachedResponse* find(std::string_view key) { return cache_.find(key); }
+    const CachedResponse* peek(std::string_view key) const { return cache_.peek(key); }
     /// Lets respond() answer requests for `target` with what is cached for `key`.
     void name_target(std::string_view key, std::string_view target) { cache_.add_alias(key, target); }
 
@@ -76,6 +77,10 @@ public:
     /// Caches the answer to a miss if the lease is live, the registration is the ticket's, and no fence of
     /// the answer's tags is above its version.
     bool fill(std::string_view key, const Cache::Ticket& ticket, CachedResponse answer, base::TimePoint now);
+    /// See Cache::fill_from().
+    bool fill_from(std::string_view key, const std::vector<CachedPart>& parts, CachedResponse page) {
+        return cache_.fill_from(key, parts, std::move(page));
+    }
 
     /// For a read of the settings that starts now. Changes to books do not raise its fence.
     const Cache::Ticket& settings_ticket() const { return settings_ticket_; }
