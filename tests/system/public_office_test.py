@@ -66,9 +66,7 @@ class PublicOffice(unittest.TestCase):
         return connection.request('GET' if body is None else 'POST', target, body, headers, repeat=True)
 
     def head_of(self, item: int) -> Head:
-        """A frontend sends the plain page if the catalog is slow."""
-        plain = self.ask('/').text
-        return Head(wait_until(lambda: (page := self.ask(f'/?book={item}').text) != plain and page, what='the book'))
+        return Head(self.ask(f'/?book={item}').text)
 
     def add(self, **members: object) -> int:
         book = {'title': 'Emma', 'topic': 'novels', 'cost': 899, 'stock': 5, **members}
@@ -157,7 +155,7 @@ class PublicOffice(unittest.TestCase):
         for _ in range(3):      # the cache has the book, and must not take it for the page
             head = self.head_of(item)
             self.assertEqual(f'{title} – Tide & Time', head.values['title'])
-        self.assertEqual((title, cover, 1), (head.values['og:title'], head.values['og:image'], head.scripts))
+        self.assertEqual((title, cover, 2), (head.values['og:title'], head.values['og:image'], head.scripts))
         for name in ('description', 'og:description'):
             self.assertEqual('One "line" ' + 'é' * 189 + '…', head.values[name])
 
@@ -169,7 +167,7 @@ class PublicOffice(unittest.TestCase):
 
         self.shop.patch(f'/v1/books/{item}', {'listed': False})
         for book in (item, 999999, 'x'):
-            self.assertEqual(self.ask('/').text, self.ask(f'/?book={book}').text)
+            self.assertEqual(404, self.ask(f'/?book={book}').status)
 
 
 class Disturbed(unittest.TestCase):
@@ -184,7 +182,7 @@ class Disturbed(unittest.TestCase):
         self.assertEqual(403, http.request(public, 'GET', '/v1/journal', headers=shop.administrator).status)
 
         shop['catalog', 0].signal(signal.SIGSTOP)
-        self.assertEqual(frontend.get('/').text, frontend.get('/?book=1').text)
+        self.assertEqual(503, http.request(public, 'GET', '/?book=1').status)
 
         file = b'title,topic,price\n' + b''.join(b'%d,a,1\n' % n for n in range(90_000))
         with socket.create_connection(http.split(frontend.address), TIMEOUT_S) as client:

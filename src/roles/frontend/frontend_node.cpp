@@ -13,6 +13,7 @@
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/books/book_files.hpp"
+#include "roles/frontend/books/image_routes.hpp"
 #include "roles/frontend/books/import_routes.hpp"
 #include "roles/frontend/books/leased_cache.hpp"
 #include "roles/frontend/books/read_handler.hpp"
@@ -21,6 +22,7 @@
 #include "roles/frontend/orders/journal_handler.hpp"
 #include "roles/frontend/orders/paper_routes.hpp"
 #include "roles/frontend/orders/purchase_handler.hpp"
+#include "roles/frontend/pages/shop_pages.hpp"
 #include "roles/frontend/pages/web_pages.hpp"
 #include "roles/frontend/replica_selector.hpp"
 #include "roles/frontend/settings/staff_routes.hpp"
@@ -74,6 +76,7 @@ private:
     frontend::SettingsCache settings_{context_, catalog_, cache_, lease_, monitor_};
     frontend::LeasedStaff staff_{context_, settings_};
     frontend::ReadHandler reads_;
+    frontend::ShopPages pages_{context_, cache_, lease_, reads_, settings_, selector_};
     frontend::PurchaseHandler purchases_;
     frontend::JournalHandler journal_;
     frontend::BookFileHandler files_;
@@ -179,9 +182,10 @@ std::vector<http::Route> FrontendNode::routes() {
     for (const auto more :
          {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
           &frontend::order_list_routes, &frontend::customer_routes, &frontend::settings_routes,
-          &frontend::staff_routes, &frontend::paper_routes})
+          &frontend::staff_routes, &frontend::paper_routes, &frontend::image_routes})
         std::ranges::move(more(checkout_), std::back_inserter(routes));
-    for (http::Route& route : frontend::web_routes(context_, reads_, settings_)) {
+    std::ranges::move(pages_.routes(), std::back_inserter(routes));
+    for (http::Route& route : frontend::web_routes(context_, settings_)) {
         route.pattern += "?*"; // other sites add parameters to their links
         routes.push_back(std::move(route));
     }
@@ -192,7 +196,11 @@ std::vector<http::Route> FrontendNode::routes() {
 }
 
 http::CachedResponder FrontendNode::cached_responder() {
-    return std::bind_front(&frontend::LeasedCache::respond, &cache_);
+    return [this](std::string_view target, std::string_view accept_encoding, base::TimePoint now,
+                  std::string_view common_lines, std::string& out) {
+        if (target == "/" || target.starts_with("/?")) pages_.follow_heartbeats();
+        return cache_.respond(target, accept_encoding, now, common_lines, out);
+    };
 }
 
 void FrontendNode::start() {

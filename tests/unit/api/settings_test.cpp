@@ -187,7 +187,7 @@ TEST_CASE("a frontend that is cut off shows no old price", "[api][settings]") {
     save(shop, post_with("{}"));
     stranger.get("/v1/shop").expect(503);
     quote(stranger).expect(503);
-    stranger.get("/").expect(200);
+    stranger.get("/").expect(503);
 }
 
 TEST_CASE("a mail has the seller of its order, and today's bank details", "[api][settings]") {

@@ -90,7 +90,8 @@ awaitable<http::Response> ReadHandler::answer(ReadRequest parsed, http::Request 
             co_return selector_.level_refusal(level);
         if (const auto* cached = cache_.find(key)) {
             auto response = to_response(*cached, cache_source);
-            if (response.body.size() < http::large_body_bytes) cache_.name_target(key, request.target);
+            if (!request.target.empty() && response.body.size() < http::large_body_bytes)
+                cache_.name_target(key, request.target);
             co_return unless_known(std::move(response), request);
         }
 

@@ -29,6 +29,7 @@ public:
                 ReplicaSelector& selector, FrontendMetrics& metrics);
 
     /// /search, /lookup, /v1/books and /v1/books/{id}: `parsed` is what the request asks for, or its refusal.
+    /// The cache remembers the answer under the target of `request`, unless that is empty.
     boost::asio::awaitable<http::Response> answer(ReadRequest parsed, http::Request request);
 
 private:

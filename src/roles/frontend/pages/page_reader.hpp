@@ -1,0 +1,46 @@
+#pragma once
+
+/// \file
+/// Reads what one page or sitemap shows, through the cache, and notes each answer.
+
+#include "roles/frontend/books/read_handler.hpp"
+#include "roles/frontend/pages/page_view.hpp"
+
+namespace bookstore::roles::frontend {
+
+/// The feature level of the queries for authors, the owner's pages and the sitemap.
+inline constexpr std::uint64_t window_queries_level = 10;
+
+/// For one request. Thread: the loop. References, also those passed to its coroutines, outlive this.
+class PageReader {
+public:
+    /// `level`: the feature level of the catalog group.
+    PageReader(ReadHandler& reads, base::Scheduler& clock, std::uint64_t level, base::TimePoint deadline)
+        : reads_(reads), clock_(clock), level_(level), deadline_(deadline) {}
+
+    boost::asio::awaitable<void> read_page(const PageAddress& address, const shop::Settings& settings);
+    /// Reads the owner's pages, the topics, and the ids of this part.
+    boost::asio::awaitable<void> read_sitemap(std::uint64_t part);
+
+    const PageContents& contents() const { return contents_; }
+    const std::vector<CachedPart>& parts() const { return parts_; }
+    /// No read has failed.
+    bool is_complete() const { return is_complete_; }
+
+private:
+    /// The answer for PageContents::main decides the status. The page is shown without any other that fails.
+    boost::asio::awaitable<void> read(Query query, boost::json::object& into);
+    boost::asio::awaitable<void> read_book(std::uint64_t item);
+    boost::asio::awaitable<void> read_list(const PageAddress& address);
+    boost::asio::awaitable<void> read_home(const shop::Settings& settings);
+
+    ReadHandler& reads_;
+    base::Scheduler& clock_;
+    std::uint64_t level_;
+    base::TimePoint deadline_;
+    PageContents contents_;
+    std::vector<CachedPart> parts_;
+    bool is_complete_ = true;
+};
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,53 @@
+#pragma once
+
+/// \file
+/// The addresses of the shop's pages, and the JSON that fills src/papers/templates/shop.html. Pure.
+
+#include <boost/json/value.hpp>
+
+#include <bookstore/cluster/config.hpp>
+#include <bookstore/http/message.hpp>
+#include <bookstore/shop/settings.hpp>
+
+namespace bookstore::roles::frontend {
+
+inline constexpr std::size_t list_page_books = 48, related_books = 6;
+/// The limit of sitemaps.org for one file. The index has the same parts.
+inline constexpr std::size_t sitemap_addresses_max = 50'000;
+
+struct PageAddress {
+    /// `index` links to all pages of the list of all books. Scripts fill an `app`, such as the cart.
+    enum class Kind { list, book, page, index, app };
+
+    Kind kind = Kind::list;
+    std::uint64_t number = 0; ///< of a book, or of a part of the index; 0: invalid
+    std::string name = {};    ///< of a page of the owner
+    std::string topic = {}, author = {}, words = {}, sort = {}, after = {}, topics_after = {};
+    bool in_stock = false;
+
+    /// Ignores unknown and empty parameters.
+    static PageAddress of(const http::Request& request);
+    /// Such as "?book=3"; empty for the home page. Equal for equal pages.
+    std::string query() const;
+    /// Relative, so that a proxy can serve the shop under any path.
+    std::string href() const;
+};
+
+/// The catalog's answers for one page. Those that the page lacks are empty.
+struct PageContents {
+    int status = 200;              ///< or 404 or 503
+    boost::json::object main = {}; ///< the list, the book, the owner's page, or the ids for the index
+    boost::json::object pages = {}, topics = {}, picks = {}, arrivals = {}, variants = {}, related = {};
+    bool unsorted = false; ///< the catalog cannot sort or filter yet
+    bool has_index = false;
+};
+
+/// Empty if the member is missing or null.
+const boost::json::array& array_in(const boost::json::object& object, std::string_view member);
+std::string text_in(const boost::json::object& object, std::string_view member);
+
+/// `is_closed`: SettingsCache::is_closed().
+boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, bool is_closed,
+                              const PageAddress& address, const PageContents& contents);
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,236 @@
+#include "roles/frontend/pages/shop_pages.hpp"
+
+#include <zlib.h>
+
+#include <bookstore/base/text.hpp>
+#include <bookstore/http/problem.hpp>
+#include <bookstore/http/static_files.hpp>
+#include <bookstore/protocol/json.hpp>
+#include <bookstore/record/json_reader.hpp>
+
+#include "roles/frontend/pages/owners_style.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+/// At the fastest level, because it runs on the loop after each sale of a shown book.
+std::string gzipped(std::string& text) {
+    constexpr int gzip_window = 16 + MAX_WBITS, memory_level = 6;
+    z_stream stream{};
+    if (deflateInit2_(&stream, Z_BEST_SPEED, Z_DEFLATED, gzip_window, memory_level, Z_DEFAULT_STRATEGY,
+                      ZLIB_VERSION, sizeof stream) != Z_OK)
+        throw std::bad_alloc();
+    const std::unique_ptr<z_stream, int (*)(z_stream*)> end(&stream, &deflateEnd);
+    std::string out(deflateBound(&stream, text.size()), '\0');
+    stream.next_in = reinterpret_cast<Bytef*>(text.data());
+    stream.avail_in = static_cast<uInt>(text.size());
+    stream.next_out = reinterpret_cast<Bytef*>(out.data());
+    stream.avail_out = static_cast<uInt>(out.size());
+    const int result = deflate(&stream, Z_FINISH);
+    INVARIANT(result == Z_STREAM_END);
+    return out.substr(0, stream.total_out);
+}
+
+/// Prepares both encodings. They share an ETag, which is therefore weak.
+CachedResponse prepared_document(http::Response response) {
+    const std::uint64_t hash = base::hash64(response.body) ^ base::hash64(http::prepare_head(response));
+    if (response.status == 200) response.with("ETag", "W/\"" + base::hex(hash) + "\"");
+    if (response.status == 503) response.with("Retry-After", "1");
+    response.with("Cache-Control", "no-cache")
+        .with("Vary", "Accept-Encoding")
+        .with("X-Content-Type-Options", "nosniff");
+    CachedResponse document{
+        response.status, response.body, 0, {settings_tag()}, http::prepare_head(response)};
+    document.gzip_body = response.body = gzipped(document.body);
+    document.gzip_head = http::prepare_head(response.with("Content-Encoding", "gzip"));
+    return document;
+}
+
+http::Response document_response(const CachedResponse& document, const http::Request& request) {
+    const bool compressed = http::accepts_gzip(request.header("Accept-Encoding").value_or(""));
+    http::Response response = http::from_prepared_head(compressed ? document.gzip_head : document.head);
+    if (const auto tag = response.header("ETag"); tag && http::is_not_modified(request, tag->substr(2)))
+        response.status = 304;
+    else
+        response.body = compressed ? document.gzip_body : document.body;
+    return response;
+}
+
+/// Ends with a slash. Sitemaps need absolute addresses, so without a configured one the request's counts.
+std::string shop_address(const cluster::Config& config, const http::Request& request) {
+    if (!config.checkout.url.empty()) return config.checkout.url + "/";
+    constexpr std::size_t host_bytes_max = 260;
+    std::string host = base::lower_ascii(request.header("Host").value_or(""));
+    if (host.empty() || host.size() > host_bytes_max ||
+        host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:[]") != std::string::npos)
+        host = "localhost";
+    return (request.header("X-Forwarded-Proto") == "https" ? "https://" : "http://") + host + "/";
+}
+
+http::Response robots_response(const std::string& shop) {
+    const std::string path = shop.substr(shop.find('/', shop.find("//") + 2));
+    std::string text = "User-agent: *\n";
+    for (const char* pattern :
+         {"v1/", "buy", "office", "?cart", "?checkout", "?order", "?q=", "*sort=", "*in_stock="})
+        text.append("Disallow: ").append(path).append(pattern).append("\n");
+    return http::text_response(text + "\nSitemap: " + shop + "sitemap.xml\n");
+}
+
+/// `part`: "pages" for all but books, a number for the books in `contents`, or empty for the top file.
+std::string sitemap_xml(const std::string& shop, const std::string& part, const PageContents& contents) {
+    std::vector<std::string> addresses;
+    if (part.empty() || part == "pages") {
+        addresses.emplace_back();
+        for (const auto& page : array_in(contents.pages, "pages"))
+            addresses.push_back("?page=" + http::percent_encode(page.at("name").as_string()));
+        for (const auto& topic : array_in(contents.topics, "topics"))
+            addresses.push_back("?topic=" + http::percent_encode(topic.as_string()));
+    }
+    const auto books = contents.main.at("count").to_number<std::size_t>();
+    const bool is_index = part.empty() && addresses.size() + books > sitemap_addresses_max;
+    if (is_index) {
+        addresses.assign(1, "sitemap.xml?part=pages");
+        for (std::size_t n = 0; n * sitemap_addresses_max < books; ++n)
+            addresses.push_back("sitemap.xml?part=" + std::to_string(n + 1));
+    } else if (part != "pages") {
+        for (const auto& id : array_in(contents.main, "ids"))
+            addresses.push_back("?book=" + std::to_string(id.as_int64()));
+    }
+    const std::string root = is_index ? "sitemapindex" : "urlset", element = is_index ? "sitemap" : "url";
+    const std::string before = "<" + element + "><loc>" + base::escape_markup(shop),
+                      after = "</loc></" + element + ">\n";
+    std::string xml = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<" + root +
+                      " xmlns=\"http://www.sitemaps.org/schemas/sitemap/0.9\">\n";
+    for (const std::string& address : addresses)
+        xml.append(before).append(address).append(after);
+    return std::move(xml) + "</" + root + ">\n";
+}
+
+struct MarkdownPreview {
+    static constexpr std::int64_t bytes_max = 50'000;
+    std::string markdown;
+    static constexpr auto fields() {
+        return list(field("markdown", &MarkdownPreview::markdown, {.max = bytes_max, .lines = true}));
+    }
+};
+
+http::Response markdown_preview(const http::Request& request) {
+    const auto parsed = record::parse_json<MarkdownPreview>(request.body);
+    if (!parsed.value) return http::problem(400, parsed.problem);
+    return http::json_response("{\"html\":" + record::to_json(markdown_html(parsed.value->markdown)) + "}");
+}
+
+} // namespace
+
+std::vector<http::Route> ShopPages::routes() {
+    using http::Request;
+    using http::Verb;
+    return {
+        {Verb::get, "/?*", [this](Request r) { return page(std::move(r)); }},
+        {Verb::get, "/sitemap.xml?part", [this](Request r) { return sitemap(std::move(r)); }},
+        {Verb::get, "/robots.txt",
+         [this](const Request& r) { return robots_response(shop_address(context_.config, r)); }},
+        {.verb = Verb::post,
+         .pattern = "/v1/page-previews",
+         .handler = &markdown_preview,
+         .access = http::Access::owner,
+         .body_bytes_max = 3 * MarkdownPreview::bytes_max},
+    };
+}
+
+void ShopPages::follow_heartbeats() {
+    const std::uint64_t level = selector_.feature_level(cluster::Role::catalog);
+    const bool is_closed = settings_.is_closed();
+    if (level == level_ && is_closed == is_closed_) return;
+    level_ = level;
+    is_closed_ = is_closed;
+    cache_.drop(settings_tag());
+}
+
+boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint deadline) {
+    const bool has_lease = co_await lease_.wait_until_live(deadline);
+    if (!has_lease) co_return nullptr;
+    const auto settings = co_await settings_.read(deadline);
+    if (!settings) co_return nullptr;
+    const std::uint64_t level_min = (*settings)->settings.is_saved() ? shop::settings_level : 1;
+    const std::function<bool()> is_known = [this, level_min] {
+        return selector_.feature_level(cluster::Role::catalog) >= level_min;
+    };
+    const bool has_level = co_await selector_.wait_for_level(is_known, deadline);
+    follow_heartbeats();
+    co_return has_level ? *settings : nullptr;
+}
+
+CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddress& address,
+                                 const PageContents& contents) {
+    if (!renderer_ || locale_ != settings.locale) {
+        locale_ = settings.locale;
+        renderer_ = std::make_unique<papers::Renderer>(locale_, "UTC"); // pages show no times
+    }
+    const boost::json::value view = page_view(context_.config, settings, is_closed_, address, contents);
+    http::Response response;
+    response.status = address.kind == PageAddress::Kind::app ? 200 : contents.status;
+    response.content_type = "text/html; charset=utf-8";
+    response.body = renderer_->render("shop.html", view);
+    response
+        .with("Content-Security-Policy", http::content_security_policy(context_.config.cover_origins,
+                                                                       view.at("theme").as_string(), true))
+        .with("Referrer-Policy", "same-origin");
+    return prepared_document(std::move(response));
+}
+
+boost::asio::awaitable<http::Response> ShopPages::page(http::Request request) {
+    const PageAddress address = PageAddress::of(request);
+    const std::string key = "html/" + address.query();
+    follow_heartbeats();
+    if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr) {
+        http::Response response = document_response(*cached, request);
+        cache_.name_target(key, request.target);
+        co_return response;
+    }
+    const SettingsCache::View view = co_await prepare(request.deadline);
+    if (!view) {
+        const PageContents nothing{.status = 503};
+        co_return document_response(render(settings_.last()->settings, address, nothing), request);
+    }
+    const std::uint64_t level = level_;
+    PageReader reader(reads_, context_.scheduler, level, request.deadline);
+    co_await reader.read_page(address, view->settings);
+    // Of the requests that have waited for the same answers, only the first renders the page.
+    if (const CachedResponse* cached = lease_.live() ? cache_.peek(key) : nullptr)
+        co_return document_response(*cached, request);
+    CachedResponse document = render(view->settings, address, reader.contents());
+    http::Response response = document_response(document, request);
+    if (reader.is_complete() && level == level_ && settings_.current() == view)
+        cache_.fill_from(key, reader.parts(), std::move(document));
+    co_return response;
+}
+
+boost::asio::awaitable<http::Response> ShopPages::sitemap(http::Request request) {
+    const std::string shop = shop_address(context_.config, request),
+                      part(request.parameter("part").value_or(""));
+    const bool has_pages = part.empty() || part == "pages";
+    const std::uint64_t books_part = has_pages ? 1 : json::parse_positive(part).value_or(0);
+    const char* const unknown = "The sitemap has no such part.";
+    if (books_part == 0) co_return http::problem(404, unknown);
+    const std::string key = "xml/" + shop + part;
+    if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr)
+        co_return document_response(*cached, request);
+    follow_heartbeats();
+    if (level_ < window_queries_level) co_return selector_.level_refusal(window_queries_level);
+    PageReader reader(reads_, context_.scheduler, level_, request.deadline);
+    co_await reader.read_sitemap(books_part);
+    const PageContents& contents = reader.contents();
+    if (!reader.is_complete())
+        co_return http::problem_from(base::Errc::not_ready, "No catalog replica could answer in time.");
+    if (contents.status != 200 || (!has_pages && array_in(contents.main, "ids").empty()))
+        co_return http::problem(404, unknown);
+    http::Response xml = http::text_response(sitemap_xml(shop, part, contents));
+    xml.content_type = "application/xml";
+    CachedResponse document = prepared_document(std::move(xml));
+    http::Response response = document_response(document, request);
+    cache_.fill_from(key, reader.parts(), std::move(document));
+    co_return response;
+}
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,52 @@
+#pragma once
+
+/// \file
+/// Serves the shop's pages and sitemaps, and keeps them in the leased cache (docs/architecture/pages.md).
+
+#include <bookstore/http/router.hpp>
+#include <bookstore/papers/renderer.hpp>
+
+#include "roles/frontend/pages/page_reader.hpp"
+#include "roles/frontend/settings/settings_cache.hpp"
+
+namespace bookstore::roles::frontend {
+
+/// Thread: the loop. References outlive this, and this its loop's tasks.
+class ShopPages {
+public:
+    ShopPages(const NodeContext& context, LeasedCache& cache, LeaseRenewer& lease, ReadHandler& reads,
+              SettingsCache& settings, ReplicaSelector& selector)
+        : context_(context),
+          cache_(cache),
+          lease_(lease),
+          reads_(reads),
+          settings_(settings),
+          selector_(selector) {}
+
+    std::vector<http::Route> routes();
+
+    /// Call it before a page is taken from the cache. Drops the pages if the feature level has changed or the
+    /// shop has closed: heartbeats report both, without an invalidation.
+    void follow_heartbeats();
+
+private:
+    boost::asio::awaitable<http::Response> page(http::Request request);
+    boost::asio::awaitable<http::Response> sitemap(http::Request request);
+    /// Waits for a lease, the feature level and the settings. Null if one of them does not come.
+    boost::asio::awaitable<SettingsCache::View> prepare(base::TimePoint deadline);
+    CachedResponse render(const shop::Settings& settings, const PageAddress& address,
+                          const PageContents& contents);
+
+    NodeContext context_;
+    LeasedCache& cache_;
+    LeaseRenewer& lease_;
+    ReadHandler& reads_;
+    SettingsCache& settings_;
+    ReplicaSelector& selector_;
+    std::unique_ptr<papers::Renderer> renderer_;
+    std::string locale_;      ///< of `renderer_`
+    std::uint64_t level_ = 0; ///< of the catalog group, as the cached pages assume it
+    bool is_closed_ = false;  ///< as the cached pages show it
+};
+
+} // namespace bookstore::roles::frontend

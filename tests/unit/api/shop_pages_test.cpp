@@ -1,0 +1,100 @@
+/// \file
+/// The pages that a frontend renders, and their cache.
+#include <catch2/catch.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::shop_pages_test {
+
+using Catch::Contains;
+
+/// The second answer comes from the cache, the third from its fast path.
+std::string page(const Client& client, std::string_view target, int status = 200) {
+    std::string first = client.get(target).expect(status).response.body;
+    for (int again = 0; again < 2; ++again)
+        CHECK(client.get(target).expect(status).response.body == first);
+    return first;
+}
+
+Json json_ld(const std::string& html) {
+    const std::size_t begin = html.find('>', html.find("application/ld+json")) + 1;
+    return parse(html.substr(begin, html.find("</script", begin) - begin));
+}
+
+TEST_CASE("a cached page shows each change at every frontend", "[api][pages]") {
+    Shop shop({.frontends = 2, .settings = pay_later});
+    const Client reader = shop.guest.at("frontend-1").in_public();
+    struct Step {
+        const char *target, *method, *path, *body, *shown;
+    };
+    for (const Step& step : std::initializer_list<Step>{
+             {"/?book=1", "PATCH", "/v1/books/1", R"({"cost": 5})", R"("price":"0.05")"},
+             {"/?book=1", "POST", "/v1/orders", R"({"lines": [{"item": 1, "quantity": 5}]})", "OutOfStock"},
+             {"/?book=1", "PATCH", "/v1/books/2", R"({"title": "A Neighbour"})", "A Neighbour"},
+             {"/?q=tides", "PATCH", "/v1/books/3", R"({"title": "Tides"})", "?book=3"},
+             {"/", "PATCH", "/v1/books/3", R"({"authors": ["Ann Ö"]})", "?author=Ann%20%C3%96"},
+             {"/?author=Ann%20%C3%96", "PATCH", "/v1/books/4", R"({"authors": ["Ann Ö"]})", "?book=4"},
+             {"/?topic=ds", "PATCH", "/v1/books/4", R"({"topic": "sea"})", "?topic=sea"},
+             {"/?book=1", "PATCH", "/v1/settings", R"({"phone": "0221 555"})", "0221 555"},
+             {"/?cart", "PUT", "/v1/pages/about", R"({"title": "Us", "markdown": "a"})", "?page=about"},
+             {"/?page=about", "PUT", "/v1/pages/about", R"({"title": "Us", "markdown": "*b*"})",
+              "<em>b</em>"},
+             {"/sitemap.xml", "POST", "/v1/books", R"({"title": "N", "topic": "ds", "cost": 1, "stock": 1})",
+              "<loc>https://books.example/?book=8</loc>"}}) {
+        CAPTURE(step.target, step.body);
+        CHECK_THAT(page(reader, step.target), !Contains(step.shown));
+        REQUIRE(shop.staff.new_key().send(step.method, step.path, step.body).status() < 300);
+        CHECK_THAT(page(reader, step.target), Contains(step.shown));
+    }
+    page(reader, "/?book=1");
+    shop.cut("frontend-1", "catalog-0");
+    shop.staff.patch("/v1/books/1", R"({"cost": 6})").expect(200);
+    CHECK_THAT(reader.get("/?book=1").expect(503).response.body, Contains("0221 555"));
+    reader.get("/?cart").expect(200);
+}
+
+TEST_CASE("HTML in titles and notices stays text", "[api][pages]") {
+    Shop shop({.settings = pay_later});
+    const std::string text = R"(</script><!--<blink a="{{locale}}">)";
+    shop.staff
+        .patch("/v1/books/1", filled(R"({"title": $, "authors": [$], "topic": $, "description": $})", text,
+                                     text, text, text))
+        .expect(200);
+    shop.staff.patch("/v1/settings", filled(R"({"name": $, "notice": $, "welcome": $})", text, text, text))
+        .expect(200);
+    REQUIRE(
+        shop.staff.send("PUT", "/v1/pages/a", filled(R"({"title": $, "markdown": $})", text, text)).status() <
+        300);
+    for (const char* target : {"/", "/?book=1", "/?page=a", "/?q=%22%3E%3Cblink"})
+        CHECK_THAT(page(shop.guest, target), !Contains("<blink") && Contains("&lt;blink"));
+    CHECK(json_ld(page(shop.guest, "/?book=1")).at("name").as_string() == text);
+}
+
+TEST_CASE("addresses without contents get the page for 404", "[api][pages]") {
+    Shop shop;
+    shop.staff.patch("/v1/books/2", R"({"listed": false})").expect(200);
+    for (const std::string query :
+         {"book=2", "book=99", "book=x", "book=", "topic=none", "topic=%FF", "author=none", "page=none",
+          "page=", "after=x", "index=2", "index=9223372036854775807"})
+        CHECK_THAT(page(shop.guest, "/?" + query, 404), Contains("<html") && !Contains("ld+json"));
+    page(shop.guest, "/?q=" + std::string(500, 'a'));
+    CHECK(page(shop.guest, "/?utm_source=a&q=&sort=") == page(shop.guest, "/"));
+    shop.guest.get("/sitemap.xml?part=2").expect(404);
+}
+
+TEST_CASE("a page has two encodings and one ETag", "[api][pages]") {
+    Shop shop;
+    const Answer plain = shop.guest.get("/?book=1");
+    for (int again = 0; again < 3; ++again) {
+        const Answer packed = shop.guest.with("Accept-Encoding", "gzip, br").get("/?book=1");
+        CHECK(packed.header("Content-Encoding") == "gzip");
+        CHECK(packed.response.body.size() < plain.response.body.size());
+    }
+    CHECK(page(shop.guest.with("Accept-Encoding", "gzip;q=0"), "/?book=1") == plain.response.body);
+    const Client returning = shop.guest.with("If-None-Match", plain.header("ETag"));
+    returning.get("/?book=1").expect(304);
+    shop.guest.post("/buy?item=1").expect(200);
+    returning.get("/?book=1").expect(200);
+}
+
+} // namespace bookstore::api::shop_pages_test
