@@ -8,6 +8,7 @@
 #include <boost/algorithm/string/split.hpp>
 
 #include <bookstore/base/limits.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/json.hpp>
 
@@ -88,6 +89,11 @@ std::optional<http::Response> read_filters(const http::Request& request, Query& 
             return http::problem(400, "The parameter \"" + name + "\" must be true or false.");
     query.in_stock = request.parameter("in_stock") == "true";
     query.unlisted = request.parameter("listed") == "false";
+    if (const auto name = request.parameter("author")) {
+        query.author = base::normalise(*name).value_or("");
+        if (const auto problem = record::check(query.author, "The parameter \"author\"", shop::author_rules))
+            return http::problem(400, *problem + ".");
+    }
     if (const auto text = request.parameter("stock_max")) {
         const auto copies = json::parse_positive(*text);
         if (!copies && *text != "0")

@@ -13,6 +13,7 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/base/text.hpp>
 
 namespace bookstore::roles {
 namespace {
@@ -354,6 +355,18 @@ Tag new_books_tag() {
     return "new";
 }
 
+Tag joins_topic_tag(std::string_view topic) {
+    return "joins/" + std::string(topic);
+}
+
+Tag title_tag(std::string_view title) {
+    return "title/" + base::lower_ascii(title);
+}
+
+Tag isbn_tag(std::string_view isbn) {
+    return "isbn/" + std::string(isbn);
+}
+
 Tag all_tag() {
     return "all";
 }
@@ -367,10 +380,10 @@ constexpr std::array placing_members{"title", "topic", "listed", "isbn", "varian
 
 struct AffectedTags::Visitor {
     AffectedTags& tags;
+    bool is_first_catalogue;
 
     void operator()(const std::same_as<shop::Book> auto& book) const {
-        tags.places_books_ = true;
-        tags.others_.push_back(topic_tag(book.topic));
+        place(book, true);
         if (number(book.id) != 0) (*this)(book.id);
     }
 
@@ -385,7 +398,14 @@ struct AffectedTags::Visitor {
     void operator()(const std::same_as<shop::EditBook> auto& edit) const {
         (*this)(edit.item);
         const auto places = [&](std::string_view member) { return edit.patch.has(member); };
-        if (std::ranges::any_of(placing_members, places) && !MUTANT("keeps-corrected-lists")) affect_all();
+        if (std::ranges::none_of(placing_members, places) || MUTANT("keeps-corrected-lists")) return;
+        if (is_behind()) return affect_all();
+        const shop::StoredBook* stored = tags.state_.find(edit.item);
+        if (stored == nullptr) return; // it will be refused
+        shop::Book book = stored->book();
+        place(book, false);
+        edit.patch.apply_to(book);
+        place(book, book.listed && (stored->unlisted || book.topic != stored->topic));
     }
 
     void operator()(const std::same_as<shop::ImportBooks> auto& /*import*/) const { affect_all(); }
@@ -396,7 +416,7 @@ struct AffectedTags::Visitor {
         if (MUTANT("ignores-isbn-in-tags")) return;
         const auto books = tags.state_.with_isbn(change.isbn);
         // An unapplied command may give the ISBN to another book.
-        if (!tags.topics_current_ || tags.places_books_) tags.others_.push_back(all_tag());
+        if (is_behind()) tags.others_.push_back(all_tag());
         for (const shop::StoredBook* book : books)
             (*this)(book->id);
     }
@@ -414,6 +434,27 @@ struct AffectedTags::Visitor {
         tags.changes_settings_ = true;
     }
 
+    void operator()(const std::same_as<shop::ChangePage> auto& /*change*/) const {
+        if (!MUTANT("keeps-old-pages")) tags.changes_settings_ = true;
+    }
+
+    void operator()(const std::same_as<shop::PageEntry> auto& /*taken_over*/) const {
+        tags.changes_settings_ = true;
+    }
+
+    /// An earlier command, which the state does not have yet, may add or move a book.
+    bool is_behind() const { return !tags.topics_current_ || tags.places_books_; }
+
+    /// Affects the answers that may find `book`. take() adds "new" for lists and searches.
+    void place(const shop::Book& book, bool joins_topic) const {
+        tags.places_books_ = true;
+        tags.others_.push_back(topic_tag(book.topic));
+        if (is_first_catalogue) return; // no answer is older than it
+        if (joins_topic) tags.others_.push_back(joins_topic_tag(book.topic));
+        tags.others_.push_back(title_tag(book.title));
+        if (!book.isbn.empty()) tags.others_.push_back(isbn_tag(book.isbn));
+    }
+
     void affect_all() const {
         tags.places_books_ = true;
         tags.others_.push_back(all_tag());
@@ -426,7 +467,7 @@ void AffectedTags::add(const shop::CatalogCommand& command) {
         if (const auto& checkout = reserve->checkout;
             checkout && checkout->customer == 0 && !checkout->anonymous)
             return; // it only asks
-    const Visitor visitor{*this};
+    const Visitor visitor{*this, std::holds_alternative<shop::LoadCatalog>(command)};
     std::visit([&](const auto& specific) { record::walk(specific, visitor); }, command);
 }
 

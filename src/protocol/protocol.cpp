@@ -40,12 +40,23 @@ std::string Query::cache_key() const {
         return "topics/" + std::to_string(limit) + "/" + topic.value_or("");
     case Shape::books:
         return "books/" + record::to_json(ids) + record::to_json(isbns);
+    case Shape::variants:
+        return "variants/" + std::to_string(item);
+    case Shape::related:
+        return "related/" + std::to_string(item) + "/" + std::to_string(limit);
+    case Shape::sitemap:
+        return "sitemap/" + std::to_string(item) + "/" + std::to_string(limit);
+    case Shape::owner_page:
+        return "pages/" + topic.value_or("");
+    case Shape::owner_pages:
+        return "pages";
     case Shape::page:
         break;
     }
     std::string key = "page/" + std::to_string(after) + "/" + std::to_string(limit);
     append_text(key, 't', topic);
     append_text(key, 'q', words);
+    if (!author.empty()) append_text(key, 'a', author);
     if (sort != Sort::id) append_text(key, 's', std::to_string(static_cast<int>(sort)) + '/' + cursor);
     // Pages with these filters are not cached, but equal requests share a fetch by their key.
     if (stock_max) append_text(key, 'm', std::to_string(*stock_max));
@@ -65,7 +76,13 @@ std::vector<Tag> Query::tags() const {
         return {topic_tag(topic.value_or(""))};
     case Shape::topics:
     case Shape::books:
+    case Shape::variants:
+    case Shape::related:
+    case Shape::sitemap:
         return {new_books_tag()};
+    case Shape::owner_page:
+    case Shape::owner_pages:
+        return {settings_tag()};
     case Shape::page:
         break;
     }

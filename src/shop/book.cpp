@@ -6,11 +6,10 @@
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/record/json_reader.hpp>
+#include <bookstore/shop/images.hpp>
 
 namespace bookstore::shop {
 namespace {
-
-constexpr record::Rules author_rules{.min = 1, .max = 200};
 
 /// The members in StoredBook::details: all after `isbn`, but `reserved`, which has a column.
 struct BookDetails : Book {
@@ -78,6 +77,10 @@ record::Problem problem_with_isbn(const std::string& isbn) {
     return "isbn must be an ISBN of 10 or 13 digits with the right check digit";
 }
 
+std::uint64_t level_of_cover(std::string_view cover) {
+    return is_image_url(cover) ? window_level : 1;
+}
+
 void Book::tidy() {
     isbn = parse_isbn(isbn).value_or(isbn);
 }
@@ -92,8 +95,9 @@ record::Problem Book::problem() const {
         return "authors must not be longer than " + std::to_string(authors_bytes_max) + " bytes together";
     if (!published.empty() && !is_date(published))
         return "published must be a year, a month or a day: 1988, 1988-04 or 1988-04-01";
-    if (!cover.empty() && !is_web_address(cover))
-        return "cover must be an address that begins with https:// or http://";
+    if (!cover.empty() && !is_web_address(cover) && !is_image_url(cover))
+        return "cover must be an address that begins with https:// or http://, or the url of an uploaded "
+               "image";
     return problem_with_isbn(isbn);
 }
 

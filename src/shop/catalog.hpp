@@ -71,6 +71,7 @@ struct Catalog {
     record::Table<ImportRecord> imports{tables, {imports_table, "imports", imports_level}};
     record::Table<WithdrawnBook> withdrawn_books{tables,
                                                  {withdrawn_books_table, "withdrawn_books", imports_level}};
+    record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", window_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
 };
 
@@ -165,6 +166,15 @@ void restate_settings(const Catalog& catalog, Entry& entry);
 std::optional<CatalogOutcome> refuse_by_settings(const Catalog& catalog, const NewCheckout& checkout);
 /// At the present prices of the books.
 std::int64_t shipping_of(const Catalog& catalog, const std::vector<Line>& lines, const Tariff& tariff);
+
+// ---- page_rules.cpp ----
+
+const OwnerPage* find_owner_page(const Catalog& catalog, std::string_view name);
+std::vector<const OwnerPage*> owner_pages(const Catalog& catalog); ///< by name
+CatalogOutcome change(Catalog& catalog, const ChangePage& command, Entry entry);
+void enact_page(Catalog& catalog, EntryNumber entry, const PageEntry& page);
+/// Appends an entry for each page, for an order group that has missed theirs. One entry cannot hold them all.
+void restate_pages(Catalog& catalog, base::WallTime at);
 
 // ---- journal_rules.cpp ----
 

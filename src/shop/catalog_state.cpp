@@ -74,6 +74,18 @@ std::vector<const StoredBook*> CatalogState::with_isbn(std::string_view isbn) co
     return impl_->inventory.with_isbn(isbn);
 }
 
+std::vector<const StoredBook*> CatalogState::variants_of(const StoredBook& book) const {
+    return impl_->inventory.variants_of(book.book());
+}
+
+std::size_t CatalogState::listed_count() const {
+    return impl_->inventory.listed_count();
+}
+
+std::vector<ItemId> CatalogState::listed_ids(std::size_t skipped, std::size_t limit) const {
+    return impl_->inventory.listed_ids(skipped, limit);
+}
+
 base::Selection CatalogState::select_description(const StoredBook& book) {
     const auto key = static_cast<std::int64_t>(book.description_key);
     return {.table = descriptions_table, .after = key - 1, .limit = 1, .keys = {key}};
@@ -178,6 +190,14 @@ const Settings* CatalogState::settings() const {
 
 Staff CatalogState::staff() const {
     return impl_->staff();
+}
+
+std::vector<const OwnerPage*> CatalogState::owner_pages() const {
+    return shop::owner_pages(*impl_);
+}
+
+const OwnerPage* CatalogState::owner_page(std::string_view name) const {
+    return find_owner_page(*impl_, name);
 }
 
 ShopId CatalogState::shop_id() const {

@@ -94,8 +94,8 @@ const StoredBook* Inventory::find(std::string_view isbn, std::string_view varian
     return nullptr;
 }
 
-Inventory::Books Inventory::with_title(std::string_view title) const {
-    Books books = books_at(by_name_, title_key(title), authors_bits, namesakes_max);
+Inventory::Books Inventory::with_title(std::string_view title, std::size_t limit) const {
+    Books books = books_at(by_name_, title_key(title), authors_bits, limit);
     std::erase_if(books, [&](const StoredBook* found) {
         return base::lower_ascii(found->title) != base::lower_ascii(title);
     });
@@ -109,6 +109,31 @@ Inventory::Books Inventory::with_name(const Book& book, bool has_isbn) const {
                authors_and_variant(found->book()) != authors_and_variant(book);
     });
     return books;
+}
+
+Inventory::Books Inventory::variants_of(const Book& book) const {
+    constexpr std::size_t examined_max = 200, shown_max = 12;
+    Books found = book.isbn.empty() ? Books() : with_isbn(book.isbn);
+    for (const StoredBook* namesake : with_title(book.title, examined_max)) {
+        const Book other = namesake->book();
+        // Without authors, a common title alone may be chance.
+        if (other.authors == book.authors && (!book.authors.empty() || other.variant != book.variant) &&
+            std::ranges::count(found, namesake) == 0)
+            found.push_back(namesake);
+    }
+    std::erase_if(found, [&](const StoredBook* one) { return one->unlisted || one->id == book.id; });
+    found.resize(std::min(found.size(), shown_max));
+    std::ranges::sort(found, {}, &StoredBook::id);
+    return found;
+}
+
+std::vector<ItemId> Inventory::listed_ids(std::size_t skipped, std::size_t limit) const {
+    std::vector<ItemId> ids;
+    if (skipped >= listed_.size()) return ids;
+    for (auto it = std::next(listed_.begin(), static_cast<std::ptrdiff_t>(skipped));
+         it != listed_.end() && ids.size() < limit; ++it)
+        ids.push_back((*it)->id);
+    return ids;
 }
 
 std::vector<std::string_view> Inventory::topics(std::string_view after, std::size_t limit) const {

@@ -58,12 +58,15 @@ public:
     Books unlisted(ItemId after, std::size_t limit) const { return books_after(unlisted_, after, limit); }
     Books all(ItemId after, std::size_t limit) const;
     Books with_isbn(std::string_view isbn) const;
+    Books variants_of(const Book& book) const;
+    std::size_t listed_count() const { return listed_.size(); }
+    std::vector<ItemId> listed_ids(std::size_t skipped, std::size_t limit) const;
     std::vector<std::string_view> topics(std::string_view after, std::size_t limit) const;
 
     const StoredBook* find(std::string_view isbn, std::string_view variant) const;
     /// A few of the books with this title; two or more if there are that many. Ignores the case of ASCII
     /// letters.
-    Books with_title(std::string_view title) const;
+    Books with_title(std::string_view title, std::size_t limit = namesakes_max) const;
     /// The same for the title, authors and variant of `book`, among the books with an ISBN or those without.
     Books with_name(const Book& book, bool has_isbn) const;
     /// One more than the highest id, if there is a higher one.

@@ -240,7 +240,10 @@ CatalogOutcome decide(Catalog& catalog, const ResumeJournal& resume) {
     entry.kept = resume.after.number;
     if (!explained) restate_settings(catalog, entry);
     catalog.journal.append(entry);
-    if (!explained) open_all_again(shop);
+    if (!explained) {
+        restate_pages(catalog, resume.at);
+        open_all_again(shop);
+    }
     open_page(catalog, resume.at);
     enter_unconfirmed_sales(catalog);
     return Done{};

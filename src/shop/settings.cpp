@@ -11,6 +11,7 @@
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/customer.hpp>
+#include <bookstore/shop/images.hpp>
 
 namespace bookstore::shop {
 namespace {
@@ -119,7 +120,7 @@ public:
             for (std::size_t i = 0; i < into.size(); ++i)
                 read(json.get_array()[i], into[i],
                      record::Record<typename T::value_type> ? path + "." + std::to_string(i) : path,
-                     Seller::text);
+                     record::Number<typename T::value_type> ? item_rules : Seller::text);
         } else {
             record::JsonReader reader(record::Source::request);
             reader.read(json, into);
@@ -149,6 +150,18 @@ public:
         if (is_new(&Settings::privacy_url)) check_link("privacy_url", now.privacy_url);
         if (now.invoices != "on-request" && now.invoices != "always")
             fail({"invoices", "choice", "must be on-request or always", {}, {}, now.invoices});
+    }
+
+    void check_window(const Settings& settings) {
+        if (!settings.logo.empty() && !is_image_url(settings.logo))
+            fail({"logo", "image", "must be the url of an uploaded image: images/ and its hash"});
+        if (const std::string& colour = settings.colour;
+            !colour.empty() && (colour.size() != 7 || colour.front() != '#' ||
+                                colour.find_first_not_of("0123456789abcdefABCDEF", 1) != std::string::npos))
+            fail({"colour", "colour", "must be # and six hexadecimal digits, such as #1f5c54"});
+        for (const std::int64_t item : settings.picks)
+            if (const std::string id = std::to_string(item); std::ranges::count(settings.picks, item) > 1)
+                fail({"picks", "duplicate", "has " + id + " twice", {}, {}, id});
     }
 
     void check_payments(const Settings& settings, bool allows_stripe) {
@@ -342,6 +355,7 @@ std::vector<FieldError> patch_settings(Settings& settings, std::string_view patc
     parser.parse(patch, [&](const boost::json::value& json) { form.read(json, settings, "", {}); });
     if (parser.problem()) form.fail({"", "type", "must be JSON"});
     form.check_texts(settings, before);
+    form.check_window(settings);
     form.check_payments(settings, has_stripe || before.offers(payment_method::stripe));
     form.check_deliveries(settings.deliveries);
     form.check_taxes(settings.taxes);

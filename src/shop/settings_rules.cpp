@@ -115,6 +115,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeStaff& command, Entry entry)
 CatalogOutcome outcome_of_settings(const Entry& entry) {
     if (entry.settings) return SettingsSaved{*entry.settings};
     if (entry.staff) return StaffChanged{entry.staff->name, entry.staff->role};
+    if (entry.page) return PageChanged{entry.page->version};
     return Done{};
 }
 
@@ -123,12 +124,14 @@ void enact_settings(Catalog& catalog, const Entry& entry) {
         put_version(catalog.settings_versions, {entry.number, *entry.settings}, catalog.shop.confirmed);
     if (entry.staff)
         put_version(catalog.staff_versions, {entry.number, entry.staff->all}, catalog.shop.confirmed);
+    if (entry.page) enact_page(catalog, entry.number, *entry.page);
 }
 
 void undo_settings(Catalog& catalog, const Entry& entry) {
     if (catalog.settings_versions.find(entry.number) != nullptr)
         catalog.settings_versions.erase(entry.number);
     if (catalog.staff_versions.find(entry.number) != nullptr) catalog.staff_versions.erase(entry.number);
+    if (catalog.pages.find(entry.number) != nullptr) catalog.pages.erase(entry.number);
 }
 
 void restate_settings(const Catalog& catalog, Entry& entry) {

@@ -76,7 +76,11 @@ inline choose_tags() {
 #ifdef BUG_LISTS
        tag_book(); tag_other = true;
 #else
-       tag_all = true;
+       if
+       :: tag_all = true /* an import, or a leader that is behind */
+       :: !behind && write <= RETOPIC -> tag_book(); tag_topic = (tag_topic || write == RETOPIC); tag_new = true
+       :: !behind && write == GIVE_ISBN -> tag_book(); tag_new = true
+       fi;
 #endif
        last_placing = commit + 1
   :: write == PRICE -> tag_book(); tag_new = behind

@@ -26,10 +26,15 @@ using Tag = std::string;
 Tag item_tag(shop::ItemId item);
 Tag topic_tag(std::string_view topic);
 Tag new_books_tag();
-/// "all": every response depends on it without naming it. A correction can move a book into lists and
-/// searches that do not show it yet.
+/// "joins/ds", "title/emma", "isbn/978...": the books that get into a topic, or get or lose a title or an
+/// ISBN. The parts of a book's page depend on these, and so outlast sales and corrections of the books that
+/// they do not show.
+Tag joins_topic_tag(std::string_view topic);
+Tag title_tag(std::string_view title);
+Tag isbn_tag(std::string_view isbn);
+/// "all": every response depends on it without naming it. For changes whose books are not known in advance.
 Tag all_tag();
-/// "settings": the settings and the staff. No other tag stands for it.
+/// "settings": the settings, the staff and the owner's pages. No other tag stands for it.
 Tag settings_tag();
 
 /// Collects the tags that commands may affect, before they are proposed: those of every item and book in

@@ -57,6 +57,19 @@ struct TopicPage {
     }
 };
 
+struct PageTitle {
+    std::string name, title;
+    static constexpr auto fields() {
+        return list(field("name", &PageTitle::name), field("title", &PageTitle::title));
+    }
+};
+
+/// GET /v1/pages.
+struct PageTitles {
+    std::vector<PageTitle> pages;
+    static constexpr auto fields() { return list(field("pages", &PageTitles::pages)); }
+};
+
 struct OrderPage {
     std::vector<shop::OrderView> orders;
     std::optional<shop::OrderNumber> next = {};

@@ -57,16 +57,25 @@ inline constexpr rpc::Method read_journal{0x2002};
 /// A read of the catalogue. Equal requests have the same cache_key().
 struct Query {
     enum class Shape : std::uint8_t {
-        lookup, ///< {"books": [book]}          original surface; 404 when there is none
-        search, ///< {"books": [...]}           original surface, a whole topic
-        book,   ///< the book itself            /v1/books/{id}; 404 when there is none
-        page,   ///< {"books": [...], "next":}  /v1/books
-        topics, ///< {"topics": [...], "next":} /v1/topics
-        books,  ///< {"books": [...]}           /v1/books?ids= and ?isbn=
+        lookup,      ///< {"books": [book]}          original surface; 404 when there is none
+        search,      ///< {"books": [...]}           original surface, a whole topic
+        book,        ///< the book itself            /v1/books/{id}; 404 when there is none
+        page,        ///< {"books": [...], "next":}  /v1/books
+        topics,      ///< {"topics": [...], "next":} /v1/topics
+        books,       ///< {"books": [...]}           /v1/books?ids= and ?isbn=
+        variants,    ///< {"books": [...]}           CatalogState::variants_of() `item`
+        related,     ///< {"books": [...]}           the `limit` books after `item` in its topic, in a circle
+        sitemap,     ///< {"ids": [...], "count":}   part `item` of the listed books, in parts of `limit`
+        owner_page,  ///< the page named `topic`     /v1/pages/{name}; 404 when there is none
+        owner_pages, ///< {"pages": [...]}           /v1/pages
     };
-    friend constexpr auto levels_of(Shape) { return std::array{1u, 1u, 1u, 1u, 2u, 7u}; }
+    friend constexpr auto levels_of(Shape) {
+        return std::array{1u, 1u, 1u, 1u, 2u, 7u, 10u, 10u, 10u, 10u, 10u};
+    }
     enum class Sort : std::uint8_t { id, relevance, title, price, newest };
     friend constexpr auto levels_of(Sort) { return std::array{1u, 7u, 7u, 7u, 7u}; }
+
+    static constexpr std::size_t sitemap_books_max = 50'000;
 
     Shape shape = Shape::lookup;
     std::uint64_t item = 0;              ///< lookup, book
@@ -82,6 +91,7 @@ struct Query {
     bool in_stock = false;               ///< page: only books with copies
     bool unlisted = false;               ///< page: the unlisted books instead of the listed ones
     std::optional<std::int64_t> stock_max = {}; ///< page: only books with at most this many copies
+    std::string author = {};                    ///< page: only books with exactly this author
 
     /// The lowest feature level at which the catalog group can answer this query.
     std::uint64_t feature_level() const;
@@ -99,7 +109,8 @@ struct Query {
         return list(&Query::shape, &Query::item, &Query::topic, &Query::words, &Query::after, &Query::limit,
                     &Query::minimum_version, field(&Query::ids, lookups), field(&Query::isbns, lookups),
                     field(&Query::sort, added), field(&Query::cursor, added), field(&Query::in_stock, added),
-                    field(&Query::unlisted, added), field(&Query::stock_max, added));
+                    field(&Query::unlisted, added), field(&Query::stock_max, added),
+                    field(&Query::author, {.since = shop::window_level}));
     }
 };
 
@@ -116,7 +127,7 @@ struct QueryAnswer {
     std::uint64_t version = 0;  ///< commit index that it was read at
     std::vector<Tag> tags;      ///< everything that it depends on
     TierTimes times{};
-    std::uint64_t change_number = 0; ///< of the book, for GET /v1/books/{id}; else 0
+    std::uint64_t change_number = 0; ///< the version of a single book or page of /v1; else 0
     static constexpr auto fields() {
         return list(&QueryAnswer::status, &QueryAnswer::body, &QueryAnswer::version, &QueryAnswer::tags,
                     &QueryAnswer::times, &QueryAnswer::change_number);

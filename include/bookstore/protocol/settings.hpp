@@ -12,6 +12,10 @@ namespace method {
 // frontend → any catalog member: ReadSettings → SavedSettings. Release 0.1.0 lacks it, and answers
 // protocol_error.
 inline constexpr rpc::Method read_settings{0x1010};
+// any process → catalog leader, from shop::window_level on: ReadPages → FoundPages
+inline constexpr rpc::Method read_pages{0x1040};
+// frontend → catalog leader, from shop::window_level on: FindUsedImages → UsedImages
+inline constexpr rpc::Method find_used_images{0x1041};
 } // namespace method
 
 struct ReadSettings {
@@ -21,7 +25,34 @@ struct ReadSettings {
 struct SavedSettings {
     std::optional<shop::Settings> settings = {};
     shop::Staff staff = {};
-    static constexpr auto fields() { return list(&SavedSettings::settings, &SavedSettings::staff); }
+    bool has_pages = false; ///< the owner has written some
+    static constexpr auto fields() {
+        return list(&SavedSettings::settings, &SavedSettings::staff, &SavedSettings::has_pages);
+    }
+};
+
+struct ReadPages {
+    std::vector<std::string> names;
+    static constexpr auto fields() {
+        return list(field(&ReadPages::names, {.max = shop::OwnerPage::count_max}));
+    }
+};
+struct FoundPages {
+    std::vector<shop::OwnerPage> pages; ///< those that exist, in the order of the names
+    static constexpr auto fields() { return list(&FoundPages::pages); }
+};
+
+/// Asks for the images that the books above `after` name, listed or not. The last answer adds those of the
+/// settings and the owner's pages.
+struct FindUsedImages {
+    static constexpr std::size_t books_max = 20'000; ///< examined for one answer
+    shop::ItemId after{};
+    static constexpr auto fields() { return list(&FindUsedImages::after); }
+};
+struct UsedImages {
+    std::vector<std::uint64_t> ids; ///< shop::image_id(); unsorted, with repetitions
+    shop::ItemId next{};            ///< the next request's `after`; 0: this is the last answer
+    static constexpr auto fields() { return list(&UsedImages::ids, &UsedImages::next); }
 };
 
 /// The services that a frontend's file names.

@@ -36,6 +36,7 @@ inline constexpr record::Rules item_rules{.min = 1};
 inline constexpr record::Rules amount_rules{.min = 0, .max = amount_max};
 inline constexpr record::Rules delta_rules{.min = -amount_max, .max = amount_max, .optional = true};
 inline constexpr record::Rules title_rules{.min = 1, .max = base::limits::title_bytes_max};
+inline constexpr record::Rules author_rules{.min = 1, .max = 200};
 inline constexpr record::Rules topic_rules{.min = 1, .max = base::limits::topic_bytes_max};
 
 /// The feature level of the members after `version`, and of the commands that correct and import books.
@@ -43,6 +44,10 @@ inline constexpr std::uint64_t details_level = 7;
 
 /// The feature level of reservations, checkouts and changes to orders. Both groups need it.
 inline constexpr std::uint64_t checkout_level = 8;
+
+/// The feature level of uploaded covers, of the owner's pages, and of the queries for rendered pages.
+inline constexpr std::uint64_t window_level = 10;
+std::uint64_t level_of_cover(std::string_view cover);
 
 /// Books with one ISBN.
 inline constexpr std::size_t variants_max = 10;
@@ -71,7 +76,7 @@ struct Book {
     std::string variant = {};
     std::string publisher = {};
     std::string published = {}; ///< YYYY, YYYY-MM or YYYY-MM-DD
-    std::string cover = {};     ///< an http or https URL
+    std::string cover = {};     ///< an http or https URL, or that of an uploaded image
     std::string tax_class = {};
     std::int64_t reserved = 0; ///< copies in open reservations; `stock` does not have them
 
@@ -79,19 +84,21 @@ struct Book {
         constexpr auto detail = [](std::int64_t max, bool lines = false) {
             return record::Rules{.max = max, .since = details_level, .optional = true, .lines = lines};
         };
-        return list(
-            field("id", &Book::id, {.min = 1, .optional = true}), field("title", &Book::title, title_rules),
-            field("topic", &Book::topic, topic_rules), field("cost", &Book::cost, amount_rules),
-            field("stock", &Book::stock, amount_rules),
-            field("version", &Book::change_number, {.read_only = true}),
-            field("listed", &Book::listed, detail(1)),
-            field("description", &Book::description, detail(20'000, true)),
-            field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
-            field("variant", &Book::variant, detail(100)), field("publisher", &Book::publisher, detail(200)),
-            field("published", &Book::published, detail(10)), field("cover", &Book::cover, detail(500)),
-            field("tax_class", &Book::tax_class, detail(50)),
-            field("reserved", &Book::reserved,
-                  {.since = checkout_level, .optional = true, .read_only = true}));
+        return list(field("id", &Book::id, {.min = 1, .optional = true}),
+                    field("title", &Book::title, title_rules), field("topic", &Book::topic, topic_rules),
+                    field("cost", &Book::cost, amount_rules), field("stock", &Book::stock, amount_rules),
+                    field("version", &Book::change_number, {.read_only = true}),
+                    field("listed", &Book::listed, detail(1)),
+                    field("description", &Book::description, detail(20'000, true)),
+                    field("isbn", &Book::isbn, detail(32)), field("authors", &Book::authors, detail(100)),
+                    field("variant", &Book::variant, detail(100)),
+                    field("publisher", &Book::publisher, detail(200)),
+                    field("published", &Book::published, detail(10)),
+                    field("cover", &Book::cover,
+                          {.max = 500, .since = details_level, .optional = true, .level_of = level_of_cover}),
+                    field("tax_class", &Book::tax_class, detail(50)),
+                    field("reserved", &Book::reserved,
+                          {.since = checkout_level, .optional = true, .read_only = true}));
     }
     auto operator<=>(const Book&) const = default;
 

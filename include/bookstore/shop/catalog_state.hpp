@@ -50,6 +50,7 @@ enum CatalogTable : std::uint8_t {
     staff_table,
     imports_table,
     withdrawn_books_table,
+    pages_table,
 };
 
 struct Catalog;
@@ -116,6 +117,8 @@ struct Catalog;
 ///       the last books before a correction, for the outcomes of repeated changes
 ///   settings(entry, value), staff(entry, value)
 ///       JSON. The last row counts; the others are there in case a waiting entry is taken back.
+///   pages(entry, value)
+///       JSON. The last row names all of the owner's pages, and the last row with each name has its text.
 class CatalogState final : public record::Machine {
 public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
@@ -140,6 +143,8 @@ public:
     const StoredBook* find(ItemId item) const;
     /// The books with this ISBN of 13 digits, listed or not, by id.
     std::vector<const StoredBook*> with_isbn(std::string_view isbn) const;
+    /// A few other listed books with the ISBN of `book`, or with its title and authors, by id.
+    std::vector<const StoredBook*> variants_of(const StoredBook& book) const;
     /// Selects the row with the description of `book`, which has one. The text is the row's last value.
     static base::Selection select_description(const StoredBook& book);
     std::uint64_t last_change() const;    ///< last change number used
@@ -152,6 +157,9 @@ public:
     std::vector<const StoredBook*> page(std::optional<std::string_view> topic, ItemId after,
                                         std::size_t limit) const;
     std::vector<const StoredBook*> unlisted(ItemId after, std::size_t limit) const;
+    std::size_t listed_count() const;
+    /// At most `limit` ids of listed books, without the lowest `skipped` ones. Takes O(skipped + limit) time.
+    std::vector<ItemId> listed_ids(std::size_t skipped, std::size_t limit) const;
     /// Listed or not.
     std::vector<const StoredBook*> all(ItemId after, std::size_t limit) const;
     /// At most `limit` topics of listed books that sort after `after`, in the order of their bytes.
@@ -180,6 +188,8 @@ public:
 
     const Settings* settings() const; ///< null until the first save
     Staff staff() const;
+    std::vector<const OwnerPage*> owner_pages() const; ///< by name
+    const OwnerPage* owner_page(std::string_view name) const;
 
     ShopId shop_id() const;
     JournalStatus journal() const;

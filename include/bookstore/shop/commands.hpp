@@ -466,12 +466,32 @@ struct ChangeStaff {
     bool operator==(const ChangeStaff&) const = default;
 };
 
+/// Saves or removes one of the owner's pages. Outcome: PageChanged, PageRefused or ConditionFailed. A page
+/// that does not exist has version 0.
+struct ChangePage {
+    static constexpr std::uint64_t feature_level = window_level;
+
+    std::string name;
+    bool removes = false;
+    std::string title = {}, markdown = {};
+    ChangeTerms terms = {};
+    static constexpr auto fields() {
+        using C = ChangePage;
+        return list(&C::name, &C::removes, &C::title, &C::markdown, &C::terms);
+    }
+    bool operator==(const ChangePage&) const = default;
+
+    static void code(auto& codec, auto& self) {
+        codec(self.name, self.removes, self.title, self.markdown, self.terms.expected, self.terms);
+    }
+};
+
 using CatalogCommand =
     std::variant<LoadCatalog, Sell, Update, AddBook, ConfirmSales, ForgetKeys, LimitMemory, RenumberChanges,
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
-                 SaveSettings, ChangeStaff, UndoImport>;
+                 SaveSettings, ChangeStaff, UndoImport, ChangePage>;
 
 // ---- Commands of the order group ----
 

@@ -17,7 +17,7 @@ inline constexpr std::uint64_t journal_level = 6;
 inline constexpr std::uint64_t entry_number_max = (std::uint64_t{1} << 53) - 1;
 
 /// What an entry changes, besides stocks. A sale is a plain purchase; an order is one that exists already.
-/// The settings include the staff.
+/// The settings include the staff and the owner's pages.
 enum class Subject { stock, book, sale, reservation, order, payment, settings };
 
 struct EntryType : Word {
@@ -61,6 +61,8 @@ inline constexpr auto words = std::to_array<EntryType>({
     {{"staff.signed_in", 10}, Subject::settings},
     {{"staff.signed_out", 10}, Subject::settings},
     {{"staff.removed", 10}, Subject::settings},
+    {{"page.changed", 10}, Subject::settings},
+    {{"page.removed", 10}, Subject::settings},
 });
 inline constexpr std::string_view order_placed = word(words, "order.placed");
 inline constexpr std::string_view book_added = word(words, "book.added");
@@ -97,6 +99,8 @@ inline constexpr std::string_view staff_invited = word(words, "staff.invited");
 inline constexpr std::string_view staff_signed_in = word(words, "staff.signed_in");
 inline constexpr std::string_view staff_signed_out = word(words, "staff.signed_out");
 inline constexpr std::string_view staff_removed = word(words, "staff.removed");
+inline constexpr std::string_view page_changed = word(words, "page.changed");
+inline constexpr std::string_view page_removed = word(words, "page.removed");
 } // namespace entry_type
 
 struct StockDelta {
@@ -146,6 +150,7 @@ struct EntryDetails {
     std::optional<Settings> settings;
     std::optional<StaffEntry> staff;
     std::optional<ImportMark> import;
+    std::optional<PageEntry> page;
 
     static constexpr auto fields() {
         using E = EntryDetails;
@@ -174,7 +179,8 @@ struct EntryDetails {
             field("disputed", &E::disputed, account_rules),
             field("settings", &E::settings, {.since = settings_level, .optional = true}),
             field("staff", &E::staff, {.since = settings_level, .optional = true}),
-            field("import", &E::import, {.since = imports_level, .optional = true}));
+            field("import", &E::import, {.since = imports_level, .optional = true}),
+            field("page", &E::page, {.since = window_level, .optional = true}));
     }
     bool operator==(const EntryDetails&) const = default;
 };

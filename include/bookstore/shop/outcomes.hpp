@@ -359,11 +359,26 @@ struct Denied {
     Refusal refusal() const;
 };
 
+struct PageChanged {
+    EntryNumber version{};
+    static constexpr auto fields() { return list(&PageChanged::version); }
+    bool operator==(const PageChanged&) const = default;
+};
+/// The page does not exist, or there is no room for another. Remembered, so that a late attempt changes
+/// nothing.
+struct PageRefused {
+    bool full = false;
+    static constexpr auto fields() { return list(&PageRefused::full); }
+    bool operator==(const PageRefused&) const = default;
+    Refusal refusal() const;
+};
+
 using CatalogOutcome =
     std::variant<Done, Sold, AlreadySold, OutOfStock, UnknownItem, KeyReused, Updated, UpdateRefused, IdTaken,
                  InvalidCommand, NotReady, MemoryFull, ConditionFailed, TotalChanged, IsbnTaken, UnknownIsbn,
                  StockChanged, StockShort, Imported, Quoted, Reserved, PaymentNoted, OrderChanged, Outdated,
-                 Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport>;
+                 Refused, CustomerNeeded, SettingsSaved, StaffChanged, Denied, ImportRecord, UnknownImport,
+                 PageChanged, PageRefused>;
 using OrderOutcome =
     std::variant<Done, InvalidCommand, CustomerStored, KeyReused, Refused, MemoryFull, Outdated>;
 

@@ -1,7 +1,8 @@
 #pragma once
 
 /// \file
-/// The settings and the staff that the owner keeps in the back office (docs/architecture/settings.md).
+/// The settings, the staff and the pages that the owner keeps in the back office
+/// (docs/architecture/settings.md).
 
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/checkout.hpp>
@@ -51,6 +52,7 @@ struct Tax {
 
 struct Settings : Seller {
     static constexpr std::size_t json_bytes_max = 48u << 10;
+    static constexpr std::int64_t featured_max = 24; ///< picks, and new arrivals
 
     EntryNumber version{}; ///< of the entry that saved them; 0: they come from the configuration file
     std::string locale = "en-US", time_zone = "UTC";
@@ -68,6 +70,12 @@ struct Settings : Seller {
     std::int64_t open_per_client_max = 20, open_max = 10'000;
     std::int64_t unpaid_per_client_max = 20, unpaid_max = 1'000;
     std::int64_t mails_per_address_max = 20; ///< checkouts with one e-mail address in a day
+    // The shop's pages.
+    std::string logo = {};                ///< the URL of an uploaded image
+    std::string colour = {};              ///< "#rrggbb"
+    std::string welcome = {};             ///< Markdown
+    std::vector<std::int64_t> picks = {}; ///< ids of books
+    std::int64_t new_arrivals = 0;        ///< how many of the newest books the home page shows
 
     static constexpr auto fields() {
         using S = Settings;
@@ -87,7 +95,11 @@ struct Settings : Seller {
                     field("open_max", &S::open_max, limit),
                     field("unpaid_per_client_max", &S::unpaid_per_client_max, limit),
                     field("unpaid_max", &S::unpaid_max, limit),
-                    field("mails_per_address_max", &S::mails_per_address_max, limit));
+                    field("mails_per_address_max", &S::mails_per_address_max, limit),
+                    field("logo", &S::logo, text), field("colour", &S::colour, text),
+                    field("welcome", &S::welcome, {.max = 4'000, .lines = true}),
+                    field("picks", &S::picks, {.max = featured_max}),
+                    field("new_arrivals", &S::new_arrivals, {.min = 0, .max = featured_max}));
     }
     bool operator==(const Settings&) const = default;
 
@@ -181,6 +193,39 @@ struct StaffEntry {
                     field("all", &StaffEntry::all, {.optional = true, .hidden = true}));
     }
     bool operator==(const StaffEntry&) const = default;
+};
+
+// ---- The owner's pages ----
+
+struct OwnerPage {
+    static constexpr std::size_t count_max = 32, name_bytes_max = 40;
+    static constexpr record::Rules markdown_rules{.max = 50'000, .lines = true};
+    /// Of a request, which may escape every character beyond ASCII.
+    static constexpr std::size_t json_bytes_max = 3 * markdown_rules.max + 1'000;
+
+    std::string name, title, markdown;
+    EntryNumber version{}; ///< of the entry that saved it
+    static constexpr auto fields() {
+        using P = OwnerPage;
+        return list(field("name", &P::name, {.read_only = true}),
+                    field("title", &P::title, {.min = 1, .max = 100}),
+                    field("markdown", &P::markdown, markdown_rules),
+                    field("version", &P::version, {.read_only = true}));
+    }
+    bool operator==(const OwnerPage&) const = default;
+};
+
+/// Small ASCII letters, digits and hyphens.
+bool is_page_name(std::string_view name);
+
+/// The details of an entry about a page: the page as it was saved or removed.
+struct PageEntry : OwnerPage {
+    std::vector<std::string> names = {}; ///< of all pages afterwards, sorted
+    static constexpr auto fields() {
+        return OwnerPage::fields() +
+               list(field("names", &PageEntry::names, {.optional = true, .hidden = true}));
+    }
+    bool operator==(const PageEntry&) const = default;
 };
 
 } // namespace bookstore::shop

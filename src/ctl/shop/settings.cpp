@@ -13,6 +13,7 @@ boost::json::value setting_like(const boost::json::value& model, const std::stri
     if (text.empty()) return nullptr;
     if (model.is_string()) return boost::json::string(text);
     if (model.is_bool() && (text == "yes" || text == "no")) return text == "yes";
+    if (key == "picks" && !text.starts_with('[')) return setting_like(model, key, "[" + text + "]");
     if (model.is_array() && !text.starts_with('[')) {
         const bool has_words = key == "payments" || key == "countries";
         boost::json::array elements;

@@ -25,7 +25,8 @@ bool has_rising_ids(Sort sort) {
 
 bool passes_filters(const Query& query, const StoredBook& book) {
     return book.unlisted == query.unlisted && (!query.topic || book.topic == *query.topic) &&
-           (!query.in_stock || book.stock > 0) && (!query.stock_max || book.stock <= *query.stock_max);
+           (!query.in_stock || book.stock > 0) && (!query.stock_max || book.stock <= *query.stock_max) &&
+           (query.author.empty() || std::ranges::count(book.book().authors, query.author) > 0);
 }
 
 /// "ISBN-13: 978-0-14-143958-7", or an ISBN among other words.
@@ -60,7 +61,7 @@ public:
     bool offer(const Candidate& candidate, std::size_t work) {
         if (work_ >= books_examined_max) return end_at(last_examined_);
         last_examined_ = candidate;
-        work_ += work;
+        work_ += work + (query_.author.empty() ? 0 : text_work);
         const StoredBook& book = *candidate.book;
         if (!passes_filters(query_, book)) return true;
         if (words_ != nullptr && !candidate.certain) {
@@ -112,7 +113,8 @@ public:
           after_(after),
           state_(state),
           books_(index.books(query.unlisted)),
-          words_(query.words.value_or("")),
+          words_(query.words ? TextQuery(*query.words) : TextQuery(query.author).completed()),
+          uses_text_(query.words || words_.matches(query.author)),
           page_(query, query.words ? &words_ : nullptr, static_cast<std::size_t>(query.limit),
                 page_bytes_max) {}
 
@@ -136,7 +138,7 @@ private:
         const bool may_sort = !rising && (!falling || query_.topic);
         if (const auto few = may_sort ? few_candidates() : std::nullopt)
             offer_sorted(*few);
-        else if (query_.words && (rising || falling))
+        else if (uses_text_ && (rising || falling))
             offer_matches(after_.id);
         else if (rising)
             offer_from_state();
@@ -162,7 +164,7 @@ private:
     /// All books of the search or of the topic, if either has at most books_sorted_max.
     std::optional<Candidates> few_candidates() const {
         Candidates found;
-        if (query_.words) {
+        if (uses_text_) {
             std::vector<std::pair<std::uint64_t, bool>> ids;
             books_.text().find(words_, 0, TextIndex::Direction::rising, [&](std::uint64_t id, bool certain) {
                 ids.emplace_back(id, certain);
@@ -372,7 +374,8 @@ private:
     const PagePosition& after_;
     const shop::CatalogState& state_;
     const BookSet& books_;
-    TextQuery words_;
+    TextQuery words_; ///< of the search, or else of the author
+    bool uses_text_;  ///< words_ find every book of the page
     PageFiller page_;
     std::string corrected_;
     std::vector<std::string> words_used_;
@@ -381,7 +384,7 @@ private:
 } // namespace
 
 bool can_find_page(const Query& query, const BookIndex& index) {
-    if (query.words) return index.is_built(IndexPart::text);
+    if (query.words || !query.author.empty()) return index.is_built(IndexPart::text);
     return has_rising_ids(query.sort) || index.is_built(IndexPart::orders);
 }
 

@@ -36,6 +36,16 @@ awaitable<base::result<std::uint64_t>> barrier_unless_waiting(CatalogReplica& re
     co_return reached;
 }
 
+/// A linearizable read.
+template <auto Read, typename Request, typename Answer>
+awaitable<base::result<Answer>> read_latest(CatalogReplica& replica, Request wanted,
+                                            base::TimePoint deadline) {
+    const auto reached = co_await barrier_unless_waiting(replica, deadline);
+    if (!reached) co_return reached.error();
+    if (!replica.state().open() || !replica.status().contents_whole) co_return Errc::not_ready;
+    co_return Read(wanted, replica.state());
+}
+
 class CatalogNode final : public GroupNode {
 public:
     CatalogNode(const NodeContext& context, const OpenDisk& open_disk);
@@ -111,6 +121,12 @@ void CatalogNode::start() {
                               std::bind_front(&CatalogNode::list_unconfirmed, this));
     serve<ReadSettings>(context_.transport, method::read_settings,
                         std::bind_front(&CatalogNode::read_settings, this));
+    serve<ReadPages>(
+        context_.transport, method::read_pages,
+        std::bind_front(&read_latest<catalog::find_pages, ReadPages, FoundPages>, std::ref(replica_)));
+    serve<FindUsedImages>(context_.transport, method::find_used_images,
+                          std::bind_front(&read_latest<catalog::find_used_images, FindUsedImages, UsedImages>,
+                                          std::ref(replica_)));
     serve<FetchJournal>(context_.transport, method::fetch_journal,
                         std::bind_front(&catalog::JournalSource::answer, &journal_));
     catalog::serve_imports(context_.transport, replica_);
@@ -181,7 +197,7 @@ awaitable<base::result<SavedSettings>> CatalogNode::read_settings(ReadSettings w
     const auto reached = co_await replica_.wait_applied(wanted.minimum_version, deadline);
     if (!reached || !state_.open() || state_.waits_for_order_number() || !replica_.status().contents_whole)
         co_return Errc::not_ready;
-    SavedSettings saved{.staff = state_.staff()};
+    SavedSettings saved{.staff = state_.staff(), .has_pages = !state_.owner_pages().empty()};
     if (const shop::Settings* settings = state_.settings()) saved.settings = *settings;
     co_return saved;
 }

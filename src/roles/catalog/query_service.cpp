@@ -67,8 +67,13 @@ Books looked_up(const Query& query, const shop::CatalogState& state) {
 bool is_valid(const Query& query) {
     if (query.topic && query.topic->size() > limits::topic_bytes_max) return false;
     if (query.words && query.words->size() > limits::query_bytes_max) return false;
+    if (std::cmp_greater(query.author.size(), shop::author_rules.max)) return false;
     if (query.shape == Query::Shape::search) return query.topic.has_value();
-    if (query.shape == Query::Shape::page) return query.limit >= 1 && query.limit <= limits::page_books_max;
+    if (query.shape == Query::Shape::owner_page || query.shape == Query::Shape::owner_pages) return true;
+    if (query.shape == Query::Shape::sitemap)
+        return query.item >= 1 && query.limit >= 1 && query.limit <= Query::sitemap_books_max;
+    if (query.shape == Query::Shape::page || query.shape == Query::Shape::related)
+        return query.limit >= 1 && query.limit <= limits::page_books_max;
     if (query.shape == Query::Shape::topics)
         return query.limit >= 1 && query.limit <= limits::page_topics_max;
     return query.shape == Query::Shape::books || query.item >= 1;
@@ -91,6 +96,14 @@ void add_tags(QueryAnswer& answer, const Books& books) {
         answer.tags.push_back(item_tag(book->id));
 }
 
+/// The next books of the topic. With its first ones, one sale would outdate the pages of all its books.
+Books related_to(const shop::StoredBook& book, const shop::CatalogState& state, std::size_t limit) {
+    Books books = state.page(book.topic, book.id, limit);
+    for (const shop::StoredBook* first : state.page(book.topic, shop::ItemId{}, limit - books.size()))
+        if (first->id < book.id) books.push_back(first);
+    return books;
+}
+
 void answer_one(const Query& query, const shop::CatalogState& state, std::string_view description,
                 QueryAnswer& answer) {
     const shop::StoredBook* book = state.find(shop::ItemId{query.item});
@@ -100,7 +113,18 @@ void answer_one(const Query& query, const shop::CatalogState& state, std::string
         answer.tags = query.tags();
         return;
     }
-    if (query.shape == Query::Shape::book) {
+    answer.tags = {item_tag(book->id)};
+    const auto show = [&](const Books& books, Tag further) {
+        answer.body = record::to_json(json::FoundBooks{shown(books)});
+        answer.tags.push_back(std::move(further));
+        add_tags(answer, books);
+    };
+    if (query.shape == Query::Shape::related) {
+        show(related_to(*book, state, query.limit), joins_topic_tag(book->topic));
+    } else if (query.shape == Query::Shape::variants) {
+        show(state.variants_of(*book), title_tag(book->title));
+        if (book->isbn != 0) answer.tags.push_back(isbn_tag(std::to_string(book->isbn)));
+    } else if (query.shape == Query::Shape::book) {
         shop::Book whole = book->book();
         whole.description = description;
         answer.body = record::to_json(whole);
@@ -108,7 +132,28 @@ void answer_one(const Query& query, const shop::CatalogState& state, std::string
     } else {
         answer.body = original_json({book});
     }
-    answer.tags = {item_tag(book->id)};
+}
+
+void answer_owner_pages(const Query& query, const shop::CatalogState& state, QueryAnswer& answer) {
+    answer.tags = query.tags();
+    if (query.shape == Query::Shape::owner_pages) {
+        json::PageTitles titles;
+        for (const shop::OwnerPage* page : state.owner_pages())
+            titles.pages.push_back({page->name, page->title});
+        answer.body = record::to_json(titles);
+    } else if (const shop::OwnerPage* page = state.owner_page(query.topic.value_or(""))) {
+        answer.body = record::to_json(*page);
+        answer.change_number = number(page->version);
+    } else {
+        answer.status = 404;
+        answer.body = refusal_response(shop::PageRefused().refusal()).body;
+    }
+}
+
+std::string sitemap_json(const Query& query, const shop::CatalogState& state) {
+    const std::uint64_t count = state.listed_count(), skipped = std::min(query.item - 1, count) * query.limit;
+    return R"({"ids":)" + record::to_json(state.listed_ids(skipped, query.limit)) + R"(,"count":)" +
+           std::to_string(count) + "}";
 }
 
 } // namespace
@@ -148,6 +193,11 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
         }
         answer.body = record::to_json(page);
         if (!MUTANT("keeps-topics")) answer.tags = query.tags();
+    } else if (query.shape == Query::Shape::sitemap) {
+        answer.body = sitemap_json(query, state);
+        answer.tags = query.tags();
+    } else if (query.shape == Query::Shape::owner_page || query.shape == Query::Shape::owner_pages) {
+        answer_owner_pages(query, state, answer);
     } else {
         answer_one(query, state, description, answer);
     }
@@ -222,6 +272,36 @@ base::result<QueryAnswer> QueryService::answer_now(const Query& query, std::stri
     // The contents of a quarantined replica may be wrong.
     if (replica_.phase() != replication::Phase::serving) return Errc::not_ready;
     return answer_query(query, replica_.state(), index_, replica_.applied(), description);
+}
+
+FoundPages find_pages(const ReadPages& wanted, const shop::CatalogState& state) {
+    FoundPages found;
+    for (const std::string& name : wanted.names)
+        if (const shop::OwnerPage* page = state.owner_page(name)) found.pages.push_back(*page);
+    return found;
+}
+
+UsedImages find_used_images(const FindUsedImages& wanted, const shop::CatalogState& state) {
+    UsedImages used;
+    // Also finds an image behind the shop's own address.
+    const auto search = [&](std::string_view text) {
+        constexpr std::string_view prefix = shop::image_url_prefix;
+        for (auto at = text.find(prefix); at != std::string_view::npos; at = text.find(prefix, at + 1))
+            if (const auto url = text.substr(at, prefix.size() + shop::image_hash_digits);
+                shop::is_image_url(url))
+                used.ids.push_back(shop::image_id(url.substr(prefix.size())));
+    };
+    const Books books = state.all(wanted.after, FindUsedImages::books_max);
+    for (const shop::StoredBook* book : books)
+        search(book->details);
+    if (books.size() == FindUsedImages::books_max) {
+        used.next = books.back()->id;
+        return used;
+    }
+    if (const shop::Settings* settings = state.settings()) search(record::to_json(*settings));
+    for (const shop::OwnerPage* page : state.owner_pages())
+        search(page->markdown);
+    return used;
 }
 
 http::Response resync_response(const http::Request& request, const shop::CatalogState& state) {

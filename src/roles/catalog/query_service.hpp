@@ -9,7 +9,7 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/request_scheduler.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/settings.hpp>
 
 #include "roles/catalog/book_index.hpp"
 #include "roles/group/group_member.hpp"
@@ -23,6 +23,9 @@ namespace bookstore::roles::catalog {
 base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogState& state,
                                        const BookIndex& index, std::uint64_t version,
                                        std::string_view description = {});
+
+FoundPages find_pages(const ReadPages& wanted, const shop::CatalogState& state);
+UsedImages find_used_images(const FindUsedImages& wanted, const shop::CatalogState& state);
 
 /// Executes queries in slices of the loop's time, because a search may take milliseconds: overloaded when too
 /// many wait. Queries for a single book do not wait for searches. Thread: the loop. References outlive this.

@@ -142,7 +142,7 @@ std::vector<http::Route> FrontendNode::routes() {
         {Verb::get, "/invalidate", [this](Request r) { return frontend::invalidate(cache_, r); },
          Access::cluster},
         // /v1.
-        {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed",
+        {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed&author",
          read(&parse_books)},
         {Verb::get, "/v1/books/{id}", read(&parse_book)},
         {Verb::get, "/v1/topics?limit&after", read(&parse_topics)},
@@ -184,6 +184,7 @@ std::vector<http::Route> FrontendNode::routes() {
           &frontend::order_list_routes, &frontend::customer_routes, &frontend::settings_routes,
           &frontend::staff_routes, &frontend::paper_routes, &frontend::image_routes})
         std::ranges::move(more(checkout_), std::back_inserter(routes));
+    std::ranges::move(frontend::page_routes(checkout_, reads_), std::back_inserter(routes));
     std::ranges::move(pages_.routes(), std::back_inserter(routes));
     for (http::Route& route : frontend::web_routes(context_, settings_)) {
         route.pattern += "?*"; // other sites add parameters to their links

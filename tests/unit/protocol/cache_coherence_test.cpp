@@ -23,7 +23,7 @@ enum class Mistake {
     no_fence,     ///< reads a miss at any version
     no_topic,     ///< invalidates the item but not its topic
     no_new,       ///< does not invalidate "new" for an unknown item
-    lists,        ///< a correction invalidates "new" and its item instead of "all"
+    lists,        ///< a correction does not invalidate "new"
     isbn,         ///< a stock change by ISBN does not invalidate its item
     behind,       ///< trusts the leader's state although a correction is not applied yet
 };
@@ -126,13 +126,10 @@ private:
             if (mistake_ == Mistake::isbn && std::holds_alternative<ChangeStock>(*pending_) &&
                 tag.starts_with("item/"))
                 continue;
-            const auto* edit = std::get_if<EditBook>(&*pending_);
-            if (mistake_ == Mistake::lists && edit != nullptr && tag == all_tag()) {
-                cache_.invalidate(new_books_tag(), index);
-                cache_.invalidate(item_tag(edit->item), index);
-            } else {
-                cache_.invalidate(tag, index);
-            }
+            if (mistake_ == Mistake::lists && std::holds_alternative<EditBook>(*pending_) &&
+                tag == new_books_tag())
+                continue;
+            cache_.invalidate(tag, index);
         }
     }
     void commit(const CatalogCommand& command) {

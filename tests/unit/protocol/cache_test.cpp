@@ -467,8 +467,10 @@ TEST_CASE("a change affects its items and their topics", "[shop][tags]") {
 TEST_CASE("a new book affects \"new\" and its topic", "[shop][tags]") {
     CatalogState state;
     state.apply(LoadCatalog{0, true, default_catalog()});
-    CHECK(affected_tags(AddBook{{ItemId{0}, "T", "ml", 1, 1}}, state) == Tags{"new", "topic/ml"});
-    CHECK(affected_tags(AddBook{{ItemId{9}, "T", "ml", 1, 1}}, state) == Tags{"item/9", "new", "topic/ml"});
+    CHECK(affected_tags(AddBook{{ItemId{0}, "T", "ml", 1, 1}}, state) ==
+          Tags{"joins/ml", "new", "title/t", "topic/ml"});
+    CHECK(affected_tags(AddBook{{ItemId{9}, "T", "ml", 1, 1}}, state) ==
+          Tags{"item/9", "joins/ml", "new", "title/t", "topic/ml"});
 }
 
 TEST_CASE("an unknown item affects \"new\"", "[shop][tags]") {
@@ -508,7 +510,8 @@ TEST_CASE("a sale behind an unapplied change of topic raises the fence of every 
     AffectedTags change(state);
     change.add(TakeOver{{}, {moved}});
     CHECK(change.places_books());
-    CHECK(change.take() == std::vector<Tag>{"item/2", "new", "topic/ds", "topic/novels"});
+    CHECK(change.take() ==
+          std::vector<Tag>{"item/2", "joins/novels", "new", "title/title", "topic/ds", "topic/novels"});
 
     AffectedTags sale(state, false);
     sale.add(test::sell("k", {{ItemId{2}, 1}}));

@@ -12,8 +12,8 @@ namespace {
 using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
-static_assert(std::variant_size_v<CatalogCommand> == 31 && std::variant_size_v<CatalogOutcome> == 31 &&
-                  std::variant_size_v<OrderCommand> == 9 && std::variant_size_v<OrderOutcome> == 7,
+static_assert(std::variant_size_v<CatalogCommand> == 32 && std::variant_size_v<CatalogOutcome> == 33 &&
+                  std::variant_size_v<OrderCommand> == 11 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
 constexpr base::WallTime pinned_time{1'800'000'000'123};

@@ -50,6 +50,52 @@ TEST_CASE("a takeover brings settings and removals, and undoes what was not comm
     CHECK((recovered.state.apply(second) == saved) == was_committed);
 }
 
+std::string pages_in(const CheckoutShop& shop) {
+    std::string all;
+    for (const OwnerPage* page : shop.state.owner_pages())
+        all += page->name + "=" + page->markdown + " ";
+    return all;
+}
+
+TEST_CASE("a takeover brings the owner's pages, also across a gap, and undoes others", "[shop][settings]") {
+    const bool has_gap = GENERATE(false, true), removes_all = GENERATE(false, true);
+    CheckoutShop ahead, recovered;
+    for (CheckoutShop* shop : {&ahead, &recovered})
+        for (const char* text : {"0", "1"})
+            for (const char* name : {"a", "b", "c"}) {
+                shop->state.apply(ChangePage{name, false, "Title", text});
+                shop->entries();
+                shop->state.apply(ConfirmJournal{shop->read});
+            }
+    const Cursor common = ahead.read;
+    auto known = std::ssize(ahead.journal);
+    recovered.state.apply(ChangePage{"a", true});
+    recovered.state.apply(ChangePage{"d", false, "Title", "never committed"});
+    const ChangePage keyed{"b", false, "Title", "2", {.key = "k"}};
+    const CatalogOutcome saved = ahead.state.apply(keyed);
+    for (const std::string name : {"a", "b", "c"})
+        if (removes_all || name == "c") ahead.state.apply(ChangePage{name, true});
+    if (has_gap) {
+        known = std::ssize(ahead.entries());
+        ahead.state.apply(ResumeJournal{common, {}, EntryNumber{500}, OrderNumber{50}, noon});
+    }
+    ahead.entries();
+
+    recovered.state.apply(RenumberChanges{0, 1'000});
+    recovered.state.apply(TakeOver{common, {ahead.journal.begin() + known, ahead.journal.end()}});
+    recovered.state.apply(ResumeJournal{ahead.read, {}, EntryNumber{1'000}, OrderNumber{100}, noon});
+    if (!has_gap) CHECK(recovered.state.apply(keyed) == saved);
+    CHECK(pages_in(recovered) == (removes_all ? "" : "a=1 b=2 "));
+}
+
+TEST_CASE("an uploaded cover needs its feature level", "[shop][settings]") {
+    EditBook edit{ItemId{1}, {{}, {"cover"}}};
+    edit.patch.values.cover = "https://covers.example/1.jpg";
+    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == details_level);
+    edit.patch.values.cover = "images/" + image_hash("");
+    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == window_level);
+}
+
 TEST_CASE("the catalog refuses a checkout that was priced under other settings", "[shop][settings]") {
     CheckoutShop shop;
     shop.state.apply(renaming(shop, "saved"));

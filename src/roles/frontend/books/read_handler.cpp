@@ -37,8 +37,7 @@ http::Response to_response(const CachedResponse& answer, std::string source) {
 http::Response unless_known(http::Response response, const http::Request& request) {
     const auto tag = response.header("ETag");
     if (tag && fails_if_match(request, *tag))
-        return http::problem(412,
-                             "The book's ETag is " + std::string(*tag) + ", which If-Match does not list.",
+        return http::problem(412, "The ETag is " + std::string(*tag) + ", which If-Match does not list.",
                              "version-mismatch");
     if (!tag || !http::is_not_modified(request, *tag)) return response;
     response.status = 304;
@@ -51,7 +50,7 @@ http::Response failure_response(boost::system::error_code failure, const Query& 
         return http::problem_from(
             failure, "These are too many books for one answer. Page by page: /v1/books?topic=T.");
     if (failure == Errc::invalid_argument) return http::problem_from(failure);
-    if (failure == Errc::not_ready && (query.words || query.sort != Query::Sort::id))
+    if (failure == Errc::not_ready && (query.words || !query.author.empty() || query.sort != Query::Sort::id))
         return http::problem_from(failure, "No catalog replica could answer in time. After a start, searches "
                                            "and sorted lists wait for their index.");
     return http::problem_from(failure, "No catalog replica could answer in time.");

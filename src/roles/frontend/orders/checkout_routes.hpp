@@ -9,6 +9,8 @@
 
 namespace bookstore::roles::frontend {
 
+class ReadHandler;
+
 /// The references outlive the routes.
 struct RouteContext {
     ShopLink& link;
@@ -35,6 +37,8 @@ std::vector<http::Route> order_list_routes(const RouteContext& context);
 std::vector<http::Route> customer_routes(const RouteContext& context);
 /// /v1/shop and /v1/settings.
 std::vector<http::Route> settings_routes(const RouteContext& context);
+/// /v1/pages.
+std::vector<http::Route> page_routes(const RouteContext& context, ReadHandler& reads);
 
 using CheckoutHandler = boost::asio::awaitable<http::Response> (*)(const RouteContext&, http::Request);
 /// A route that answers 503 below shop::checkout_level, and 415 to a body that is not JSON.

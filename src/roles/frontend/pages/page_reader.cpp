@@ -6,6 +6,7 @@ namespace bookstore::roles::frontend {
 namespace {
 
 constexpr std::uint64_t list_page_topics = 200;
+static_assert(sitemap_addresses_max <= Query::sitemap_books_max);
 
 Query shaped_query(Query::Shape shape, std::uint64_t item = 0, std::uint64_t limit = 0) {
     Query query;
@@ -21,7 +22,7 @@ ReadRequest list_query(const PageAddress& address, std::uint64_t level) {
     const auto add = [&](const char* name, const std::string& value) {
         if (!value.empty()) request.query.emplace_back(name, value);
     };
-    const bool knows_authors = level >= window_queries_level;
+    const bool knows_authors = level >= shop::window_level;
     add("limit", std::to_string(list_page_books));
     add("topic", address.topic);
     add("after", address.after);
@@ -30,11 +31,8 @@ ReadRequest list_query(const PageAddress& address, std::uint64_t level) {
         add("sort", address.sort.empty() && !address.words.empty() ? "relevance" : address.sort);
         add("in_stock", address.in_stock ? "true" : "");
     }
-    ReadRequest parsed = parse_books(request);
-    if (auto* query = std::get_if<Query>(&parsed);
-        query != nullptr && knows_authors && !address.author.empty())
-        query->author = address.author;
-    return parsed;
+    if (knows_authors) add("author", address.author);
+    return parse_books(request);
 }
 
 } // namespace
@@ -64,15 +62,7 @@ boost::asio::awaitable<void> PageReader::read_book(std::uint64_t item) {
     if (contents_.status != 200) co_return;
     if (text_in(contents_.main, "listed") == "false") contents_.status = 404;
     co_await read(shaped_query(Query::Shape::variants, item), contents_.variants);
-    // The next books of the topic: with its first ones, one sale would outdate the pages of all its books.
-    Query related = shaped_query(Query::Shape::page, 0, related_books);
-    related.topic = text_in(contents_.main, "topic");
-    related.after = item;
-    co_await read(related, contents_.related);
-    if (array_in(contents_.related, "books").size() == related_books) co_return;
-    related.after = 0;
-    ++related.limit; // the book itself may be among them
-    co_await read(related, contents_.related);
+    co_await read(shaped_query(Query::Shape::related, item, related_books), contents_.related);
 }
 
 boost::asio::awaitable<void> PageReader::read_list(const PageAddress& address) {
@@ -89,7 +79,7 @@ boost::asio::awaitable<void> PageReader::read_list(const PageAddress& address) {
         co_return;
     }
     contents_.unsorted = level_ < shop::details_level;
-    contents_.has_index = level_ >= window_queries_level;
+    contents_.has_index = level_ >= shop::window_level;
     Query topics = shaped_query(Query::Shape::topics, 0, list_page_topics);
     if (!address.topics_after.empty()) topics.topic = address.topics_after;
     co_await read(topics, contents_.topics);
@@ -117,7 +107,7 @@ boost::asio::awaitable<void> PageReader::read_page(const PageAddress& address,
         co_await read(shaped_query(Query::Shape::sitemap, address.number, sitemap_addresses_max),
                       contents_.main);
         if (contents_.status == 200 && array_in(contents_.main, "ids").empty()) contents_.status = 404;
-    } else if (address.kind == Kind::page && !address.name.empty()) {
+    } else if (address.kind == Kind::page && shop::is_page_name(address.name)) {
         Query page = shaped_query(Query::Shape::owner_page);
         page.topic = address.name;
         co_await read(page, contents_.main);

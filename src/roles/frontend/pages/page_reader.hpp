@@ -8,9 +8,6 @@
 
 namespace bookstore::roles::frontend {
 
-/// The feature level of the queries for authors, the owner's pages and the sitemap.
-inline constexpr std::uint64_t window_queries_level = 10;
-
 /// For one request. Thread: the loop. References, also those passed to its coroutines, outlive this.
 class PageReader {
 public:

@@ -107,10 +107,9 @@ std::string sitemap_xml(const std::string& shop, const std::string& part, const 
 }
 
 struct MarkdownPreview {
-    static constexpr std::int64_t bytes_max = 50'000;
     std::string markdown;
     static constexpr auto fields() {
-        return list(field("markdown", &MarkdownPreview::markdown, {.max = bytes_max, .lines = true}));
+        return list(field("markdown", &MarkdownPreview::markdown, shop::OwnerPage::markdown_rules));
     }
 };
 
@@ -134,7 +133,7 @@ std::vector<http::Route> ShopPages::routes() {
          .pattern = "/v1/page-previews",
          .handler = &markdown_preview,
          .access = http::Access::owner,
-         .body_bytes_max = 3 * MarkdownPreview::bytes_max},
+         .body_bytes_max = shop::OwnerPage::json_bytes_max},
     };
 }
 
@@ -152,7 +151,9 @@ boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint d
     if (!has_lease) co_return nullptr;
     const auto settings = co_await settings_.read(deadline);
     if (!settings) co_return nullptr;
-    const std::uint64_t level_min = (*settings)->settings.is_saved() ? shop::settings_level : 1;
+    // The heartbeats may not have told of the level yet.
+    const std::uint64_t level_min =
+        (*settings)->settings.is_saved() || (*settings)->has_pages ? shop::window_level : 1;
     const std::function<bool()> is_known = [this, level_min] {
         return selector_.feature_level(cluster::Role::catalog) >= level_min;
     };
@@ -217,7 +218,7 @@ boost::asio::awaitable<http::Response> ShopPages::sitemap(http::Request request)
     if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr)
         co_return document_response(*cached, request);
     follow_heartbeats();
-    if (level_ < window_queries_level) co_return selector_.level_refusal(window_queries_level);
+    if (level_ < shop::window_level) co_return selector_.level_refusal(shop::window_level);
     PageReader reader(reads_, context_.scheduler, level_, request.deadline);
     co_await reader.read_sitemap(books_part);
     const PageContents& contents = reader.contents();

@@ -79,7 +79,8 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
                                    clock.now() + context_.config.timings.lease, cluster::Repeat::always);
         if (auto saved = decode_answer<SavedSettings>(bytes)) {
             view_ = std::make_shared<const ShopView>(
-                ShopView{saved->settings.value_or(settings_of(context_.config)), std::move(saved->staff)});
+                ShopView{saved->settings.value_or(settings_of(context_.config)), std::move(saved->staff),
+                         saved->has_pages});
             ticket_ = ticket;
         } else if (!bytes && bytes.error() == base::Errc::protocol_error && !may_have_saved()) {
             ticket_ = ticket; // a member of an earlier release holds the feature level down

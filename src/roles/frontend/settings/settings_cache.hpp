@@ -13,6 +13,7 @@ namespace bookstore::roles::frontend {
 struct ShopView {
     shop::Settings settings; ///< of the file until the first save
     shop::Staff staff = {};
+    bool has_pages = false; ///< the owner has written some
 };
 
 ConfiguredServices configured_services(const cluster::Config& config);
