@@ -57,6 +57,8 @@ inline constexpr std::array mutants{
     Mutant{"keeps-corrected-lists", "shop", "a correction invalidates only the answers that show the book"},
     Mutant{"ignores-isbn-in-tags", "shop", "a stock change that names an ISBN does not invalidate its book"},
     Mutant{"keeps-old-settings", "shop", "a save does not invalidate the frontends' settings"},
+    Mutant{"keeps-old-pages", "shop", "a change of the owner's page invalidates nothing"},
+    Mutant{"keeps-outdated-parts", "shop", "a page is cached although one of its parts was invalidated"},
     Mutant{"keeps-old-staff", "shop", "a removal does not invalidate the frontends' staff"},
     Mutant{"settings-without-lease", "shop", "a frontend uses settings and staff after its lease has ended"},
     Mutant{"overwrites-settings", "shop", "a save replaces one that it has not seen"},

@@ -160,7 +160,8 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     const auto lacks_end = [&](std::uint64_t hold) { return ledger.lacks_end(hold); };
     if (seen_.may_have_gap() && std::ranges::any_of(ledger.holds | std::views::keys, lacks_end)) return 0;
     replica_checker_.compare_copies(ledger);
-    return check_books(journal, seen_, scenario_.config.timings, &ledger, claims_of(ledger, *stripe_, seen_));
+    return check_books(journal, seen_, scenario_.config.timings, &ledger,
+                       with_window_claims(journal, claims_of(ledger, *stripe_, seen_)));
 }
 
 } // namespace bookstore::shopsim

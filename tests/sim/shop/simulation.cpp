@@ -142,7 +142,8 @@ Stats Simulation::run() {
     const auto [orders, journal] = replica_checker_.check(seen_);
     Stats stats;
     const std::uint64_t compared_reads =
-        stripe_ ? check_payments(journal, stats) : check_books(journal, seen_, scenario_.config.timings);
+        stripe_ ? check_payments(journal, stats)
+                : check_books(journal, seen_, scenario_.config.timings, nullptr, with_window_claims(journal));
     complete_history(journal, seen_);
     const auto [violations, search] = check_history(seen_, orders);
     if (violations) fail(*violations);
@@ -201,6 +202,7 @@ void Simulation::run_with_faults() {
     for (const auto& client : clients_)
         spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
     if (stripe_) start_checkout_clients();
+    if (scenario_.all_routes) start_window_clients();
     watch_for_journal();
     schedule_faults();
     schedule_upgrades();
@@ -212,6 +214,24 @@ void Simulation::run_with_faults() {
     // A group raises its level only while all its members answer. Give that up to twice the time again.
     for (int round = 0; round < 8 && !uses_todays_level(); ++round)
         run_for(options_.fault_time / 4);
+}
+
+void Simulation::start_window_clients() {
+    constexpr std::uint64_t owner = 100, visitor = 101;
+    for (const std::uint64_t number : {owner, visitor}) {
+        auto& client =
+            *window_clients_.emplace_back(std::make_unique<WindowClient>(*client_context_, number));
+        spawn_client([this, &client, number] {
+            return number == owner ? client.run_owner(clients_stopped_)
+                                   : client.run_visitor(clients_stopped_);
+        });
+    }
+}
+
+std::vector<Claim> Simulation::with_window_claims(const CheckedJournal& journal, std::vector<Claim> claims) {
+    for (const auto& client : window_clients_)
+        client->add_claims(journal, claims);
+    return claims;
 }
 
 void Simulation::watch_for_journal() {

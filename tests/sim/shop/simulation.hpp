@@ -16,6 +16,7 @@
 #include "sim/shop/host.hpp"
 #include "sim/shop/owner.hpp"
 #include "sim/shop/scenario.hpp"
+#include "sim/shop/window.hpp"
 
 namespace bookstore::shopsim {
 
@@ -84,6 +85,8 @@ private:
     // The phases of run().
     void open_shop();
     void run_with_faults();
+    void start_window_clients();
+    std::vector<Claim> with_window_claims(const CheckedJournal& journal, std::vector<Claim> claims = {});
     void watch_for_journal();
     bool uses_todays_level() const { return seen_.journal_started && seen_.corrections > 0; }
     void end_faults();
@@ -211,6 +214,7 @@ private:
     std::vector<std::unique_ptr<Client>> clients_;
     std::vector<std::unique_ptr<CheckoutClient>> checkout_clients_; ///< the first two are of the staff
     std::vector<std::unique_ptr<Owner>> owners_;
+    std::vector<std::unique_ptr<WindowClient>> window_clients_;
     std::uint64_t events_ = 0;
 };
 
