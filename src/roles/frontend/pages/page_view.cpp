@@ -182,6 +182,10 @@ struct PageViewBuilder {
                         {"shipping_url", link_to_page("shipping")},
                         {"has_tax", std::ranges::any_of(settings.taxes, is_charged)},
                         {"has_shipping", has_shipping},
+                        {"terms_are_elsewhere", !settings.terms_url.empty()},
+                        {"privacy_is_elsewhere", !settings.privacy_url.empty()},
+                        {"days_are_numbers", days.find_first_not_of("0123456789 -–") == std::string::npos},
+                        {"is_one_day", days == "1"},
                         {"days", days}};
         set_list(view, "notice", text_as_lines(settings.notice));
         return view;
@@ -206,6 +210,7 @@ struct PageViewBuilder {
                 {"checkout", settings.has_checkout() ? "true" : without_payment},
                 {"has_checkout", settings.has_checkout()},
                 {"closed", is_closed || settings.paused},
+                {"may_withdraw", settings.has_checkout() || is_closed},
                 {"files", files},
                 {"shop", seller()},
                 {"pages", pages},
