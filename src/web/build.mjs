@@ -1,5 +1,6 @@
 // Builds the web pages. A page is a folder with page.html and main.tsx. The pages of one program go into one folder:
 // hashed scripts, styles and fonts, an HTML file for each page, and the licences of everything in them.
+// The shop has no page.html: the frontend renders it from src/papers/templates/shop.html.
 // All addresses are relative, so that a proxy can serve the pages under any path.
 // Usage: node build.mjs [--out=FOLDER]      default: dist
 import {build} from 'esbuild';
@@ -65,7 +66,7 @@ async function buildProgram(program, pages) {
         logLevel: 'warning',
     });
     const icon = Object.keys(metafile.outputs).find(output => output.endsWith('.svg'));
-    for (const page of pages) {
+    for (const page of pages.filter(name => existsSync(`${name}/page.html`))) {
         const [script, {cssBundle}] = Object.entries(metafile.outputs).find(([, output]) => output.entryPoint === `${page}/main.tsx`);
         const html = (await readFile(`${page}/page.html`, 'utf8'))
             .replace('SCRIPT', `web/${path.basename(script)}`)

@@ -10,7 +10,6 @@ export interface List<T> {
     has_more: boolean;
     corrected?: string; ///< the words that the shop searched for instead
     words_used?: string[]; ///< no book had all words
-    unsorted?: boolean; ///< the shop could not sort as asked
 }
 
 /** The shop refuses a larger `limit`. */

@@ -11,14 +11,6 @@ export function is_collected({country, delivery, customer}: Order, {checkout}: {
     return offer ? offer.countries.length === 0 : customer !== undefined && !customer.address;
 }
 
-/** For the row that leads from the total to the balance, after books or money have left an order. Otherwise undefined.
- *  The order's `tax` is that of the first total, so the pages then leave the tax to the receipt. */
-export function reduced_total({total, balance, paid = 0, refunded = 0, dispute, unexplained}: Pick<Partial<Order>, 'total' | 'balance' | 'paid' | 'refunded' | 'dispute' | 'unexplained'>) {
-    if (balance === undefined || dispute || unexplained) return undefined;
-    const reduced = balance + paid - refunded;
-    return reduced === total ? undefined : reduced;
-}
-
 /** The body of an answer with papers; for `read` of a request. */
 export async function read_papers(response: Response) {
     const page = await response.text();

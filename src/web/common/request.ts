@@ -30,10 +30,11 @@ export interface Options {
     signal?: AbortSignal | null;
     timeout_ms?: number;
     read?: (response: Response) => Promise<unknown>; ///< replaces the reading of a successful answer as JSON
+    also_read?: number; ///< a further status that counts as success
 }
 
 /** The JSON of a successful answer, if it has a body. Throws Refusal, or another error when no answer came from the server itself. */
-export async function request<T>(path: string, {method = 'GET', headers = {}, body, signal, timeout_ms = 8000, read}: Options = {}): Promise<T> {
+export async function request<T>(path: string, {method = 'GET', headers = {}, body, signal, timeout_ms = 8000, read, also_read}: Options = {}): Promise<T> {
     const ended = new AbortController();
     const end = () => ended.abort();
     const timer = setTimeout(end, timeout_ms);
@@ -47,7 +48,7 @@ export async function request<T>(path: string, {method = 'GET', headers = {}, bo
             signal: ended.signal,
         });
         if (response.status === 204 && method === 'DELETE') return undefined as T;
-        if (response.ok) return await (read ? read(response) : response.json()) as T;
+        if (response.ok || response.status === also_read) return await (read ? read(response) : response.json()) as T;
         const problem = await problem_in(response);
         throw problem ? new Refusal(problem) : new Error(`A proxy answered with status ${response.status}.`);
     } finally {

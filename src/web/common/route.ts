@@ -38,7 +38,7 @@ addEventListener('popstate', () => { route.value = parse(); });
 /** Links within the page do not load it again. */
 addEventListener('click', event => {
     const anchor = event.target instanceof Element ? event.target.closest('a') : null;
-    if (!anchor || anchor.origin !== location.origin || anchor.pathname !== location.pathname || anchor.hash) return;
+    if (!anchor || anchor.origin !== location.origin || anchor.pathname !== location.pathname || anchor.hash || anchor.target) return;
     if (event.defaultPrevented || event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return;
     event.preventDefault();
     keep('followed', anchor.search);

@@ -2,11 +2,12 @@
 import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book} from '../common/api';
-import {Cover, useAllowed} from '../common/cover';
+import {Cover, is_uploaded, useAllowed} from '../common/cover';
 import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
 import {DraftId, change_draft, change_stock, discard, edited_fields, save, set_listed, set_report, type_into, useDraft} from './drafts';
 import {FieldName, shown_value, text_of} from './fields';
+import {ImageButtons} from './images';
 import {Movements} from './movements';
 import {count_text} from './numbers';
 import {Card, Explained, Field, PageHead, TopicList} from './parts';
@@ -54,10 +55,19 @@ function BookForm({id, book, with_stock = false}: {id: DraftId; book?: Book; wit
                 <div class="row">{field('topic')}{field('cost')}{with_stock && field('stock')}</div>
                 {field('description')}
             </Card>
+            <Card>
+                <div class="listing">
+                    <Cover id={book?.id ?? 0} title={text('title')} cover={text('cover')} />
+                    <div class="stack">
+                        <ImageButtons kind="cover" present={text('cover')} locked={Boolean(draft.sent)} change={url => type_into(id, book, 'cover', url)} />
+                        {!is_uploaded(text('cover')) && field('cover')}
+                    </div>
+                </div>
+            </Card>
             <Card title={t.edition}>
                 <div class="row">{field('isbn')}{field('variant')}</div>
                 <div class="row">{field('publisher')}{field('published')}</div>
-                <div class="row">{field('cover')}{field('tax_class')}</div>
+                {field('tax_class')}
                 <datalist id="tax-classes">{classes.map(name => <option key={name} value={name} />)}</datalist>
                 {is_class_unknown && <Notice kind="warn">{t.unknown_tax_class(classes.join(', '))}</Notice>}
             </Card>

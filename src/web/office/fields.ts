@@ -1,5 +1,6 @@
 /** The members of a book as texts in a form, and back. */
 import type {Book} from '../common/api';
+import {is_uploaded} from '../common/cover';
 import {price} from '../common/settings';
 import {parse_copies, parse_isbn, parse_price, price_text} from './numbers';
 import {t} from './texts';
@@ -42,7 +43,7 @@ export function parse_field(name: FieldName, typed: string): {value?: unknown; p
         case 'stock': return checked(parse_copies(text), t.bad_copies(text));
         case 'isbn': return checked(parse_isbn(text), t.bad_isbn);
         case 'published': return checked(/^\d{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12]\d|3[01]))?)?$/.exec(text)?.[0], t.bad_date);
-        case 'cover': return checked(/^https?:\/\/\S+$/.exec(text)?.[0], t.bad_address);
+        case 'cover': return checked(is_uploaded(text) ? text : /^https?:\/\/\S+$/.exec(text)?.[0], t.bad_address);
         case 'authors': return {value: text.split(';').map(author => author.trim()).filter(Boolean)};
         default: return {value: text};
     }

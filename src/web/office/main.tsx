@@ -14,6 +14,7 @@ import {resume_actions} from './actions';
 import {BookPage, NewBookPage} from './book';
 import {BooksPage, RunningOutPage} from './books';
 import {resume_drafts} from './drafts';
+import {CoversPage} from './images';
 import {NewOrderPage} from './new_order';
 import {OrderPage} from './order';
 import {OrdersPage} from './orders';
@@ -36,7 +37,7 @@ const menu = [
     {parameter: 'delivery', label: t.delivery.menu, icon: 'M4 8l8-4 8 4v9l-8 4-8-4zM4 8l8 4 8-4M12 12v9'},
     {parameter: 'count', label: t.count.menu, icon: 'M3 20h18M6 20V7M10 20V4M14 20V9M17 8l3 12'},
     {parameter: 'low', label: t.running_out, icon: 'M3 7l6 6 4-3 8 8M21 12v6h-6'},
-    {parameter: 'upload', label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
+    {parameter: 'upload', below: ['covers'], label: t.upload_menu, icon: 'M12 16V4M7 9l5-5 5 5M4 15v5h16v-5'},
     {parameter: 'settings', label: t.settings.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'},
 ];
 const owners_pages = ['takings', 'settings'];
@@ -115,6 +116,7 @@ function Page({query, role}: {query: URLSearchParams; role?: string}) {
     if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
     if (query.has('upload')) return <UploadPage />;
+    if (query.has('covers')) return <CoversPage is_owner={role === 'owner'} />;
     return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')}>{role === 'owner' && <Guide />}</BooksPage>;
 }
 

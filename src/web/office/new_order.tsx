@@ -17,12 +17,12 @@ import {t} from './texts';
 const subject = 'new order';
 const texts = t.orders.entering;
 
-/** A scan adds its book at once, unless several have the ISBN. */
-function BookFinder({add}: {add: (book: Book) => void}) {
+/** A scan adds its book at once, unless several have the ISBN. This is no form, because it may be part of one. */
+export function BookFinder({add}: {add: (book: Book) => void}) {
     const [found, setFound] = useState<{words: string; books: Book[]}>();
-    const submit = async (event: SubmitEvent) => {
+    const submit = async (event: Event) => {
         event.preventDefault();
-        const field = (event.currentTarget as HTMLFormElement).querySelector('input')!, words = field.value.trim(), isbn = parse_isbn(words);
+        const field = (event.currentTarget as Element).parentElement!.querySelector('input')!, words = field.value.trim(), isbn = parse_isbn(words);
         field.value = '';
         if (!words) return;
         const query = new URLSearchParams(isbn ? {isbn} : {q: words, sort: 'relevance', limit: '6'});
@@ -31,11 +31,11 @@ function BookFinder({add}: {add: (book: Book) => void}) {
         else setFound({words, books});
     };
     return (
-        <form class="scanner" onSubmit={event => void submit(event)}>
+        <div class="scanner">
             <label for="scan">{t.scan}</label>
             <div class="joined">
-                <input id="scan" class="field" data-scanner autocomplete="off" maxLength={100} placeholder={t.scan_hint} />
-                <button class="button">{t.enter}</button>
+                <input id="scan" class="field" data-scanner autocomplete="off" maxLength={100} placeholder={t.scan_hint} enterkeyhint="search" onKeyDown={event => { if (event.key === 'Enter' && !event.isComposing) void submit(event); }} />
+                <button type="button" class="button" onClick={submit}>{t.enter}</button>
             </div>
             {found && (
                 <div class="matches">
@@ -47,7 +47,7 @@ function BookFinder({add}: {add: (book: Book) => void}) {
                     ))}
                 </div>
             )}
-        </form>
+        </div>
     );
 }
 

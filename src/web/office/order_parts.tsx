@@ -3,7 +3,7 @@ import {ComponentChildren} from 'preact';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Order, Problem} from '../common/api';
-import {full_title, is_collected, reduced_total} from '../common/order';
+import {full_title, is_collected} from '../common/order';
 import {Notice} from '../common/parts';
 import {Options} from '../common/request';
 import {link} from '../common/route';
@@ -63,7 +63,7 @@ export const delivery_text = (order: Order, shop: Shop) => order.delivery_label 
 
 /** The lines and the money of an order or a quote. */
 export function Bill(order: Pick<Order, 'lines' | 'total'> & Partial<Order>) {
-    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = reduced_total(order);
+    const {bill} = t.orders, {tax = [], gross_by_rate, paid = 0, refunded = 0, balance = 0} = order, price = prices_in(order), reduced = order.reduced_total;
     const row = (label: string, amount: number, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd>{price(amount)}</dd></div>;
     return (
         <div class="bill">

@@ -51,6 +51,15 @@ export function Field({label, change, hint, problem, locked, lines, list, ...res
     );
 }
 
+export function Switch({name, label, hint, checked, change}: {name: string; label: string; hint: string; checked: boolean; change: (on: boolean) => void}) {
+    return (
+        <label class="option">
+            <input type="checkbox" name={name} checked={checked} onChange={event => change(event.currentTarget.checked)} />
+            <span><strong>{label}</strong><br /><span class="soft small">{hint}</span></span>
+        </label>
+    );
+}
+
 /** Suggestions for a field with list="topics". */
 export function TopicList() {
     const {value} = useAnswer<{topics: string[]}>('v1/topics?limit=1000');

@@ -87,10 +87,10 @@ export async function persist<T>(attempt: (failures: number) => Promise<T>): Pro
 }
 
 export interface Change {
-    method: 'POST' | 'PATCH' | 'DELETE';
+    method: 'POST' | 'PUT' | 'PATCH' | 'DELETE';
     path: string;
     body?: object;
-    version?: number; ///< for If-Match
+    version?: number; ///< for If-Match; a PUT without it only creates
 }
 
 /** An Idempotency-Key and the time of its first use. */
@@ -105,7 +105,7 @@ export const forgotten: Problem = {type: 'forgotten', title: '', status: 0, deta
 /** Makes the change once. The shop's answer has the member `expected`, or is empty if that is null; a page of a proxy is
  *  neither. The caller stores change and key first, and calls this again with `sent_before` after a reload. */
 export async function make<T extends object>({method, path, body, version}: Change, key: Key, expected: keyof T | null, sent_before = false): Promise<Outcome<T>> {
-    const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}};
+    const headers = {'Idempotency-Key': key.key, ...version !== undefined && {'If-Match': `"${version}"`}, ...version === undefined && method === 'PUT' && {'If-None-Match': '*'}};
     const {answer, refusal, is_open} = await send_as_staff({until: key.since + retention_ms, sent_before, send: async () => {
         const got = await staff_request<T>(path, {method, headers, body, timeout_ms: 20_000});
         if (expected === null ? got !== undefined : !(expected in got)) throw new Error('This answer is not from the shop.');

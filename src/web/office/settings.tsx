@@ -9,12 +9,15 @@ import {Explained, PageHead} from './parts';
 import {staff_request} from './session';
 import {Form, Member, area_name, discard, draft, form_of, limits, load_settings, save, saving} from './settings_draft';
 import {Deliveries, Details, Holidays, Limits, Payments, Section, Taxes} from './settings_parts';
+import {OwnersPages, ShopWindow} from './shop_window';
 import {StaffPage} from './staff';
 import {t} from './texts';
 
 const words = t.settings;
 const sections: {name: keyof typeof words.sections; Fields?: ComponentType<Section>; members: readonly string[]}[] = [
     {name: 'details', Fields: Details, members: ['name', 'seller', 'email', 'phone', 'locale', 'time_zone', 'terms_url', 'privacy_url']},
+    {name: 'window', Fields: ShopWindow, members: ['logo', 'colour', 'welcome', 'picks', 'new_arrivals']},
+    {name: 'pages', members: []},
     {name: 'delivery', Fields: Deliveries, members: ['deliveries', 'pickup']},
     {name: 'tax', Fields: Taxes, members: ['taxes', 'tax_number', 'invoices']},
     {name: 'payments', Fields: Payments, members: ['payments', 'bank_details', 'unpaid_days']},
@@ -27,6 +30,7 @@ function as_text(form: Form, member: Member) {
     const rows = (cells: string[][]) => cells.map(row => row.filter(Boolean).join(' · ')).join('; ');
     if (member === 'paused') return form.paused ? t.yes : t.no;
     if (member === 'payments') return form.payments.map(name => words.methods[name as 'later']).join(', ');
+    if (member === 'picks') return form.picks.map(id => t.book_number(id)).join(', ');
     if (member === 'taxes') return rows(form.taxes.map(tax => [tax.class, `${tax.rate} %`, ...tax.countries.map(area_name)]));
     if (member !== 'deliveries') return form[member];
     return rows(form.deliveries.map(row => [row.label || row.name, row.days, ...row.countries.map(area_name), row.price, row.per_further_copy, row.free_from, row.tracking_url]));
@@ -118,7 +122,7 @@ export function SettingsPage({chosen}: {chosen: string}) {
         <div class="narrow settings">
             <PageHead title={words.title}>{next && next.name !== section.name && <a class="button" href={next.address}>{t.guide.next(t.guide.steps[next.name])}</a>}</PageHead>
             <div class="tabs">{sections.map(({name}) => <a key={name} href={link({settings: name})} aria-current={name === section.name}>{words.sections[name]}</a>)}</div>
-            {section.Fields ? <SettingsForm Fields={section.Fields} /> : <StaffPage />}
+            {section.Fields ? <SettingsForm Fields={section.Fields} /> : section.name === 'pages' ? <OwnersPages /> : <StaffPage />}
         </div>
     );
 }

@@ -8,17 +8,17 @@ import {make, new_key, persist, staff_request} from './session';
 import {reload_shop} from './shop';
 import {t} from './texts';
 
-const texts = ['name', 'email', 'phone', 'tax_number', 'locale', 'time_zone', 'terms_url', 'privacy_url', 'notice', 'invoices'] as const;
+const texts = ['name', 'email', 'phone', 'tax_number', 'locale', 'time_zone', 'terms_url', 'privacy_url', 'notice', 'invoices', 'logo', 'colour', 'welcome'] as const;
 const line_lists = ['seller', 'bank_details', 'pickup'] as const;
 export const limits = ['copies_max', 'unpaid_per_client_max', 'unpaid_max', 'open_per_client_max', 'open_max', 'mails_per_address_max'] as const;
-const counts = ['unpaid_days', ...limits] as const;
+const counts = ['unpaid_days', 'new_arrivals', ...limits] as const;
 
 export type TextMember = (typeof texts | typeof line_lists | typeof counts)[number];
 export type DeliveryText = 'label' | 'days' | 'tracking_url' | 'price' | 'per_further_copy' | 'free_from';
 /** A new row has no `name` until it is saved. */
 export type DeliveryRow = Record<DeliveryText, string> & {name: string; is_shipped: boolean; countries: string[]};
 /** The settings as they are typed. */
-export type Form = Record<TextMember, string> & {paused: boolean; payments: string[]; deliveries: DeliveryRow[]; taxes: Required<Tax>[]};
+export type Form = Record<TextMember, string> & {paused: boolean; payments: string[]; picks: number[]; deliveries: DeliveryRow[]; taxes: Required<Tax>[]};
 export type Member = keyof Form;
 /** Sentences by the path of their field, such as deliveries.0.price. */
 type Mistakes = Record<string, string>;
@@ -44,9 +44,9 @@ export function delivery_row({name, price, countries = [], label = '', days = ''
 
 export function form_of(settings: Settings): Form {
     const typed = Object.fromEntries([...texts, ...line_lists, ...counts].map(member => [member, [settings[member]].flat().join('\n')]));
-    const {paused, payments, deliveries, taxes} = settings;
+    const {paused, payments, picks = [], deliveries, taxes} = settings;
     return {
-        ...typed as Record<TextMember, string>, paused, payments, deliveries: deliveries.map(delivery_row),
+        ...typed as Record<TextMember, string>, paused, payments, picks, deliveries: deliveries.map(delivery_row),
         taxes: taxes.map(tax => ({...tax, countries: tax.countries ?? []})),
     };
 }

@@ -5,7 +5,7 @@ import {country_name} from '../common/customer';
 import {Notice} from '../common/parts';
 import {translations} from '../common/language';
 import {locale} from '../common/settings';
-import {Card, Field} from './parts';
+import {Card, Field, Switch} from './parts';
 import {staff_request} from './session';
 import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, edit, limits} from './settings_draft';
 import {t} from './texts';
@@ -15,9 +15,9 @@ export interface Section { form: Form; mistakes: Record<string, string>; service
 const words = t.settings;
 const hints = words.hints as Record<string, string>;
 const changed_at = <T,>(rows: T[], index: number, change: Partial<T>) => rows.map((row, at) => at === index ? {...row, ...change} : row);
-const Mistake = ({text}: {text?: string}) => text ? <p class="small invalid" role="alert">{text}</p> : null;
+export const Mistake = ({text}: {text?: string}) => text ? <p class="small invalid" role="alert">{text}</p> : null;
 
-function Text({member, form, mistakes, lines, inputMode}: Section & {member: TextMember; lines?: number; inputMode?: 'numeric' | 'url'}) {
+export function Text({member, form, mistakes, lines, inputMode}: Section & {member: TextMember; lines?: number; inputMode?: 'numeric' | 'url'}) {
     return <Field name={member} label={words.fields[member]} hint={hints[member]} value={form[member]} problem={mistakes[member]} lines={lines} inputMode={inputMode} change={text => edit(member, text)} />;
 }
 
@@ -32,15 +32,6 @@ function Choice({member, form, mistakes, values, label}: Section & {member: Text
             </select>
             <Mistake text={mistakes[member]} />
         </div>
-    );
-}
-
-function Switch({name, label, hint, checked, change}: {name: string; label: string; hint: string; checked: boolean; change: (on: boolean) => void}) {
-    return (
-        <label class="option">
-            <input type="checkbox" name={name} checked={checked} onChange={event => change(event.currentTarget.checked)} />
-            <span><strong>{label}</strong><br /><span class="soft small">{hint}</span></span>
-        </label>
     );
 }
 

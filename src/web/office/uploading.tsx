@@ -245,6 +245,7 @@ export function UploadPage() {
     return (
         <div class="narrow">
             <PageHead title={t.upload} hint={now ? now.file.name : t.upload_hint}>
+                {!now && <a class="button" href="?covers">{t.images.title}</a>}
                 {now && now.step.name !== 'saving' && <button type="button" class="button" onClick={() => { upload.value = null; }}>{t.other_file}</button>}
             </PageHead>
             <div class="stack">{now ? <StepView step={now.step} /> : <><Chooser /><EarlierImports /></>}</div>

@@ -216,7 +216,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
                 <BindingButton disabled={!is_current || paused} press={submit}>
                     {pending ? t.ordering : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
                 </BindingButton>
-                {(offered.terms_url || offered.privacy_url) && <p class="legal soft small">{t.these_apply} <LegalLinks /></p>}
+                <LegalLinks />
             </section>
         </div>
     );

@@ -13,7 +13,7 @@ export const has_checkout = document.documentElement.dataset['checkout'] === 'tr
 export const is_closed = document.documentElement.dataset['checkout'] === 'closed';
 export const choices = signal<CheckoutChoices | null>(null);
 
-interface About { notice?: string; paused?: boolean; email?: string; phone?: string }
+interface About { paused?: boolean; email?: string }
 export const about = signal<About>({});
 
 /** Asks until the shop answers. */

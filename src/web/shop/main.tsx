@@ -1,57 +1,36 @@
 import '../common/style.css';
+import '../common/prose.css';
 import './shop.css';
 import './checkout.css';
 import {render} from 'preact';
-import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
-import {BookPage, Catalogue, list_link} from './books';
+import {useEffect, useLayoutEffect} from 'preact/hooks';
+import {RenderedPage, clear_view, useSearch} from './browsing';
 import {progress, resume} from './checkout';
 import {CheckoutPage} from './checkout_form';
-import {about, has_checkout, is_closed, load_choices} from './choices';
+import {has_checkout, load_choices} from './choices';
 import {LinkedOrderPage} from './order';
 import {check_payment, order_link, ordering, payment_link, resume_checkout} from './ordering';
 import {Notice} from '../common/parts';
-import {Footer} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
-import {CartPage, OrderPage, OrdersPage} from './purchases';
+import {CartPage, OrderPage, OrdersPage, WithdrawPage} from './purchases';
 import {go, link, route} from '../common/route';
-import {name} from '../common/settings';
 import {adopt_bare_names, cart, copies, payments, unanswered} from './stored';
 import {t} from './texts';
-
-const search_pause_ms = 150;
-
-function Search({words}: {words: string}) {
-    const [typed, setTyped] = useState(words);
-    useEffect(() => setTyped(now => now.trim() === words ? now : words), [words]);
-    useEffect(() => {
-        if (typed.trim() === words) return;
-        // The first letter leads to a new page; the others change its address.
-        const timer = setTimeout(() => go(list_link({q: typed.trim()}), {replace: words !== ''}), search_pause_ms);
-        return () => clearTimeout(timer);
-    }, [typed]);
-    return (
-        <form role="search" onSubmit={event => event.preventDefault()}>
-            <input class="field" type="search" maxLength={100} aria-label={t.search} placeholder={t.search} value={typed}
-                onInput={event => setTyped(event.currentTarget.value)} />
-        </form>
-    );
-}
 
 const order_address = /^#\/order\/(\d+)(?:\/(.*))?$/;
 const payment_address = /^#\/checkout\/(\d+)(\/back)?$/;
 const shows_checkout = () => route.value.has('checkout') || payment_address.test(location.hash);
 
-function Page({query}: {query: URLSearchParams}) {
+/** Null for the pages that the frontend renders. */
+function script_page(query: URLSearchParams) {
     const order = order_address.exec(location.hash), payment = payment_address.exec(location.hash);
     if (order) return <LinkedOrderPage key={order[0]} number={Number(order[1])} encoded_key={order[2] ?? ''} />;
     if (payment) return <PaymentPage key={payment[0]} id={Number(payment[1])} is_back={payment[2] !== undefined} />;
     if (has_checkout && query.has('checkout')) return <CheckoutPage />;
-    const book = query.get('book');
-    if (book !== null) return <BookPage key={book} id={book} />;
-    if (query.has('cart')) return <CartPage />;
+    if (query.has('cart') || query.has('checkout')) return <CartPage />;
     if (query.has('orders')) return <OrdersPage />;
     if (query.has('order')) return <OrderPage key={query.get('order')!} number={Number(query.get('order'))} />;
-    return <Catalogue query={query} />;
+    return query.has('withdraw') ? <WithdrawPage /> : null;
 }
 
 function Unanswered() {
@@ -89,32 +68,25 @@ function Shop() {
     const query = route.use();
     const count = copies(cart.use().lines);
     const purchase = progress.use();
-    const {notice, paused} = about.use();
+    const page = script_page(query);
+    useSearch(query);
+    useLayoutEffect(() => { if (page) clear_view(); }, [page === null]);
+    useLayoutEffect(() => {
+        document.querySelector('.top .count')!.textContent = count > 0 ? String(count) : '';
+        for (const anchor of document.querySelectorAll<HTMLAnchorElement>('.top nav a')) anchor.ariaCurrent = query.has(anchor.search.slice(1)) ? 'page' : null;
+    });
     const elsewhere = !query.has('cart');
     useEffect(() => { if (purchase.state === 'bought' && !elsewhere) go(link({order: purchase.order}), {replace: true}); }, [purchase]);
     return (
         <>
-            <header class="top">
-                <a class="name" href={location.pathname}>{name}</a>
-                <Search words={query.get('q') ?? ''} />
-                <nav aria-label={name}>
-                    <a href="?orders" aria-current={query.has('orders') ? 'page' : undefined}>{t.orders}</a>
-                    <a href="?cart" aria-current={query.has('cart') ? 'page' : undefined}>{t.cart}{count > 0 && <span class="count number">{count}</span>}</a>
-                </nav>
-            </header>
-            <main>
-                {notice && <Notice kind="info"><p class="owners-notice">{notice}</p></Notice>}
-                {(is_closed || paused) && <Notice kind="info">{t.closed}</Notice>}
-                <Unanswered />
-                {elsewhere && purchase.state === 'sent' && <Notice kind="info">{purchase.attempts > 0 ? t.still_buying : t.buying}</Notice>}
-                {elsewhere && (purchase.state === 'refused' || purchase.state === 'repriced') && <Notice kind="bad">{t.refused} <a href="?cart">{t.cart}</a></Notice>}
-                {purchase.state === 'bought' && !query.has('order') && elsewhere && (
-                    <Notice kind="info">{t.thanks}: <a href={link({order: purchase.order})}>{t.order(purchase.order)}</a></Notice>
-                )}
-                <CheckoutNews />
-                <Page query={query} />
-            </main>
-            <Footer />
+            <Unanswered />
+            {elsewhere && purchase.state === 'sent' && <Notice kind="info">{purchase.attempts > 0 ? t.still_buying : t.buying}</Notice>}
+            {elsewhere && (purchase.state === 'refused' || purchase.state === 'repriced') && <Notice kind="bad">{t.refused} <a href="?cart">{t.cart}</a></Notice>}
+            {purchase.state === 'bought' && !query.has('order') && elsewhere && (
+                <Notice kind="info">{t.thanks}: <a href={link({order: purchase.order})}>{t.order(purchase.order)}</a></Notice>
+            )}
+            <CheckoutNews />
+            {page ?? <RenderedPage />}
         </>
     );
 }
@@ -125,4 +97,4 @@ void load_choices();
 resume_checkout();
 // The customer may have paid without coming back.
 if (!shows_checkout()) payments.value.forEach(payment => void check_payment(payment).catch(() => null));
-render(<Shop />, document.getElementById('page')!);
+render(<Shop />, document.getElementById('app')!);

@@ -35,7 +35,7 @@ export const unfinished = (all: Payment[]) => all.find(payment => !payment.is_se
 const copies_of = (item: number, lines: Line[] = []) => lines.find(line => line.item === item)?.quantity ?? 0;
 
 /** The copies that this customer can buy: the stock lacks those that are held for their own unfinished payment. */
-export const available = ({id, stock}: Book) => stock + copies_of(id, unfinished(payments.value)?.lines);
+export const available = ({id, stock}: Pick<Book, 'id' | 'stock'>) => stock + copies_of(id, unfinished(payments.value)?.lines);
 
 /** The customer has changed the cart since the payment began. */
 export const is_outdated = (payment: Payment, lines: Line[]) =>

@@ -1,10 +1,10 @@
 /** Parts that several pages use. */
 import type {Quote} from '../common/api';
 import {Cover} from '../common/cover';
-import {full_title, reduced_total} from '../common/order';
+import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {Currency, prices_in, rate_text} from '../common/settings';
-import {about, choices, delivery_name} from './choices';
+import {choices, delivery_name} from './choices';
 import type {Line} from './stored';
 import {t} from './texts';
 
@@ -37,6 +37,7 @@ export function BindingButton({disabled, press, children}: {disabled: boolean; p
 interface Amounts extends Currency {
     lines: (Line & {returned?: number})[];
     total: number;
+    reduced_total?: number;
     delivery?: string;
     delivery_label?: string;
     shipping?: number;
@@ -52,7 +53,7 @@ interface Amounts extends Currency {
 /** The lines and sums of a quote, a checkout or an order. */
 export function Bill(amounts: Amounts) {
     const {lines, total, delivery, shipping = 0, tax = [], status, paid = 0, refunded = 0, balance = 0, before = [], is_stale = false} = amounts;
-    const price = prices_in(amounts), reduced = reduced_total(amounts);
+    const price = prices_in(amounts), reduced = amounts.reduced_total;
     const row = (label: string, amount: string, kind = '') => <div key={label} class={kind}><dt>{label}</dt><dd class="number">{amount}</dd></div>;
     return (
         <div class="bill" aria-busy={is_stale}>
@@ -94,15 +95,8 @@ export function TestMark({is_test}: {is_test?: boolean}) {
 
 /** They open in another tab, so that the form stays. */
 export function LegalLinks() {
-    const {terms_url, privacy_url} = choices.use() ?? {};
+    const {terms, privacy, withdrawal} = document.documentElement.dataset;
     const anchor = (address: string | undefined, label: string) => address && <a href={address} target="_blank" rel="noreferrer">{label}</a>;
-    return <span class="links">{anchor(terms_url, t.terms)} {anchor(privacy_url, t.privacy)}</span>;
-}
-
-export function Footer() {
-    const offered = choices.use();
-    const {email, phone} = about.use();
-    const seller = [...offered?.seller ?? [], ...[email, phone].filter(Boolean), ...offered?.tax_number ? [`${t.tax_number} ${offered.tax_number}`] : []];
-    if (seller.length === 0 && !offered?.terms_url && !offered?.privacy_url) return null;
-    return <footer class="soft small"><address>{seller.map(line => <span key={line}>{line}</span>)}</address><LegalLinks /></footer>;
+    if (!terms && !privacy && !withdrawal) return null;
+    return <p class="legal soft small">{t.these_apply} <span class="links">{anchor(terms, t.terms)} {anchor(privacy, t.privacy)} {anchor(withdrawal, t.withdrawal.notice)}</span></p>;
 }

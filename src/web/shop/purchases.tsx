@@ -12,7 +12,7 @@ import {BindingButton, Stepper, Trouble} from './parts';
 import {link} from '../common/route';
 import {request} from '../common/request';
 import {date, price} from '../common/settings';
-import {Line, attempt, cart, copies, orders, purchase, set_cost, set_quantity, total} from './stored';
+import {Bought, Line, attempt, cart, copies, orders, purchase, set_cost, set_quantity, total} from './stored';
 import {t} from './texts';
 
 function CartLine({line}: {line: Line}) {
@@ -124,6 +124,22 @@ export function OrderPage({number}: {number: number}) {
     );
 }
 
+function OrderList({all}: {all: Bought[]}) {
+    return (
+        <ul class="card orders">
+            {all.map(order => (
+                <li key={order.order}>
+                    <a href={order.checkout === undefined ? link({order: order.order}) : order_link(order.order, order.key)}>
+                        <span><strong>{t.order(order.order)}</strong><br /><span class="soft small">{date(order.at)}</span></span>
+                        <span class="titles">{order.titles.join(', ')}</span>
+                        <span class="number">{price(order.total)}</span>
+                    </a>
+                </li>
+            ))}
+        </ul>
+    );
+}
+
 export function OrdersPage() {
     const all = orders.use();
     return (
@@ -131,22 +147,24 @@ export function OrdersPage() {
             <Heading>{t.orders}</Heading>
             {all.length === 0
                 ? <p class="empty">{t.no_orders} <a href={location.pathname}>{t.browse}</a></p>
-                : (
-                    <>
-                        <p class="soft">{t.orders_here}</p>
-                        <ul class="card orders">
-                            {all.map(order => (
-                                <li key={order.order}>
-                                    <a href={order.checkout === undefined ? link({order: order.order}) : order_link(order.order, order.key)}>
-                                        <span><strong>{t.order(order.order)}</strong><br /><span class="soft small">{date(order.at)}</span></span>
-                                        <span class="titles">{order.titles.join(', ')}</span>
-                                        <span class="number">{price(order.total)}</span>
-                                    </a>
-                                </li>
-                            ))}
-                        </ul>
-                    </>
-                )}
+                : <><p class="soft">{t.orders_here}</p><OrderList all={all} /></>}
         </>
+    );
+}
+
+/** Leads to the order, whose page takes the withdrawal. */
+export function WithdrawPage() {
+    const all = orders.use().filter(order => order.checkout !== undefined), {email} = about.use();
+    const texts = t.withdrawal, notice = document.documentElement.dataset['withdrawal'];
+    return (
+        <div class="owners-page">
+            <Heading>{texts.title}</Heading>
+            {all.length > 0 && <><p>{texts.choose}</p><OrderList all={all} /></>}
+            <div class="prose">
+                <p>{texts.by_link}</p>
+                <p>{texts.by_letter} {email && <a href={`mailto:${email}?subject=${encodeURIComponent(texts.title)}`}>{email}</a>}</p>
+                {notice && <p><a href={notice}>{texts.notice}</a></p>}
+            </div>
+        </div>
     );
 }
