@@ -182,11 +182,16 @@ class BehindProxy(unittest.TestCase):
 
     def test_a_page_of_the_proxy_does_not_mean_that_a_book_is_missing(self):
         self.browser.open('/books/?book=1')
-        self.browser.wait_answer('/v1/books?topic=Sea&limit=7')
+        self.browser.wait_answer('/v1/shop')
         self.proxy.faults['GET'].extend([page(404), page(200)])
         self.browser.run('history.pushState(null, "", "?book=2"); dispatchEvent(new PopStateEvent("popstate"))')
         self.browser.find('h1', 'Moss')
         self.assertEqual([], self.browser.errors(EXPECTED_FAILURES))
+
+    def test_the_script_fills_the_empty_document_of_an_earlier_release(self) -> None:
+        head = self.shop.get('/?cart').text.partition('<body>')[0]
+        self.proxy.faults['GET'].append(page(200, head + '<div id="page"></div>'))
+        self.browser.put_in_cart('/books/?book=1')
 
 
 if __name__ == '__main__':

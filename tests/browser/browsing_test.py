@@ -43,7 +43,7 @@ class Browsing(unittest.TestCase):
         browser.open(path)
         for count in (48, 96):
             self.wait_books(count)
-            browser.click('.more button')
+            browser.click('.more .button')
         self.wait_books(144)
         browser.run('document.querySelector("[href=\'?book=120\']").scrollIntoView({block: "center"})')
         place = 'return document.querySelector("[href=\'?book=120\']")?.parentNode.getBoundingClientRect().top ?? -1'
@@ -92,12 +92,12 @@ class Browsing(unittest.TestCase):
     def test_a_list_longer_than_one_request_allows(self):
         self.browser.open()
         self.wait_books(48)
-        self.browser.run('history.replaceState({"books wanted": 1056}, "")')
+        self.browser.run('history.replaceState({pages: 22}, "")')
         self.browser.driver.refresh()
         self.wait_books(1056)
-        self.browser.click('.more button')
+        self.browser.click('.more .button')
         self.wait_books(1100)
-        self.assertEqual([], self.browser.all('.more button'))
+        self.assertEqual([], self.browser.all('.more .button'))
 
     def test_all_topics_show_on_a_laptop(self):
         self.browser.open()
@@ -121,9 +121,10 @@ class Browsing(unittest.TestCase):
         with new_shop(books_of(topics, 250)) as shop:
             shop.start()
             self.browser.driver.get(f'http://{shop.frontend().address}/')
-            self.browser.click('.topics button', 'More topics')
-            self.browser.click('.chip[href="?topic=Topic+249"]')
+            self.browser.click('.topics .button', 'More topics')
+            self.browser.click('.chip[href="?topic=Topic%20249"]')
             self.wait_books(1)
+            self.browser.driver.get(f'http://{shop.frontend().address}/?topic=Topic+249')     # as earlier releases link
             wait_until(lambda: 'Topic 249' in self.browser.run(REACHABLE), what='the chosen topic')
 
     def test_parameters_of_other_programs_are_ignored(self):

@@ -323,7 +323,7 @@ class Checkout(unittest.TestCase):
         browser.type('#email', self.email + '\n')
         self.assertIsNone(browser.stored('attempt', PATH))
         links = [link.get_attribute('href') for link in browser.all('.legal a, footer a')]
-        self.assertEqual([browser.page + '/terms', browser.page + '/privacy'] * 2, links)
+        self.assertEqual([browser.page + path for path in ['/terms', '/privacy'] * 2 + ['/?withdraw']], links)
         browser.find('footer', '1 Quay Street\nTax number: DE000000000')
         browser.click(BUTTON)
         self.assertEqual('NY', self.the_order(9840)['customer']['address']['state'])
@@ -370,6 +370,8 @@ class Checkout(unittest.TestCase):
         browser = self.browser
         self.change_book({'stock': 1, 'variant': 'signed'}, undo={'stock': self.stock_before, 'variant': None})
         self.to_stripe()
+        browser.open(f'/?book={BREAD}')
+        browser.find('.book-page .stock', 'Only 1 left')
         self.add_to_cart(LEDGER)
         browser.find('.line-title', 'Bread for Sunday (signed)')
         self.assertEqual([], browser.all('.stock.none'))
@@ -388,6 +390,8 @@ class Checkout(unittest.TestCase):
         invoice = self.staff('POST', path + '/invoices', {})['number']
         self.reload()
         browser.find('.fact', 'Please transfer €1.90')
+        browser.click('footer a', 'Withdraw from contract here')
+        browser.click('.orders a', '€51.90')
         browser.click('button', 'Withdraw from contract here')
         self.proxy.faults['POST'].append(lost)
         browser.click('button', 'Confirm withdrawal')

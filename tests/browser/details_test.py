@@ -2,7 +2,7 @@
 import unittest
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
-from proxy import Proxy, page, problem
+from proxy import Proxy, page
 from support.shop import Shop, wait_until
 
 PICTURE = page(200, '<svg xmlns="http://www.w3.org/2000/svg" width="20" height="30"/>', 'image/svg+xml')
@@ -58,12 +58,14 @@ class Details(unittest.TestCase):
         browser = self.browser
         browser.open('/?sort=title')
         self.wait_titles('Emma', 'Native', 'The Return of the Native')
-        browser.wait_answer('/v1/shop')
-        browser.wait_answer('/v1/topics?limit=200')
-        self.proxy.faults['GET'].append(problem(503))
-        browser.click('.choices input')
-        self.wait_titles('Native', 'Emma')
-        browser.find('[role=alert]', 'The shop cannot sort')
+        books = [{'title': title, 'topic': 'Novels', 'cost': 900, 'stock': stock}
+                 for title, stock in (('The Return of the Native', 0), ('Native', 5), ('Emma', 5))]
+        with Shop(1, 1, 1, books=books, settings='[consensus]\nfeature-level-max = 6\n') as older:
+            older.start()
+            browser.driver.get(f'http://{older.frontend().address}/?sort=title')
+            browser.click('.choices input')
+            self.wait_titles('Native', 'Emma')
+            browser.find('[role=alert]', 'The shop cannot sort')
 
     def test_covers_come_only_from_allowed_origins_and_else_are_drawn(self):
         browser = self.browser

@@ -1,6 +1,7 @@
 """What all pages owe to every browser: accessibility, a strict content security policy, few bytes, and caching."""
 import gzip
 import re
+import signal
 import unittest
 from pathlib import Path
 
@@ -87,6 +88,7 @@ class Pages(unittest.TestCase):
         browser.forget()
         browser.run('localStorage.cart = arguments[0]', CART)
         for path, shown in (('/', '.book'), ('/?q=bread', '.book'), ('/?book=4', '.related .book'), ('/?cart', '.summary'),
+                            ('/?book=999', '.apology'), ('/?index=1', '.chip'), ('/?withdraw', '.prose'),
                             ('/?orders', '.empty'), ('/?order=1', 'h1'), ('/ui', '.processes'), ('/office', '.books'),
                             ('/office?book=4', '.movements td'), ('/office?delivery', '.empty'), ('/office?upload', '.drop'),
                             ('/office?orders', '.empty'), ('/office?takings', '.empty')):
@@ -97,6 +99,16 @@ class Pages(unittest.TestCase):
                     browser.click('summary')
                     browser.find('.find')
                 self.assertEqual([], browser.violations(axe))
+
+    def test_the_page_for_503_gives_way_to_the_book(self) -> None:
+        browser, catalog = self.enterContext(Browser(self.page)), self.shop['catalog', 0]
+        catalog.signal(signal.SIGSTOP)
+        self.addCleanup(catalog.signal, signal.SIGCONT)
+        browser.open('/?book=5')
+        browser.find('h1', 'cannot show this page')
+        self.assertEqual([], browser.violations(axe_script(self)))
+        catalog.signal(signal.SIGCONT)
+        browser.find('h1', 'How Clocks Learned to Agree')
 
 
 if __name__ == '__main__':

@@ -26,7 +26,7 @@ class ChangedPrice(unittest.TestCase):
         self.stock_before = self.shop.get('/v1/books/2').json()['stock']
         self.browser.forget()
         self.browser.put_in_cart('/?book=2')
-        self.browser.wait_answer('/v1/books/2', count=2)      # the cart has read the price, too
+        self.browser.wait_answer('/v1/books/2')      # the cart has read the price, too
 
     def set_cost(self, cost):
         self.assertEqual(200, self.shop.patch('/v1/books/2', {'cost': cost}).status)

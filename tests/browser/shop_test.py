@@ -202,9 +202,9 @@ class LargeShop(unittest.TestCase):
                 browser.find('.chip', 'Atlanten')       # of a book that is not shown yet
                 for shown in (48, 96):
                     wait_until(lambda: len(browser.all('.book')) == shown, what=f'{shown} books')
-                    browser.click('.more button', 'Mehr zeigen')
+                    browser.click('.more .button', 'Mehr zeigen')
                 wait_until(lambda: len(browser.all('.book')) == 100, what='all books')
-                self.assertEqual([], browser.all('.more button'))
+                self.assertEqual([], browser.all('.more .button'))
                 browser.click('.book button', 'In den Warenkorb')
                 browser.find('.count', '1')
 
