@@ -85,10 +85,14 @@ awaitable<void> WindowClient::view_book(HostId frontend, std::uint64_t item) {
             return book == nullptr ? status == 404 : status == 200 && fits_json_ld(*book, data);
         });
     const auto html = std::make_shared<const std::string>(page.body);
+    const auto variants =
+        texts_between(page.body, "class=\"card\" href=\"?book=", "\""); // shown without titles
     for (const std::string& other : linked_books(page.body))
         claim(page, "a link to book " + other,
-              [html, id = std::stoull(other)](const BookSet& books, std::uint64_t) {
-                  return shows_title(*html, listed_book(books, id));
+              [html, id = std::stoull(other), is_variant = variants.contains(other)](const BookSet& books,
+                                                                                     std::uint64_t) {
+                  const boost::json::object* book = listed_book(books, id);
+                  return is_variant ? book != nullptr : shows_title(*html, book);
               });
 }
 
