@@ -9,6 +9,8 @@
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/ledger.hpp>
 
+#include "papers/plain_text.hpp"
+
 namespace bookstore::papers {
 namespace {
 
@@ -199,7 +201,8 @@ std::string Printer::document() {
 // ---- Mails ----
 
 std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
-                                                  const roles::ShownOrder& order) {
+                                                  const roles::ShownOrder& order,
+                                                  std::span<const shop::OwnerPage> enclosures) {
     if (entry.type == shop::entry_type::order_paid && !order.is_unpaid()) return std::nullopt;
     Values values = order_values(settings, order);
     add_entry(values, entry);
@@ -209,6 +212,12 @@ std::optional<outside::Letter> letter_to_customer(const Shop& settings, const sh
     if (!settings.url.empty())
         values["link"] = settings.url + "/#/order/" + std::to_string(number(order.number)) + "/" +
                          http::percent_encode(order.key);
+    boost::json::array& pages = values["enclosures"].emplace_array();
+    for (const shop::OwnerPage& page : enclosures) {
+        std::vector<std::string> lines;
+        boost::split(lines, plain_text_of(page.markdown, settings.url), [](char c) { return c == '\n'; });
+        pages.push_back(Values{{"title", page.title}, {"lines", json_of(lines)}});
+    }
     return write_letter(settings, "mail_to_customer.txt", values);
 }
 

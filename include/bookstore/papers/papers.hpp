@@ -4,6 +4,8 @@
 /// Slips, receipts, invoices, credit notes and mails (docs/architecture/papers.md). Pure: the same arguments
 /// give the same bytes.
 
+#include <span>
+
 #include <bookstore/outside/notifications.hpp>
 #include <bookstore/papers/renderer.hpp>
 #include <bookstore/protocol/checkout_protocol.hpp>
@@ -52,7 +54,8 @@ private:
 
 /// For an entry that outside::may_concern_customer(). Nothing for a payment that leaves no debt.
 std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
-                                                  const roles::ShownOrder& order);
+                                                  const roles::ShownOrder& order,
+                                                  std::span<const shop::OwnerPage> enclosures = {});
 /// For an entry that outside::concerns_staff(); it has no personal data. A stray payment has no `order`.
 outside::Letter letter_to_staff(const Shop& settings, const shop::Entry& entry,
                                 const std::optional<shop::OrderView>& order);

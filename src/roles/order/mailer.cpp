@@ -113,9 +113,23 @@ private:
             co_return outside::make_mail(config, entry, papers::letter_to_staff(sender, entry, found.order),
                                          std::nullopt);
         if (!found.order || !found.customer) co_return outside::Mail();
-        const auto letter =
-            papers::letter_to_customer(sender, entry, ShownOrder::of(*found.order, found.customer));
+        const auto enclosures = co_await enclosures_of(entry, deadline);
+        if (!enclosures) co_return enclosures.error();
+        const auto letter = papers::letter_to_customer(
+            sender, entry, ShownOrder::of(*found.order, found.customer), enclosures->pages);
         co_return letter ? outside::make_mail(config, entry, *letter, found.customer) : outside::Mail();
+    }
+
+    /// A confirmation has the legal texts themselves, because a linked page can change.
+    ShopLink::Call<FoundPages> enclosures_of(const shop::Entry& entry, base::TimePoint deadline) {
+        const FoundPages none;
+        if (entry.type != shop::entry_type::order_placed ||
+            context_.link.feature_level() < shop::window_level)
+            co_return none;
+        static const ReadPages wanted{std::vector<std::string>{"withdrawal", "terms"}};
+        const auto answer = co_await context_.link.ask_catalog(method::read_pages, encode(wanted), deadline);
+        if (!answer && answer.error() == base::Errc::protocol_error) co_return none; // it is not upgraded yet
+        co_return decode_answer<FoundPages>(answer);
     }
 
     outside::Mail write_about_account(const UnsentMail& mail) const {

@@ -28,6 +28,46 @@ std::string stuck(Shop& shop) {
     return texts;
 }
 
+TEST_CASE("only the confirmation has the terms and the withdrawal notice", "[api][mail]") {
+    Shop shop({.settings = with_mail});
+    const auto save = [&](const std::string& name, const char* title, const char* markdown) {
+        shop.staff.send("PUT", "/v1/pages/" + name, filled(R"({"title": $, "markdown": $})", title, markdown))
+            .expect(200);
+    };
+    save("about", "Über uns", "Not in mails");
+    save("withdrawal", "Widerruf", "An:\n<shop@books.example>\n\n<p>{{order}}</p>");
+    save("terms", "AGB",
+         "# § 1\n3. **Preise** &amp; <b>\n   - in Euro\n4. "
+         "[Daten](?page=privacy)\n\n[Amt](https://amt.example)");
+    const std::string key = check_out(shop).text("/key");
+    shop.staff.post("/v1/orders/1/shipment").expect(200);
+    shop.run_until([&] { return shop.outside.mails_to("reader@mail.example").size() == 2; });
+    const auto mails = shop.outside.mails_to("reader@mail.example");
+    CHECK_THAT(
+        mails[0].text,
+        Catch::Contains("widerrufen, öffnen Sie diese Seite:\nhttps://books.example/#/order/1/" + key + R"(
+
+=== Widerruf ===
+
+An:
+shop@books.example
+
+<p>{{order}}</p>
+
+=== AGB ===
+
+§ 1
+
+3. Preise & <b>
+   - in Euro
+4. Daten <https://books.example/?page=privacy>
+
+Amt <https://amt.example>
+
+-- )"));
+    CHECK_THAT(mails[1].text, !Catch::Contains("AGB") && !Catch::Contains("widerrufen"));
+}
+
 TEST_CASE("customers and the staff get their mails", "[api][mail]") {
     Shop shop(
         {.settings = with_mail, .books = "id,title,topic,price,stock\n1,Die Verwandlung,novels,9.99,100"});

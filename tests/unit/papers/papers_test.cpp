@@ -76,6 +76,8 @@ TEST_CASE_METHOD(MailedOrder, "a confirmation has all that a customer needs", "[
           "We will send your books to:\n  A Reader\n  2 Hill Road\n  53111 Bonn\n  Germany\n\n"
           "See your order here. The link shows your personal data, so keep it to yourself:\n"
           "https://books.example/#/order/12/a%2Fkey%231\n\n"
+          "To withdraw from the contract, open this page:\n"
+          "https://books.example/#/order/12/a%2Fkey%231\n\n"
           "-- \nCorner Books\n1 Market Street\nTax number: DE000\n"
           "Terms: https://books.example/terms\nPrivacy notice: https://books.example/privacy\n");
     order.delivery = "pickup";
