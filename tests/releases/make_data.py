@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """Lets the programs of a release write the data that tests/system/releases_test.py opens. See README.md.
 
-Usage: SHOP_BIN=FOLDER-OF-THE-PROGRAMS tests/releases/make_data.py RELEASE
+Usage: SHOP_BIN=FOLDER-OF-THE-PROGRAMS tests/releases/make_data.py [--replace] RELEASE
+
+--replace is for a release that is not published yet.
 """
+import argparse
 import importlib
 import json
 import os
@@ -11,6 +14,7 @@ import signal
 import subprocess
 import sys
 import tarfile
+import tempfile
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -28,6 +32,8 @@ HOURS_OF_RETENTION = 24
 LEVEL_MAX = 'BOOKSTORED_CONSENSUS_FEATURE_LEVEL_MAX'
 CHECKOUT = ['--checkout.payment=later,stripe', '--checkout.delivery=post 3.90 DE', '--checkout.tax=books 7',
             '--checkout.url=https://books.example']
+OFFICE_READS = ('/v1/settings', '/v1/staff', '/v1/imports', '/v1/pages', '/v1/pages/terms', '/v1/images', '/v1/mails',
+                '/v1/ledger')
 # Moves only the wall clock. With libfaketime, processes that start with a shifted clock never get ready.
 DAYS_AHEAD_C = '''#include <stdlib.h>
 #include <sys/syscall.h>
@@ -46,6 +52,8 @@ class Story:
     def __init__(self, shop: Any, folder: Path) -> None:
         self.shop, self.folder = shop, folder
         self.has_checkouts = 22 in releases.COMMANDS[folder.name]['catalog']
+        self.has_settings = 29 in releases.COMMANDS[folder.name]['catalog']
+        self.office: dict[str, Any] = {}    # see Office.use()
         self.has_journal = folder.name not in ('c3dabca', 'ce5ceac')
         self.purchases: list[dict[str, Any]] = []
         self.changes: list[dict[str, Any]] = []
@@ -178,6 +186,8 @@ class Story:
             orders = entries.read(self.shop, '/v1/orders')['orders']
             journal.update(checkouts=[order for order in orders if 'payment' in order],
                            payments=entries.read(self.shop, '/v1/payments')['payments'])
+        if self.has_settings:
+            journal.update(self.office, answers={target: entries.read(self.shop, target) for target in OFFICE_READS})
         return {'order': self.state('order'), 'catalog': self.state('catalog'), 'books': releases.books_of(self.shop),
                 'orders': releases.orders_of(replica), 'purchases': list(self.purchases), 'changes': list(self.changes),
                 **journal}
@@ -265,6 +275,12 @@ class Checkouts:
         shops.wait_until(lambda: self.send('GET', '/v1/payments')['payments'][0]['status'] == 'unmatched')
         self.send('PATCH', '/v1/books/1', {'delta': stock})
 
+    def refuse_account(self, stripe: Any) -> None:
+        http.request(stripe.address, 'POST', '/account?refusal=testmode_charges_only')
+        with suppress(AssertionError):      # 422
+            self.check_out('refused', 'stripe')
+        shops.wait_until(lambda: 9 in self.story.kinds('order'))
+
     def use(self) -> None:
         days = 50 * 365
         with mock.patch.dict(os.environ, self.environment(days)):
@@ -272,8 +288,11 @@ class Checkouts:
         with stripe:
             self.restart(days, *CHECKOUT, *stripe.options(self.shop.folder))
             self.pay_at_stripe(stripe)
+            if self.story.has_settings:
+                self.refuse_account(stripe)
         self.restart(days + 2, *CHECKOUT[1:], '--checkout.payment=later')
-        shops.wait_until(lambda: 6 in self.story.kinds('order'))    # the keys of those customers are forgotten
+        if 6 in releases.COMMANDS[self.story.folder.name]['order']:
+            shops.wait_until(lambda: 6 in self.story.kinds('order'))    # the keys of those customers are forgotten
 
         paid, shipped = ('payment', None), ('shipment', {'tracking': 'RR 1'})
         self.send('PATCH', self.order('open') + '/customer', {'name': 'Corrected'})
@@ -284,7 +303,71 @@ class Checkouts:
             self.send('POST', '/v1/reservations', {'lines': [{'item': 1, 'quantity': 3}]}, key)
         self.send('POST', '/v1/orders', {'reservation': 'bought'})
         self.send('DELETE', '/v1/reservations/released')
+        if self.story.has_settings:
+            Office(self).use(days + 2)
         self.restart(0)
+
+
+class Office:
+    """What feature level 10 adds."""
+
+    def __init__(self, checkouts: Checkouts) -> None:
+        self.checkouts, self.send = checkouts, checkouts.send
+
+    def dress_window(self) -> dict[str, str]:
+        """Returns the bytes of each image in hexadecimal, by its URL."""
+        files = (b'\xff\xd8\xff' + bytes(range(256)) * 10, b'\x89PNG\r\n\x1a\n\0', b'RIFF\0\0\0\0WEBPVP8 ')
+        cover, logo, _ = (self.send('POST', '/v1/images', file)['url'] for file in files)
+        self.send('PATCH', '/v1/books/2', {'cover': cover})
+        for name, text in (('terms', 'A draft'), ('removed', 'Gone'), ('terms', '# § 1\n\n<b>"Größe"</b>')):
+            self.send('PUT', f'/v1/pages/{name}', {'title': name.title(), 'markdown': text})
+        self.send('DELETE', '/v1/pages/removed')
+        self.send('PATCH', '/v1/settings', {
+            'name': 'Bücher & Co', 'seller': ['A seller', 'Straße 2'], 'email': 'shop@books.example', 'phone': '0123',
+            'tax_number': 'DE123', 'bank_details': ['IBAN DE00'], 'notice': 'A notice', 'time_zone': 'Europe/Berlin',
+            'logo': logo, 'colour': '#1f5c54', 'welcome': '*Hello*', 'picks': [2, 1], 'new_arrivals': 3,
+            'deliveries': [{'name': 'pickup', 'price': 0},
+                           {'name': 'post', 'label': 'Book post', 'price': 390, 'free_from': 3000, 'days': '2–4',
+                            'countries': ['EU'], 'tracking_url': 'https://post.example/{tracking}'}],
+            'taxes': [{'class': 'books', 'rate': '7'}, {'class': 'books', 'rate': '10', 'countries': ['AT']}]})
+        assert self.send('DELETE', '/v1/images/unused?min_age_s=0')['removed'] == 1
+        return {cover: files[0].hex(), logo: files[1].hex()}
+
+    def employ(self) -> dict[str, str]:
+        """Returns the token of each person."""
+        tokens = {}
+        for name, role in (('owner', 'owner'), ('packer', 'staff'), ('removed', 'staff')):
+            link = self.send('POST', '/v1/staff', {'name': name, 'role': role})['link']
+            tokens[name] = self.send('POST', '/v1/sign-ins', {'code': link.rsplit('/', 1)[1]})['token']
+        self.send('DELETE', '/v1/staff/removed')
+        return tokens
+
+    def keep_accounts(self) -> None:
+        order = self.checkouts.order('invoiced', ('payment', {'amount': 100, 'method': 'cash'}))
+        self.send('DELETE', f'{order}/payment')
+        self.send('PATCH', f'{order}/customer', {'phone': '0456', 'address': {'country': 'AT'}})
+        for step in ('payment', 'invoices', 'shipment', 'withdrawal'):
+            self.send('POST', f'{order}/{step}', key=self.send('GET', order)['key'] if step == 'withdrawal' else '')
+        self.send('PATCH', f'{order}/shipment', {'tracking': 'RR 2'})
+        self.send('POST', f'{order}/returns', {'lines': [{'item': 1, 'quantity': 1}], 'refund': 249})
+        counter = {'lines': [{'item': 1, 'quantity': 1}], 'delivery': 'pickup', 'payment': 'later'}
+        self.send('POST', f'/v1/orders/{self.send("POST", "/v1/checkouts", counter)["order"]}/ready')
+
+    def import_books(self) -> None:
+        for publisher in ('Kept', 'Undone'):
+            books = [{'id': 2, 'publisher': publisher}]
+            batch = self.send('POST', '/v1/book-batches', {'books': books, 'update': True})
+        assert self.send('POST', f'/v1/imports/{batch["import"]}/undo')['undone']
+
+    def use(self, days: int) -> None:
+        """Nothing listens at the mail server's port, so the mails stay in the outbox."""
+        self.checkouts.restart(days, *CHECKOUT[1:], '--checkout.payment=later', '--mail.from=shop@books.example',
+                               f'--mail.server=smtp://127.0.0.1:{shops.free_ports(1)[0]}')
+        self.checkouts.story.office = {'images': self.dress_window(), 'tokens': self.employ()}
+        self.keep_accounts()
+        self.import_books()
+        shops.wait_until(lambda: self.send('GET', '/v1/mails')['mails'])
+        self.send('POST', '/v1/mails/retry')
 
 
 def use_every_command(story: Story) -> None:
@@ -338,14 +421,17 @@ def make_backup_and_killed_shop(story: Story) -> None:
     shown.update(catalog=story.state('catalog'), books=releases.books_of(story.shop), behind=behind.name)
     for process in story.shop.processes.values():
         process.kill()
-    assert story.kinds('catalog') == releases.COMMANDS[story.folder.name]['catalog'], story.kinds('catalog')
+    for role, kinds in releases.COMMANDS[story.folder.name].items():
+        assert story.kinds(role) == kinds, (role, story.kinds(role) ^ kinds)
     story.save('killed', shown)
     story.pack('killed')
 
 
 def make_stopped_shop(story: Story) -> None:
     """Restored from the backup, so its logs begin behind a snapshot."""
-    story.purchases = releases.shown(story.folder.name, 'backup')['purchases']
+    before = json.loads((story.folder / 'backup.json').read_text())
+    story.purchases = before['purchases']
+    story.office = {name: before[name] for name in ('images', 'tokens') if name in before}
     for role in ('catalog', 'order'):
         story.ctl('restore', story.folder / 'backup.shop', story.shop[role, 0].data, f'--role={role}')
     story.start(*story.shop.processes.values())
@@ -359,14 +445,21 @@ def make_stopped_shop(story: Story) -> None:
 
 
 def main() -> None:
-    if len(sys.argv) != 2 or sys.argv[1] not in releases.COMMANDS:
-        sys.exit(f'{__doc__}\nRELEASE is one of COMMANDS in tests/system/support/releases.py.')
-    folder = releases.RELEASES / sys.argv[1]
-    folder.mkdir()
-    settings = releases.SETTINGS[folder.name]
-    for make in (make_backup_and_killed_shop, make_stopped_shop):
-        with shops.Shop(catalogs=2, orders=3, frontends=1, books=BOOKS, settings=settings) as shop:
-            make(Story(shop, folder))
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('--replace', action='store_true')
+    parser.add_argument('release', choices=releases.COMMANDS)
+    options = parser.parse_args()
+    target = releases.RELEASES / options.release
+    if target.exists() and not options.replace:
+        parser.error(f'{target} exists')
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = Path(scratch) / options.release
+        folder.mkdir()
+        settings = releases.SETTINGS[folder.name]
+        for make in (make_backup_and_killed_shop, make_stopped_shop):
+            with shops.Shop(catalogs=2, orders=3, frontends=1, books=BOOKS, settings=settings) as shop:
+                make(Story(shop, folder))
+        shutil.copytree(folder, target, dirs_exist_ok=True)
 
 
 if __name__ == '__main__':

@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from typing import Any
 
 from support import releases
 from support.entries import explained_journal, read, types
@@ -35,7 +36,7 @@ def overwrite(file, at, data):
 def without_additions(order: dict[str, object]) -> dict[str, object]:
     """The order without the members that came with feature level 10."""
     added = ('currency', 'decimals', 'balance', 'paid', 'refundable', 'invoices', 'test', 'actions', 'flags',
-             'address_lines', 'delivery_label', 'tracking_url')
+             'address_lines', 'delivery_label', 'tracking_url', 'reduced_total')
     return {name: value for name, value in order.items() if name not in added}
 
 
@@ -44,6 +45,8 @@ def without_version(books):
 
 
 class ReleaseTest(unittest.TestCase):
+    as_released = staticmethod(without_additions)
+
     def run_ctl(self, *arguments):
         return subprocess.run([BIN / 'bookstorectl', *map(str, arguments)], capture_output=True, text=True,
                               timeout=3 * TIMEOUT_S, stdin=subprocess.DEVNULL)
@@ -64,7 +67,7 @@ class ReleaseTest(unittest.TestCase):
         """`shop` has what the old one has shown, answers its requests as it did, and sells.
         Returns the types of the journal's new entries."""
         self.ctl(f'--config={shop.config}', 'audit', f'--wait={TIMEOUT_S}')
-        orders = [without_additions(order) for order in orders_of(shop['order', 0])]
+        orders = [self.as_released(order) for order in orders_of(shop['order', 0])]
         self.assertEqual([{'status': 'completed', **order} for order in shown['orders']], orders[:len(shown['orders'])])
         self.assertEqual(list(later_keys), [order['key'] for order in orders[len(shown['orders']):]])
         for purchase in shown['purchases']:
@@ -163,7 +166,7 @@ class Level8(Level7):
 
     def check_shop(self, shop, shown, later_keys=()):
         self.assertEqual(shown['checkouts'],
-                         [without_additions(read(shop, f'/v1/orders/{o["order"]}')) for o in shown['checkouts']])
+                         [self.as_released(read(shop, f'/v1/orders/{o["order"]}')) for o in shown['checkouts']])
         self.assertEqual(shown['payments'], read(shop, '/v1/payments')['payments'])
         new_types = super().check_shop(shop, shown, later_keys)
         unpaid, = read(shop, '/v1/orders?status=open&email=open@example.org')['orders']
@@ -172,7 +175,7 @@ class Level8(Level7):
             answer = shop.post(target, body, headers={'Idempotency-Key': 'afterwards'})
             self.assertIn(answer.status, (200, 201), answer.text)
         for order in shown['checkouts']:
-            if order['status'] == 'completed':
+            if order['status'] == 'completed' and not order.get('invoices'):
                 path = f'/v1/orders/{order["order"]}'
                 invoice = shop.post(f'{path}/invoices', headers={'Idempotency-Key': f'invoice{path}'})
                 self.assertEqual(order['total'] - order['refunded'], invoice.json().get('total'), invoice.text)
@@ -188,6 +191,30 @@ class Level8(Level7):
 class Level9(Level8):
     """Its groups have rosters."""
     release = 'level9'
+
+
+class Level10(Level9):
+    """It has settings, staff, invoices, imports, unsent mails, pages and images."""
+    release = 'level10'
+    as_released = staticmethod(dict)
+
+    def check_shop(self, shop: Shop, shown: dict[str, Any], later_keys: Any = ()) -> Any:
+        for target, answer in shown['answers'].items():
+            if target != '/v1/ledger' or not later_keys:
+                self.assertEqual(answer, read(shop, target), target)
+        for url, file in shown['images'].items():
+            self.assertEqual(file, shop.get(f'/{url}').body.hex())
+        for name, token in shown['tokens'].items():
+            person = shop.get('/v1/sign-ins/current', headers={'Authorization': f'Bearer {token}'}).json()
+            self.assertEqual(name != 'removed', person.get('name') == name, person)
+        new_types = super().check_shop(shop, shown, later_keys)
+        orders = read(shop, '/v1/orders')['orders']
+        numbers = [paper['number'] for order in orders for paper in order.get('invoices', [])]
+        self.assertCountEqual(set(numbers), numbers)
+        kept = shown['answers']['/v1/imports']['imports'][1]
+        undone = shop.post(f'/v1/imports/{kept["id"]}/undo', headers={'Idempotency-Key': 'undo'})
+        self.assertNotIn('publisher', read(shop, '/v1/books/2'), undone.text)
+        return new_types
 
 
 class C3dabca(ReleaseTest):

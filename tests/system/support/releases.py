@@ -16,6 +16,8 @@ COMMANDS = {'c3dabca': {'catalog': {1, 2, 3, 4, 5, 7}, 'order': {1, 2}},
             'level7': {'catalog': set(range(1, 22)) - {15}, 'order': {1, 2}},
             'level8': {'catalog': set(range(1, 27)) - {15}, 'order': set(range(1, 7))}}
 COMMANDS['level9'] = COMMANDS['level8']
+# Without ForgetCustomers, which pauses for three days after that shop's recovery.
+COMMANDS['level10'] = {'catalog': set(range(1, 33)) - {15}, 'order': set(range(1, 12)) - {6}}
 # The log has a command that limits the memory only if that limit is not the default.
 SETTINGS = {release: '' if release == 'c3dabca' else '[shop]\nremembered-mb = 64\n' for release in COMMANDS}
 
