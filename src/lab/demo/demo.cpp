@@ -27,6 +27,7 @@
 #include "lab/demo/demo_commands.hpp"
 #include "lab/demo/demo_customers.hpp"
 #include "lab/demo/demo_timeline.hpp"
+#include "lab/demo/demo_window.hpp"
 #include "net/asio.hpp"
 
 namespace bookstore::ctl {
@@ -191,6 +192,8 @@ public:
         std::exception_ptr failure;
         try {
             co_await cluster_.wait_until_open();
+            if (context_.options.setting("catalog") == "classics" && !context_.interruption.happened())
+                co_await set_up_classics(context_, cluster_.frontends(true));
             co_await cluster_.back_up();
             if (!context_.interruption.happened()) {
                 co_await customers_.enter();
