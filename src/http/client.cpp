@@ -96,7 +96,8 @@ std::string request_head(const net::Endpoint& to, const ClientRequest& request) 
     std::string head = std::string(to_string(request.verb)) + ' ' + request.target + " HTTP/1.1\r\n";
     append_header(head, "Host", to_string(to));
     const bool has_body = !request.body.empty();
-    if (has_body) append_header(head, "Content-Type", "application/json");
+    if (has_body && !find_header(request.headers, "Content-Type"))
+        append_header(head, "Content-Type", "application/json");
     if (has_body || !is_repeatable(request.verb))
         append_header(head, "Content-Length", std::to_string(request.body.size()));
     for (const auto& [name, value] : request.headers)

@@ -19,15 +19,17 @@ BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': 1250, 'stock': 100_
          {'id': 3, 'title': 'Reefs', 'topic': 'sea', 'cost': 900, 'stock': 1},
          *({'title': f'{i} '.ljust(500, 'x'), 'topic': 'long', 'cost': 1, 'stock': 1} for i in range(9_000))]  # more than an answer holds
 NODE = '0123456789abcdef'       # nobody's
-SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ndelivery = pickup 0\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
+SETTINGS = '[http]\nrequest-ms = 5000\n[frontend]\nupload-mb = 1\nimages-mb = 1\n[checkout]\npayment = later, stripe\ndelivery = post 3.90 DE\ndelivery = pickup 0\ntax = books 7\nurl = http://127.0.0.1\nmails-per-address-max = 0\n'
 LINES = {'lines': [{'item': 1}]}
 CUSTOMER = {'name': 'Test', 'email': 'test@books.example', 'address': {'line1': 'Quay 1', 'city': 'Kiel', 'country': 'DE'}}
 CHECKOUT = {**LINES, 'delivery': 'post', 'payment': 'later', 'customer': CUSTOMER}
+JPEG = b'\xff\xd8\xff'
 
 # Further parameters of a successful call, beside the parameters' examples.
 BODIES = {'addBook': BOOK, 'changeBook': {'delta': 1}, 'updateBook': {'delta': 1}, 'createOrder': {'lines': [{'item': 1}]}, 'addMember': {'slot': 0},
           'changeStock': {'changes': [{'item': 1, 'delta': 1}]}, 'importBooks': {'books': [BOOK]}, 'readBookFile': 'title,topic,price\nKnots,sea,9\n',
           'createReservation': LINES, 'createQuote': {**LINES, 'delivery': 'post', 'country': 'DE'}, 'createCheckout': CHECKOUT, 'receiveStripeEvent': '{}',
+          'uploadImage': JPEG, 'previewPage': {'markdown': '*Hello*'}, 'savePage': {'title': 'Us', 'markdown': 'Hello'},
           'saveSettings': {'notice': 'Hello'}, 'inviteStaff': {'name': 'packer'}, 'signIn': {'code': 'none'},
           'shipOrder': {'tracking': '1Z'}, 'correctTracking': {'tracking': '2Z'}, 'returnOrder': {'refund': 1}, 'correctCustomer': {'address': {'line2': 'Shed 2'}}}
 ICON = next((TOP / 'src' / 'web' / 'dist' / 'bookstored').glob('icon-*.svg')).name
@@ -36,7 +38,7 @@ EXAMPLES = {'item': 1, 'topic': 'sea', 'id': 1, 'q': 'tid', 'limit': 2, 'after':
             'isbn': '9780131103627', 'dry_run': 'true', 'defaults': 'stock=1', 'columns': 'title=title', 'encoding': 'latin1', 'partial': 'true',
             'status': 'open', 'payment': 'unpaid', 'email': CUSTOMER['email'], 'flagged': 'true', 'force': 'false', 'key': 'key-of-createReservation',
             'from': time.strftime('%Y-%m-%d', time.gmtime()), 'to': time.strftime('%Y-%m-%d', time.gmtime(time.time() + 86_400)), 'by': 'book', 'format': 'csv',
-            'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1'}
+            'needs': 'payment', 'currency': 'USD', 'paper': 'receipt', 'orders': '1', 'min_age_s': 3600, 'part': None, 'author': 'Ann', 'name': 'about'}
 GUARDED = ('buyByGet', 'buy', 'createOrder', 'createReservation', 'releaseReservation')     # by the checkout, at frontends
 ORDER_CHANGES = ('payOrder', 'shipOrder', 'cancelOrder', 'returnOrder', 'correctCustomer', 'eraseCustomer',
                  'undoPayment', 'correctTracking', 'markReady', 'issueInvoice')     # each call gets a new order
@@ -65,6 +67,21 @@ REFUSALS = [
     ('getConsole', 431, dict(headers={'Cookie': 'a' * 40_000})),
     ('getWebFile', 304, {'If-None-Match': '*'}),
     ('getWebFile', 404, dict(file='none')),
+    ('getShop', 404, dict(more='book=99999')),
+    ('getSitemap', 404, dict(part='none')),
+    *((name, 404, dict(name='none')) for name in ('getPage', 'removePage')),
+    *((name, status, arguments) for name in ('savePage', 'removePage')
+      for status, arguments in ((412, {'If-Match': '"999999"'}), (422, {'Idempotency-Key': 'the-first'}))),
+    ('getPage', 304, {'If-None-Match': '*'}),
+    ('getPage', 412, {'If-Match': '"999999"'}),
+    ('savePage', 413, dict(body=LARGE * 8)),
+    ('savePage', 415, dict(body='a=1', headers=FORM)),
+    ('getImage', 304, {'If-None-Match': '*'}),
+    ('getImage', 404, dict(hash='0' * 64)),
+    ('uploadImage', 412, dict(headers={'If-Match': '"1"'})),
+    ('uploadImage', 413, dict(body=LARGE * 4)),
+    ('uploadImage', 415, dict(body=b'GIF89a')),
+    ('uploadImage', 422, {'body': JPEG * 2, 'Idempotency-Key': 'key-of-uploadImage'}),
     ('getBook', 304, {'If-None-Match': '*'}),
     ('getBook', 412, {'If-Match': '"999999"'}),
     ('getBook', 404, dict(id=99_999)),
@@ -223,6 +240,8 @@ class OpenApi(unittest.TestCase):
             return number
         if operation == 'removeStaff':
             return self.ask('inviteStaff', 'frontend').json()['name'] if self.has_majority else 'packer'
+        if name == 'name' and operation in ('getPage', 'removePage') and self.has_majority:
+            self.ask('savePage', 'frontend')
         return EXAMPLES[name]
 
     def checkout(self, **members):
@@ -300,6 +319,9 @@ class OpenApi(unittest.TestCase):
             self.try_checkouts()
             self.try_stray_payments()
             self.try_sign_ins()
+            self.try_images()
+            saved = [self.ask('savePage', 'frontend', name=name).status for name in ('about', *range(32))]
+            self.assertEqual([200] * 32 + [409], saved)
             for operation in OPERATIONS.values():
                 for role in operation.roles if operation.name not in ('signIn', 'signOut') else ():
                     with self.subTest(f'{operation.name} at {role}'):
@@ -320,7 +342,7 @@ class OpenApi(unittest.TestCase):
     def try_operation(self, operation, role):
         refused = {status for name, status, _ in REFUSALS if name == operation.name} if operation.name in ('getBackup', 'readBackup', 'addMember', 'removeMember') else set()
         self.assertTrue((status := self.ask(operation.name, role).status) < 300 or status in refused)
-        is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile')
+        is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile', 'getImage', 'getRobots', 'getSitemap')
         self.assertEqual(200 if is_page else 400, self.ask(operation.name, role, more='%zz').status)
         parameters = [p for p in operation.parameters if is_at(role, p)]
         if operation.path.startswith('/v1/'):
@@ -351,6 +373,11 @@ class OpenApi(unittest.TestCase):
         self.assertEqual(404, self.ask('removeStaff', 'frontend', name='nobody').status)
         invited = [self.ask('inviteStaff', 'frontend', body={'name': str(i)}).status for i in range(50)]
         self.assertEqual([201] * 49 + [409], invited)
+
+    def try_images(self) -> None:
+        self.examples['getImage', 'hash'] = self.ask('uploadImage', 'frontend').json()['url'].removeprefix('images/')
+        large = [self.ask('uploadImage', 'frontend', body=JPEG + bytes(250_000 + i)).status for i in range(5)]
+        self.assertEqual([201] * 4 + [409], large)
 
     def try_backup(self):
         name = self.ask('beginBackup', 'catalog').json()['backup']
@@ -431,7 +458,7 @@ class OpenApi(unittest.TestCase):
                     if 'GET' in documented:
                         documented.add('HEAD')
                     with self.subTest(f'{path} at {role}'):
-                        answer = http.request(shop[role, 0].address, 'PUT', re.sub('{.*?}', '1', path))
+                        answer = http.request(shop[role, 0].address, 'POST' if 'put' in item else 'PUT', re.sub('{.*?}', '1', path))
                         if documented:
                             self.assertEqual(405, answer.status)
                             self.assertEqual(documented, {m.strip() for m in answer.headers['Allow'].split(',')})

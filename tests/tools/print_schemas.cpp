@@ -7,6 +7,7 @@
 #include <boost/json/value.hpp>
 
 #include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/image_protocol.hpp>
 #include <bookstore/protocol/import_protocol.hpp>
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/settings.hpp>
@@ -214,6 +215,12 @@ int main() try {
     places.refusal<shop::UnknownIsbn>();
     places.refusal<shop::TotalChanged>();
     places.component<shop::Entry>("JournalEntry", Source::own);
+    places.response<json::StoredImage>("/v1/images post", "201");
+    places.response<json::ImageUsage>("/v1/images get");
+    places.response<json::RemovedImages>("/v1/images/unused delete");
+    places.component<shop::OwnerPage>("Page", Source::own);
+    places.request<shop::OwnerPage>("/v1/pages/{name} put");
+    places.response<json::PageTitles>("/v1/pages get");
     add_checkout(places);
     add_settings(places);
     std::cout << boost::json::serialize(places.schemas) << '\n';

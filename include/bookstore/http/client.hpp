@@ -26,7 +26,7 @@ struct ClientRequest {
     Verb verb = Verb::get;
     std::string target = "/"; ///< path and query, percent-encoded
     Headers headers;
-    std::string body; ///< JSON
+    std::string body; ///< JSON, unless `headers` has a Content-Type
 };
 
 /// Loop thread only. Any number of requests at a time, each on a connection of its own.

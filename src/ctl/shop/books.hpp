@@ -14,7 +14,10 @@
 
 namespace bookstore::ctl {
 
-extern const Command set_command, unlist_command, count_command, export_command;
+extern const Command set_command, unlist_command, count_command, export_command, images_command;
+
+/// Returns the URL of the image. Throws CommandFailed.
+boost::asio::awaitable<std::string> upload_image(ShopClient& shop, std::string bytes);
 
 /// `import --list` and `import --undo`.
 boost::asio::awaitable<int> list_imports(Context& context);

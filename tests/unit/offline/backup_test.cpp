@@ -112,6 +112,7 @@ TEST_CASE("a restore keeps every table, and cuts the journal at the catalog's po
         shop::ChangeMails retry{shop::ChangeMails::Action::retry};
         retry.key_hash = 1;
         orders.apply(retry);
+        orders.apply(shop::StoreImage{"\xff\xd8\xff", UINT64_MAX});
     };
     saved.catalog.clear();
     saved.orders.clear();
