@@ -22,6 +22,7 @@ struct Candidate {
     const StoredBook* book;
     Likeness likeness;
     bool doubtful = false;
+    bool hides_others = false; ///< further books with its name were not compared
 };
 
 constexpr std::string_view first_isbn_year = "1967";
@@ -90,6 +91,7 @@ std::vector<Candidate> namesakes_of(const Inventory& inventory, const record::Pa
         if (!candidate) continue;
         if (candidate->likeness == Likeness::title && incomplete) candidate->doubtful = true;
         if (candidate->likeness == Likeness::name && names_incomplete) candidate->doubtful = true;
+        candidate->hides_others = names_incomplete;
         found.push_back(*candidate);
     }
     return found;
@@ -121,7 +123,7 @@ std::vector<Candidate> candidates_for(const Catalog& catalog, const record::Patc
     // A row that is said to be new still finds its identity, so two imports at once add the book once.
     std::erase_if(found, [&](const Candidate& one) {
         return one.likeness != Likeness::identity &&
-               (chosen || catalog.withdrawn_books.find(one.book->id) != nullptr);
+               (chosen || (!one.hides_others && catalog.withdrawn_books.find(one.book->id) != nullptr));
     });
     return found;
 }

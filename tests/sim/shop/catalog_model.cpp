@@ -215,10 +215,13 @@ bool settle_namesakes(const json::object& row, const BookSet& books, const Impor
     const auto is_other = [&](std::uint64_t id) {
         return text_in(*books[id], "publisher") != text_in(row, "publisher");
     };
+    constexpr std::size_t compared_max = 8;
+    known.resize(std::min(known.size(), compared_max));
     if (!std::ranges::all_of(known, is_other)) {
         std::erase_if(known, is_other);
         return known.size() == 1;
     }
+    if (known.size() == compared_max) return false;
     std::erase_if(known, [&](std::uint64_t id) { return rules.withdrawn.contains(id); });
     if (known.size() != 1) return known.empty();
     const std::int64_t from = number_in(*books[known.front()], "cost"), to = number_in(row, "cost");

@@ -232,6 +232,17 @@ TEST_CASE("a step is undone once, also by a catalog that has taken it over", "[a
     }
 }
 
+TEST_CASE("a book behind many undone namesakes is not added again", "[api][import][limits]") {
+    Catalog catalog;
+    std::string lines;
+    for (int i = 0; i < 8; ++i)
+        lines += ",,Tides,Ann,,Press " + std::to_string(i) + ",,9,\n";
+    catalog.import(rows(lines));
+    catalog.state.apply(catalog.undoing());
+    CHECK(summary_of(catalog.import(rows("9,,Tides,Ann,,Quay,,9,"))) == "added 9");
+    CHECK_THAT(summary_of(catalog.import(rows(",,Tides,Ann,,Quay,,9,"))), Catch::StartsWith("ambiguous"));
+}
+
 TEST_CASE("imports and the variants in one batch have limits", "[api][import][limits]") {
     Catalog catalog;
     std::string lines;
