@@ -119,6 +119,7 @@ awaitable<void> Owner::try_token(HostId frontend, std::string name, std::string 
     http::Request read = make_request(http::Verb::get, "/v1/settings");
     read.headers.emplace_back("Authorization", "Bearer " + token);
     const OwnerAnswer shown = co_await send(std::move(read), frontend);
+    if (shown.status == 403) succeeded_.emplace(frontend, SentRequest{}); // a refusal reads a removal back
     claim(shown, [&seen = context_.seen, name](const OwnerAnswer& answer, const Ledger& ledger,
                                                std::uint64_t entry) {
         auto types = career_of(ledger, name, entry);
