@@ -217,7 +217,7 @@ std::variant<ReadLedger, http::Response> parse_ledger_request(const http::Reques
     if (to) wanted.until = base::start_of_day(*to + std::chrono::days(1), time_zone);
     if (const auto after = request.parameter("after")) {
         const char* last = after->data() + after->size();
-        if (const auto [end, error] = std::from_chars(after->data(), last, wanted.after);
+        if (const auto [end, error] = std::from_chars(std::to_address(after->begin()), last, wanted.after);
             error != std::errc() || end != last)
             return http::problem(400, R"(The parameter "after" must be the id of a transaction.)");
     }
