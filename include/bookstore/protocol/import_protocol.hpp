@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// What a frontend asks the catalog's leader to list imports and to undo one. Needs shop::imports_level.
+/// Requests to the catalog's leader that list imports or undo one. They need shop::imports_level.
 
 #include <bookstore/protocol/protocol.hpp>
 

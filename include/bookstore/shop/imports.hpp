@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// What the shop keeps about an import, so that it can be undone (docs/architecture/imports.md).
+/// The records that let the shop undo an import (docs/architecture/imports.md).
 
 #include <bookstore/shop/checkout.hpp>
 

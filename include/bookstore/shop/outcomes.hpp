@@ -213,7 +213,7 @@ inline constexpr std::string_view updated = "updated";
 inline constexpr std::string_view refused = "refused";
 } // namespace import_result
 
-/// What a person should see before a row is imported.
+/// The warnings that a preview shows before a row is imported.
 namespace surprise {
 inline constexpr std::string_view other_title = "other_title"; ///< under the same id
 inline constexpr std::string_view price_zero = "price_zero";

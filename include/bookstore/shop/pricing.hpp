@@ -55,7 +55,7 @@ struct TaxPart {
     bool operator==(const TaxPart&) const = default;
 };
 
-/// What a line of a checkout records besides its title and price.
+/// The details of a checkout's line, besides its title and price.
 struct LineFacts {
     std::string variant = {}, isbn = {};
     std::string tax_rate = {}; ///< as in TaxPart; empty: the shop has no tax

@@ -28,7 +28,7 @@ struct Prediction {
     std::vector<std::uint64_t> items = {}; ///< of the answer
     std::vector<std::string> results = {}; ///< of an import, for each item
 };
-/// What an import depends on, besides the books.
+/// The inputs of an import, besides the books.
 struct ImportRules {
     bool planned = false;                            ///< the shop has shop::imports_level
     std::set<std::uint64_t> withdrawn;               ///< books that an undoing has unlisted
