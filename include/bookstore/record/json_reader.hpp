@@ -68,7 +68,8 @@ private:
                 if (member != nullptr && given != nullptr) given->emplace_back(F::name);
                 if (source_ == Source::request && (F::rules.read_only || F::rules.hidden)) return;
                 if (member == nullptr) {
-                    if (given == nullptr && !F::rules.optional && !is_optional<typename F::Type>)
+                    if (given == nullptr && !F::rules.optional && F::rules.since == 0 &&
+                        !is_optional<typename F::Type>)
                         fail(F::name, "is missing");
                 } else if (given == nullptr || !F::rules.optional || !member->is_null()) {
                     read(*member, F::of(into), F::name, F::rules);
