@@ -89,14 +89,14 @@ bool concerns_staff(const shop::Entry& entry) {
                               entry.type) > 0;
 }
 
-Mail make_mail(const cluster::Config& config, const shop::Entry& entry, const Letter& letter,
-               const std::optional<shop::Customer>& customer) {
+Mail make_mail(const cluster::Config& config, const std::string& shop_name, const shop::Entry& entry,
+               const Letter& letter, const std::optional<shop::Customer>& customer) {
     const std::string& from = config.mail.from;
     Mail mail{customer ? customer->email : config.mail.staff, ""};
     const auto header = [&](std::string_view name, std::string_view value) {
         mail.message.append(name).append(": ").append(value).append("\r\n");
     };
-    header("From", mailbox_of(config.shop_name, from));
+    header("From", mailbox_of(shop_name, from));
     header("To", mailbox_of(customer ? customer->name : "", to_one_line(mail.to)));
     header("Subject", to_header_text(letter.subject));
     header("Date", mail_date(entry.at));

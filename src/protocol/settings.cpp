@@ -33,11 +33,6 @@ shop::Settings settings_of(const cluster::Config& config, const shop::Settings* 
     return settings;
 }
 
-cluster::Config with_settings(cluster::Config config, const shop::Settings& settings) {
-    config.shop_name = settings.name;
-    return config;
-}
-
 std::vector<std::string> overridden_keys(const cluster::Config& config) {
     std::vector<std::string> keys = record::differences(settings_of(config), settings_of(cluster::Config()));
     for (std::string& key : keys) {

@@ -29,8 +29,8 @@ bool concerns_staff(const shop::Entry& entry);
 std::string to_one_line(std::string_view text);
 
 /// Addresses the letter to the customer, or else to the staff. Date and Message-ID come from the entry.
-Mail make_mail(const cluster::Config& config, const shop::Entry& entry, const Letter& letter,
-               const std::optional<shop::Customer>& customer);
+Mail make_mail(const cluster::Config& config, const std::string& shop_name, const shop::Entry& entry,
+               const Letter& letter, const std::optional<shop::Customer>& customer);
 
 enum class MailResult {
     sent,

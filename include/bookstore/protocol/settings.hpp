@@ -27,7 +27,8 @@ struct SavedSettings {
     shop::Staff staff = {};
     bool has_pages = false; ///< the owner has written some
     static constexpr auto fields() {
-        return list(&SavedSettings::settings, &SavedSettings::staff, &SavedSettings::has_pages);
+        return list(&SavedSettings::settings, &SavedSettings::staff,
+                    field(&SavedSettings::has_pages, {.since = shop::window_level}));
     }
 };
 
@@ -91,8 +92,6 @@ struct ServiceCheck {
 
 /// The settings in force: `saved`, or while that is null, those of the file.
 shop::Settings settings_of(const cluster::Config& config, const shop::Settings* saved = nullptr);
-/// `config` with the name in `settings`, for the sender of a mail.
-cluster::Config with_settings(cluster::Config config, const shop::Settings& settings);
 /// The keys that the file sets and saved settings override, such as "checkout.delivery".
 std::vector<std::string> overridden_keys(const cluster::Config& config);
 

@@ -107,17 +107,18 @@ private:
         base::result<shop::Settings> used = settings();
         if (found.order) used = co_await context_.link.settings_for(*found.order, *used, deadline);
         if (!used) co_return used.error();
-        const cluster::Config config = with_settings(context_.node.config, *used);
+        const cluster::Config& config = context_.node.config;
         const papers::Shop sender = papers::Shop::of(config, *used);
         if (mail.is_for_staff())
-            co_return outside::make_mail(config, entry, papers::letter_to_staff(sender, entry, found.order),
-                                         std::nullopt);
+            co_return outside::make_mail(config, used->name, entry,
+                                         papers::letter_to_staff(sender, entry, found.order), std::nullopt);
         if (!found.order || !found.customer) co_return outside::Mail();
         const auto enclosures = co_await enclosures_of(entry, deadline);
         if (!enclosures) co_return enclosures.error();
         const auto letter = papers::letter_to_customer(
             sender, entry, ShownOrder::of(*found.order, found.customer), enclosures->pages);
-        co_return letter ? outside::make_mail(config, entry, *letter, found.customer) : outside::Mail();
+        co_return letter ? outside::make_mail(config, used->name, entry, *letter, found.customer)
+                         : outside::Mail();
     }
 
     /// A confirmation has the legal texts themselves, because a linked page can change.
@@ -133,12 +134,12 @@ private:
     }
 
     outside::Mail write_about_account(const UnsentMail& mail) const {
-        const cluster::Config config = with_settings(context_.node.config, settings());
+        const cluster::Config& config = context_.node.config;
         const std::string refusal = context_.replica.state().outbox().stripe_refusal();
         if (refusal.empty()) return {};
         shop::Entry date;
         date.at = mail.since;
-        return outside::make_mail(config, date,
+        return outside::make_mail(config, settings().name, date,
                                   papers::letter_about_account(papers::Shop::of(config, settings()), refusal),
                                   std::nullopt);
     }

@@ -163,7 +163,7 @@ TEST_CASE_METHOD(MailedOrder, "notes tell the staff what to do", "[papers][mail]
 }
 
 TEST_CASE_METHOD(MailedOrder, "a mail is the same at each attempt", "[papers][mail]") {
-    const Mail mail = make_mail(config, entry, {"Grüße", "1 = 1 \né\n"}, customer);
+    const Mail mail = make_mail(config, config.shop_name, entry, {"Grüße", "1 = 1 \né\n"}, customer);
     CHECK(mail.to == "reader@mail.example");
     CHECK(mail.message == "From: Corner Books\r\n <shop@books.example>\r\n"
                           "To: A Reader\r\n <reader@mail.example>\r\n"
@@ -174,7 +174,7 @@ TEST_CASE_METHOD(MailedOrder, "a mail is the same at each attempt", "[papers][ma
                           "Content-Type: text/plain; charset=utf-8\r\n"
                           "Content-Transfer-Encoding: quoted-printable\r\n\r\n"
                           "1 =3D 1=20\r\n=C3=A9\r\n");
-    CHECK_THAT(make_mail(config, entry, {"", ""}, std::nullopt).message,
+    CHECK_THAT(make_mail(config, config.shop_name, entry, {"", ""}, std::nullopt).message,
                Contains("To: orders@books.example\r\n") && Contains(".staff@books.example>"));
 }
 
@@ -187,7 +187,7 @@ TEST_CASE_METHOD(MailedOrder, "a customer's text stays text", "[papers][mail]") 
                              "x" + std::string(36, ' ') + "書書書書書書書書書書書書書書書書書書書書書書書書");
     CHECK_THAT(letter().body, Contains("Hello " + to_one_line(customer.name) + ",\n") && !Contains("\r") &&
                                   !Contains("\nBcc") && !Contains("\xff") && !Contains("\xe2\x80\xae"));
-    const std::string message = make_mail(config, entry, letter(), customer).message;
+    const std::string message = make_mail(config, config.shop_name, entry, letter(), customer).message;
     CHECK_THAT(message.substr(0, message.find("\r\n\r\n")), !Contains("other") && Contains("MIME-Version"));
     std::vector<std::string> lines;
     boost::split(lines, message, [](char c) { return c == '\n'; });

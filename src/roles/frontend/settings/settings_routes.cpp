@@ -163,7 +163,7 @@ outside::Mail test_mail(const NodeContext& node, const shop::Settings& settings,
     shop::Entry date;
     date.at = node.scheduler.wall_now();
     const outside::Letter letter = papers::test_letter(papers::Shop::of(node.config, settings));
-    return outside::make_mail(with_settings(node.config, settings), date, letter, recipient);
+    return outside::make_mail(node.config, settings.name, date, letter, recipient);
 }
 
 awaitable<http::Response> send_test_mail(const RouteContext& context, http::Request request) {
