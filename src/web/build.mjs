@@ -57,8 +57,9 @@ async function buildProgram(program, pages) {
         minify: true,
         format: 'esm',
         target: 'es2022',
-        jsx: 'automatic',
-        jsxImportSource: 'preact',
+        // Calls of createElement() are shorter than those of the automatic JSX runtime, which tsconfig.json names for its types.
+        tsconfigRaw: {compilerOptions: {jsxFactory: 'createElement', jsxFragmentFactory: 'Fragment'}},
+        inject: ['preact'],
         loader: {'.woff2': 'file', '.svg': 'copy'},
         define: {TRANSLATIONS: JSON.stringify(await writeTranslations(folder, pages))},
         legalComments: 'none',

@@ -57,7 +57,7 @@ class Lessons(unittest.TestCase):
         self.keep_picture()
 
     def step(self, label):
-        """What the page says about it."""
+        """Takes the step, and returns the text that the page shows for it."""
         self.browser.click('.onward .button', label)
         self.steps += 1
         ended = rf'{self.steps} of \d: .*|.*Choose the lesson again'

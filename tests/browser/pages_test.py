@@ -49,6 +49,8 @@ class Pages(unittest.TestCase):
                 browser.driver.execute_cdp_cmd('Network.clearBrowserCache', {})
                 browser.open(path)
                 browser.find('.book' if path == '/' else 'h1')
+                for late in ('.woff2', 'sort=title', 'v1/settings#0') if path == '/office' else ('.woff2',):
+                    browser.wait_answer(late)
                 sizes = browser.run('return performance.getEntriesByType("resource").concat(performance.getEntriesByType("navigation"))'
                                     '.map(entry => [entry.name, entry.transferSize])')
                 self.assertGreater(len(sizes), 3)

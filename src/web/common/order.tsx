@@ -1,4 +1,4 @@
-/** What the shop and the back office show alike of an order: the names of its books, and its papers. */
+/** The parts of an order that the shop and the back office show alike: the names of its books, and its papers. */
 import {useLayoutEffect, useRef} from 'preact/hooks';
 import type {CheckoutChoices, Order} from './api';
 

@@ -17,7 +17,7 @@ export function go(address: string, {replace = false} = {}) {
     route.value = parse();
 }
 
-/** What `keep` has stored with the present entry of the browser's history. */
+/** The value that `keep` has stored with the present entry of the browser's history. */
 export const kept = <T>(name: string) => (history.state as Record<string, T> | null)?.[name];
 
 export function keep(name: string, value: unknown) {

@@ -83,8 +83,9 @@ interface Step { name: keyof typeof t.guide.steps; address: string; is_done: boo
 function useSteps(version = 0): Step[] {
     const is_new = useAnswer<{orders: unknown[]}>('v1/orders?limit=1', staff_request).value?.orders.length === 0;
     const settings = useAnswer<Settings>(is_new ? `v1/settings#${version}` : null, staff_request).value;
-    const books = useAnswer<{books: unknown[]}>(is_new ? 'v1/books?limit=1' : null).value?.books;
-    if (!is_new || !settings || !books || (settings.version === 0 && settings.deliveries.length === 0)) return [];
+    const is_guided = is_new && settings !== undefined && (settings.version !== 0 || settings.deliveries.length > 0);
+    const books = useAnswer<{books: unknown[]}>(is_guided ? 'v1/books?limit=1' : null).value?.books;
+    if (!is_guided || !books) return [];
     const {seller, deliveries, pickup, taxes, payments} = settings;
     return [
         {name: 'details', address: '?settings=details', is_done: seller.length > 0},

@@ -1,4 +1,4 @@
-/** What the owner shows to customers: logo, colour, the home page, and pages in Markdown. */
+/** The forms for the shop window: logo, colour, the home page, and pages in Markdown. */
 import '../common/prose.css';
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';

@@ -20,7 +20,7 @@ const head_parts = 'title, [rel=canonical], meta:is([name=robots], [name=descrip
 const parse_html = (html: string): Document => new DOMParser().parseFromString(html, 'text/html');
 const html_of = (page: Document, selector: string): string => [...page.querySelectorAll(selector)].map(part => part.outerHTML).join('');
 const view_of = (page: Document): View => ({search: location.search, head: html_of(page, head_parts), html: page.getElementById('view')!.innerHTML, pages: 1});
-/** What the settings contribute to every page. */
+/** The parts of every page that come from the settings. */
 const frame_of = (page: Document): string =>
     JSON.stringify([page.documentElement.lang, page.documentElement.dataset['checkout'], html_of(page, 'link[href^="web/"] + style, .top .name, main > .notice, footer')]);
 

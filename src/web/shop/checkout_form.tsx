@@ -145,7 +145,7 @@ function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}
     );
 }
 
-/** What has become of the last press of the button. */
+/** The outcome of the last press of the button. */
 function Outcome({total}: {total: number | undefined}) {
     const now = ordering.use();
     if (now.state === 'sent' && now.attempts > 0) return <Notice kind="info">{t.still_buying}</Notice>;

@@ -1,4 +1,4 @@
-/** What a shop with a checkout offers, and the customer's form for it. */
+/** The choices that a checkout offers, and the customer's form for it. */
 import type {CheckoutChoices} from '../common/api';
 import {is_email, is_too_long, postal_example, tidy} from '../common/customer';
 import {repeat, request} from '../common/request';
@@ -59,7 +59,7 @@ export const fields_of = (form: Form): (keyof Form)[] => ['name', 'email', 'phon
 export const is_optional = (field: keyof Form, {country}: Form) =>
     ['line2', 'phone', 'note'].includes(field) || (field === 'postal_code' && without_postal_codes.includes(country));
 
-/** What the customer must mend in a field; empty: nothing. */
+/** The mistake in a field, or an empty string. */
 export function mistake_in(field: keyof Form, form: Form) {
     const text = tidy(form[field] ?? '');
     if (text === '') return is_optional(field, form) ? '' : t.missing;
