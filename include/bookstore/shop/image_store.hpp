@@ -23,6 +23,15 @@ struct ImageRow {
     }
 };
 
+struct ImageFileRow {
+    std::uint64_t id = 0;
+    std::string_view file;
+    static constexpr auto fields() {
+        return list(field("id", &ImageFileRow::id, {.min = 1}),
+                    field("file", &ImageFileRow::file, {.binary = true}));
+    }
+};
+
 /// Thread: the event loop.
 class ImageStore {
 public:
@@ -45,20 +54,11 @@ public:
     static base::Selection select_file(std::string_view hash);
 
 private:
-    struct FileRow {
-        std::uint64_t id = 0;
-        std::string_view file;
-        static constexpr auto fields() {
-            return list(field("id", &FileRow::id, {.min = 1}),
-                        field("file", &FileRow::file, {.binary = true}));
-        }
-    };
-
     void index(const ImageRow& image);
 
     record::Table<ImageRow> images_;
     std::uint64_t files_digest_ = 0;
-    record::Archive<FileRow> files_;
+    record::Archive<ImageFileRow> files_;
     std::uint64_t bytes_ = 0;
     std::map<std::uint64_t, std::uint64_t> id_by_key_;
 };
