@@ -138,6 +138,19 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         report_change(before, replica.health.view());
     }
 
+    /// The last replica that was up has gone. Another may have restarted since its last heartbeat.
+    void poll_others(const ReplicaView& gone) {
+        const auto is_up = [](const Watched& replica) {
+            return replica.health.view().state == ReplicaState::up;
+        };
+        if (std::ranges::any_of(of(gone.role), is_up)) return;
+        for (Watched& other : of(gone.role)) {
+            if (other.retired || other.health.view().id == gone.id) continue;
+            other.health.doubt();
+            poll(other);
+        }
+    }
+
     /// `now` is a copy: a handler may cause the next change.
     void report_change(const ReplicaView& before, const ReplicaView now) {
         if (before.state == now.state && before.last.leader == now.last.leader) return;
@@ -145,6 +158,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
             base::log::info("replica is " + std::string(to_string(now.state)),
                             {{"replica", std::string(to_string(now.role)) + "-" + std::to_string(now.id)},
                              {"was", to_string(before.state)}});
+        if (before.state == ReplicaState::up && now.state == ReplicaState::down) poll_others(now);
         for (const auto& handler : handlers)
             handler(now);
     }

@@ -62,7 +62,8 @@ public:
     ReplicaHealth(unsigned rise, unsigned fall, ReplicaView replica = {});
     void answered(const Heartbeat& heartbeat, base::WallTime at);
     void missed();
-    void refused(); ///< a refused or reset connection takes effect at once
+    void refused();                              ///< a refused or reset connection takes effect at once
+    void doubt() { view_.unresponsive = false; } ///< until the next heartbeat has ended
     const ReplicaView& view() const { return view_; }
 
 private:

@@ -192,6 +192,20 @@ TEST_CASE_METHOD(Fixture, "a refused request counts at once and asks again at on
     CHECK(probes[1] == 2); // an interval counts from the last heartbeat
 }
 
+TEST_CASE_METHOD(Fixture, "when the last replica goes, the others are asked at once", "[cluster][health]") {
+    says[2] = says[3] = Errc::unreachable;
+    monitor->start();
+    time.run_for(milliseconds(1));
+    REQUIRE(monitor->view(Role::catalog, 1).unresponsive);
+    says[1] = Errc::unreachable;
+    says[2] = Heartbeat{.ready = true};
+    monitor->report_refused(Role::catalog, 0);
+    CHECK_FALSE(monitor->view(Role::catalog, 1).unresponsive); // so requests wait
+    time.run_for(milliseconds(1));
+    CHECK(turns(2) == std::vector<unsigned>{1, 1});
+    CHECK(monitor->view(Role::catalog, 2).unresponsive);
+}
+
 TEST_CASE_METHOD(Fixture, "a change of leader is reported", "[cluster][health]") {
     monitor->start();
     time.run_for(milliseconds(1));
