@@ -59,7 +59,7 @@ http::Response document_response(const CachedResponse& document, const http::Req
 /// Ends with a slash. Sitemaps need absolute addresses, so without a configured one the request's counts.
 std::string shop_address(const cluster::Config& config, const http::Request& request) {
     if (!config.checkout.url.empty()) return config.checkout.url + "/";
-    constexpr std::size_t host_bytes_max = 260;
+    constexpr std::size_t host_bytes_max = 80;
     std::string host = base::lower_ascii(request.header("Host").value_or(""));
     if (host.empty() || host.size() > host_bytes_max ||
         host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:[]") != std::string::npos)
@@ -163,12 +163,13 @@ boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint d
 }
 
 CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddress& address,
-                                 const PageContents& contents) {
+                                 const PageContents& contents, bool is_complete) {
     if (!renderer_ || locale_ != settings.locale) {
         locale_ = settings.locale;
         renderer_ = std::make_unique<papers::Renderer>(locale_, "UTC"); // pages show no times
     }
-    const boost::json::value view = page_view(context_.config, settings, is_closed_, address, contents);
+    boost::json::value view = page_view(context_.config, settings, is_closed_, address, contents);
+    view.get_object()["partial"] = !is_complete;
     http::Response response;
     response.status = address.kind == PageAddress::Kind::app ? 200 : contents.status;
     response.content_type = "text/html; charset=utf-8";
@@ -192,15 +193,19 @@ boost::asio::awaitable<http::Response> ShopPages::page(http::Request request) {
     const SettingsCache::View view = co_await prepare(request.deadline);
     if (!view) {
         const PageContents nothing{.status = 503};
-        co_return document_response(render(settings_.last()->settings, address, nothing), request);
+        co_return document_response(render(settings_.last()->settings, address, nothing, false), request);
     }
     const std::uint64_t level = level_;
     PageReader reader(reads_, context_.scheduler, level, request.deadline);
     co_await reader.read_page(address, view->settings);
+    // Without a deadline: a read that has timed out still gets the page for 503.
+    const bool admitted =
+        co_await turns_.admit(http::RequestScheduler::Urgency::normal, base::TimePoint::max());
+    if (!admitted) co_return http::problem_from(base::Errc::overloaded);
     // Of the requests that have waited for the same answers, only the first renders the page.
     if (const CachedResponse* cached = lease_.live() ? cache_.peek(key) : nullptr)
         co_return document_response(*cached, request);
-    CachedResponse document = render(view->settings, address, reader.contents());
+    CachedResponse document = render(view->settings, address, reader.contents(), reader.is_complete());
     http::Response response = document_response(document, request);
     if (reader.is_complete() && level == level_ && settings_.current() == view)
         cache_.fill_from(key, reader.parts(), std::move(document));
@@ -226,6 +231,10 @@ boost::asio::awaitable<http::Response> ShopPages::sitemap(http::Request request)
         co_return http::problem_from(base::Errc::not_ready, "No catalog replica could answer in time.");
     if (contents.status != 200 || (!has_pages && array_in(contents.main, "ids").empty()))
         co_return http::problem(404, unknown);
+    const bool admitted = co_await turns_.admit(http::RequestScheduler::Urgency::normal, request.deadline);
+    if (!admitted) co_return http::problem_from(base::Errc::overloaded);
+    if (const CachedResponse* cached = lease_.live() ? cache_.peek(key) : nullptr)
+        co_return document_response(*cached, request);
     http::Response xml = http::text_response(sitemap_xml(shop, part, contents));
     xml.content_type = "application/xml";
     CachedResponse document = prepared_document(std::move(xml));

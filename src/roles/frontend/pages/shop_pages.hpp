@@ -3,6 +3,7 @@
 /// \file
 /// Serves the shop's pages and sitemaps, and keeps them in the leased cache (docs/architecture/pages.md).
 
+#include <bookstore/http/request_scheduler.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/papers/renderer.hpp>
 
@@ -35,7 +36,7 @@ private:
     /// Waits for a lease, the feature level and the settings. Null if one of them does not come.
     boost::asio::awaitable<SettingsCache::View> prepare(base::TimePoint deadline);
     CachedResponse render(const shop::Settings& settings, const PageAddress& address,
-                          const PageContents& contents);
+                          const PageContents& contents, bool is_complete);
 
     NodeContext context_;
     LeasedCache& cache_;
@@ -43,6 +44,9 @@ private:
     ReadHandler& reads_;
     SettingsCache& settings_;
     ReplicaSelector& selector_;
+    /// Requests that wait for the same answer resume together. Invalidations must not wait for all their
+    /// pages.
+    http::RequestScheduler turns_{context_.executor, context_.scheduler};
     std::unique_ptr<papers::Renderer> renderer_;
     std::string locale_;      ///< of `renderer_`
     std::uint64_t level_ = 0; ///< of the catalog group, as the cached pages assume it
