@@ -23,10 +23,16 @@ bool has_rising_ids(Sort sort) {
     return sort == Sort::id || sort == Sort::relevance;
 }
 
+/// Parses the book's details only if they have the name somewhere.
+bool has_author(const StoredBook& book, const std::string& name) {
+    return book.details.find(record::to_json(name)) != std::string::npos &&
+           std::ranges::count(book.book().authors, name) > 0;
+}
+
 bool passes_filters(const Query& query, const StoredBook& book) {
     return book.unlisted == query.unlisted && (!query.topic || book.topic == *query.topic) &&
            (!query.in_stock || book.stock > 0) && (!query.stock_max || book.stock <= *query.stock_max) &&
-           (query.author.empty() || std::ranges::count(book.book().authors, query.author) > 0);
+           (query.author.empty() || has_author(book, query.author));
 }
 
 /// "ISBN-13: 978-0-14-143958-7", or an ISBN among other words.
