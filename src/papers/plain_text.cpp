@@ -13,6 +13,7 @@ std::string absolute_link(const std::string& link, const std::string& shop_url) 
     if (link.starts_with("mailto:") || link.starts_with("tel:")) return link.substr(link.find(':') + 1);
     if (link.find(':') < link.find_first_of("/?#")) return link;
     if (link.starts_with("//")) return "https:" + link;
+    if (shop_url.empty()) return {};
     if (link.starts_with('/')) return shop_url.substr(0, shop_url.find('/', shop_url.find("//") + 2)) + link;
     return shop_url + "/" + link.substr(link.starts_with("./") ? 2 : 0);
 }
