@@ -105,6 +105,31 @@ TEST_CASE("strangers leave half of the memory for uploads to the staff", "[http]
     shop.run(scenario);
 }
 
+TEST_CASE("an upload whose token cannot be checked yet counts as a stranger's", "[http][upload]") {
+    struct Directory final : StaffDirectory {
+        base::result<Person> answer = base::Errc::not_ready;
+        awaitable<base::result<Person>> find(std::string, base::TimePoint) override { co_return answer; }
+        base::result<Person> find_now(std::string_view) override { return answer; }
+    } staff;
+    const auto accept = [](const Request&) { return text_response(""); };
+    const Router router({{Verb::post, "/upload", accept, Access::administrator, true, false, 10'000, &staff}},
+                        {"cluster", {{"alice", "right"}}});
+    const auto allowance = [&] {
+        Request head;
+        head.verb = Verb::post;
+        head.path = "/upload";
+        head.headers.emplace_back("Authorization", "Bearer staff_token");
+        return router.allow_body(head);
+    };
+    CHECK(allowance().bytes_max == 10'000);
+    CHECK(allowance().is_open);
+    staff.answer = base::Errc::not_found;
+    CHECK(allowance().refusal.value().status == 403);
+    staff.answer = Person();
+    CHECK(allowance().bytes_max == 10'000);
+    CHECK_FALSE(allowance().is_open);
+}
+
 TEST_CASE("uploads share a limit of memory, which never refuses the only one", "[http][upload]") {
     UploadServer shop(GENERATE(15'000U, 2'000U));
     const auto scenario = [&]() -> awaitable<void> {
