@@ -103,7 +103,9 @@ class Pages(unittest.TestCase):
                 self.assertEqual([], browser.violations(axe))
 
     def test_the_page_for_503_gives_way_to_the_book(self) -> None:
-        browser, catalog = self.enterContext(Browser(self.page)), self.shop['catalog', 0]
+        shop = self.enterContext(Shop(1, 1, 1, arguments=[f'--catalog-file={BOOKS}'], settings='[http]\nrequest-ms = 2000\n'))
+        shop.start()
+        browser, catalog = self.enterContext(Browser(f'http://{shop.frontend().address}')), shop['catalog', 0]
         catalog.signal(signal.SIGSTOP)
         self.addCleanup(catalog.signal, signal.SIGCONT)
         browser.open('/?book=5')
