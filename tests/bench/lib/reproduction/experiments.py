@@ -165,17 +165,14 @@ class Trace:
 
 
 def least_recently_used(asked, entries):
-    """(hits, number of evictions)"""
-    kept, hits, evictions = OrderedDict(), [], 0
+    """(hits, number of evictions) of a segmented LRU list: items that had a hit may fill four fifths of it."""
+    popular, unread, hits, evictions = OrderedDict(), OrderedDict(), [], 0
     for item in asked:
-        hits.append(item in kept)
-        if item in kept:
-            kept.move_to_end(item)
-            continue
-        if len(kept) == entries:
-            kept.popitem(last=False)
+        hits.append(popular.pop(item, False) or unread.pop(item, False))
+        if len(popular) + len(unread) == entries:
+            (popular if len(popular) > 0.8 * entries else unread).popitem(last=False)
             evictions += 1
-        kept[item] = True
+        (popular if hits[-1] else unread)[item] = True
     return hits, evictions
 
 

@@ -192,10 +192,10 @@ def probability(found):
 def eviction(t):
     same = 'exactly' if (t.hits, t.evictions) == (t.expected, t.expected_evictions) else 'NOT'
     words = (f'{len(t.asked)} lookups through a cache for {t.entries} answers, popular books more often. {sum(t.hits)} hits, '
-             f'{t.evictions} evictions: {same} those of a list of the least recently used.')
+             f'{t.evictions} evictions: {same} those of a segmented list of the least recently used.')
     rows = [[t.entries, len(t.asked), sum(t.hits), sum(t.expected), t.evictions, t.expected_evictions]]
     return Section('eviction', 'A cache smaller than the catalogue', words,
-                   [('', ['entries', 'lookups', 'hits', 'of an LRU list', 'evictions', 'of an LRU list'], rows)],
+                   [('', ['entries', 'lookups', 'hits', 'of that list', 'evictions', 'of that list'], rows)],
                    wide=[charts.trace('What was in the cache when it was asked for', t.asked, t.hits)])
 
 
