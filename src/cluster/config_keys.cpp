@@ -308,7 +308,7 @@ const std::array keys{
         "How often a frontend renews its lease. Less than lease-ms.",
         [](Config& c, uint64_t v) { c.timings.lease_renewal = ms(v); }},
     Key{"cache", "size-mb", "MB", "64", "MiB", {1, 1'048'576}, "",
-        "Memory for cached answers; the least recently used ones go first.",
+        "Memory for cached answers; those without a hit go first.",
         [](Config& c, uint64_t v) { c.cache_bytes_max = v * mebibyte; }},
     Key{"cache", "entries", "N", "100000", "", {1, 1'000'000'000}, "",
         "How many answers are cached at most.",

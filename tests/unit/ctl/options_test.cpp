@@ -95,7 +95,7 @@ TEST_CASE("bad usage is named with what is allowed", "[ctl][options]") {
           "'lend': not a command; allowed are search, lookup, buy, order, orders, sell, paid, ready, "
           "ship, cancel, return, slip, receipt, invoice, "
           "customer, erase, sales, payments, mails, import, export, set, price, "
-          "unlist, restock, count, journal, setup, settings, staff, init, host, "
+          "unlist, restock, count, images, journal, setup, settings, staff, init, host, "
           "status, doctor, audit, member, backup, verify, restore, recover, upgrade, demo, simulate, bench, "
           "torture, check-history, stripe-stand-in, help");
     CHECK(complaint({"lookup"}) == "lookup: an argument is missing; usage: bookstorectl lookup ITEM");
