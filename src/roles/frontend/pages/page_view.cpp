@@ -138,7 +138,7 @@ struct PageViewBuilder {
                 {"listed", is_listed_book(book)},
                 {"cover", allowed_image(text_in(book, "cover"))},
                 {"scheme", std::to_string(id % 8)},
-                {"pattern", std::to_string((id % 6 + id / 8) % 6)},
+                {"pattern", std::to_string((id % 8 + id / 8) % 6)},
                 {"size", cover_title_size(title)}};
     }
 
