@@ -99,6 +99,17 @@ class Browsing(unittest.TestCase):
         self.wait_books(1100)
         self.assertEqual([], self.browser.all('.more .button'))
 
+    def test_drawn_covers_differ_and_the_cart_draws_the_same(self) -> None:
+        browser = self.browser
+        covers = 'return [...document.querySelectorAll(".cover")].map(cover => cover.className)'
+        browser.open()
+        browser.click('.book:has([href="?book=43"]) button')
+        drawn = browser.run(covers)
+        self.assertEqual(48, len(set(drawn)))
+        browser.click('.top a', 'Cart')
+        browser.find('.line .cover')
+        self.assertEqual([drawn[42]], browser.run(covers))
+
     def test_all_topics_show_on_a_laptop(self):
         self.browser.open()
         self.browser.find('.chip')

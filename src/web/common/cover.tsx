@@ -35,7 +35,7 @@ export function Cover({id, title, topic, cover}: {id: number; title: string; top
     const word = Math.max(...title.split(/[\s-]/).map(part => part.length));
     const size = title.length < 16 && word < 11 ? 'short' : title.length < 36 && word < 15 ? 'medium' : 'long';
     return (
-        <div class={`cover ${size} s${id % 8} p${(id + Math.floor(id / 8)) % 6}`} aria-hidden="true">
+        <div class={`cover ${size} s${id % 8} p${(id % 8 + Math.floor(id / 8)) % 6}`} aria-hidden="true">
             <span class="cover-topic">{topic}</span>
             <span class="cover-title">{title}</span>
             {cover && <Picture key={cover} address={cover} />}

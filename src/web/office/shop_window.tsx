@@ -102,7 +102,7 @@ export function ShopWindow(section: Section) {
 }
 
 /** A new page has no `version`. */
-interface Draft extends Pick<Page, 'name' | 'title' | 'markdown'> { version?: number }
+interface Draft extends Pick<Page, 'title' | 'markdown'> { name: string; version?: number }
 interface Report { is_sent?: boolean; done?: string; mistakes?: Partial<Draft>; theirs?: Draft; problem?: Problem }
 
 const draft = stored<Draft | null>('office-page', null, (value): value is Draft => value instanceof Object && 'markdown' in value, 'sessionStorage');
