@@ -54,7 +54,8 @@ class Pages(unittest.TestCase):
                 sizes = browser.run('return performance.getEntriesByType("resource").concat(performance.getEntriesByType("navigation"))'
                                     '.map(entry => [entry.name, entry.transferSize])')
                 self.assertGreater(len(sizes), 3)
-                self.assertLess(sum(size for _, size in sizes), first_view_bytes_max, sizes)
+                largest = dict(sorted(sizes))   # a busy machine makes the page repeat requests
+                self.assertLess(sum(largest.values()), first_view_bytes_max, sizes)
 
     def test_the_content_security_policy(self):
         browser = self.enterContext(Browser(self.page))
@@ -113,6 +114,21 @@ class Pages(unittest.TestCase):
         self.assertEqual([], browser.violations(axe_script(self)))
         catalog.signal(signal.SIGCONT)
         browser.find('h1', 'How Clocks Learned to Agree')
+
+    def test_a_checkout_that_opens_without_the_catalog_gets_its_legal_links(self) -> None:
+        settings = '[http]\nrequest-ms = 2000\n[checkout]\npayment = later\ndelivery = pickup 0\nseller = Example Books\n'
+        shop = self.enterContext(Shop(1, 1, 1, arguments=[f'--catalog-file={BOOKS}'], settings=settings))
+        shop.start()
+        browser, catalog = self.enterContext(Browser(f'http://{shop.frontend().address}')), shop['catalog', 0]
+        browser.open('/')
+        browser.click('.book button')
+        shop.frontend().request('PUT', '/v1/pages/terms', {'title': 'Terms', 'markdown': 'Text'}, shop.administrator)
+        catalog.signal(signal.SIGSTOP)
+        self.addCleanup(catalog.signal, signal.SIGCONT)
+        browser.open('/?checkout')
+        self.assertEqual('', browser.run('return document.documentElement.dataset.terms'))
+        catalog.signal(signal.SIGCONT)
+        self.assertEqual(browser.page + '/?page=terms', browser.find('.legal a').get_property('href'))
 
 
 if __name__ == '__main__':

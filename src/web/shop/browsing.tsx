@@ -4,8 +4,9 @@ import {render} from 'preact';
 import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import {full_title} from '../common/order';
-import {Options, repeat, request} from '../common/request';
+import {Options, repeat} from '../common/request';
 import {go, keep, kept, link, route, useKept} from '../common/route';
+import {parse_html, read_page} from './documents';
 import {available} from './ordering';
 import {Stepper, Trouble} from './parts';
 import {add_to_cart, cart, payments, set_quantity} from './stored';
@@ -17,19 +18,11 @@ interface View { search: string; head: string; html: string; pages: number }
 const search_pause_ms = 150;
 const head_parts = 'title, [rel=canonical], meta:is([name=robots], [name=description], [property]), [type="application/ld+json"]';
 
-const parse_html = (html: string): Document => new DOMParser().parseFromString(html, 'text/html');
 const html_of = (page: Document, selector: string): string => [...page.querySelectorAll(selector)].map(part => part.outerHTML).join('');
 const view_of = (page: Document): View => ({search: location.search, head: html_of(page, head_parts), html: page.getElementById('view')!.innerHTML, pages: 1});
 /** The parts of every page that come from the settings. */
 const frame_of = (page: Document): string =>
     JSON.stringify([page.documentElement.lang, page.documentElement.dataset['checkout'], html_of(page, 'link[href^="web/"] + style, .top .name, main > .notice, footer')]);
-
-/** Throws for the shop's 503 page, and for a page of a proxy. */
-async function read_page(address: string, options: Options = {}): Promise<Document> {
-    const page = parse_html(await request<string>(address, {...options, also_read: 404, read: response => response.text()}));
-    if (!page.documentElement.dataset['retentionHours']) throw new Error('This answer is not from the shop.');
-    return page;
-}
 
 // During an upgrade, this script may run in the empty document of an earlier release.
 if (!document.getElementById('view')) {

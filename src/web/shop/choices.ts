@@ -4,6 +4,7 @@ import {is_email, is_too_long, postal_example, tidy} from '../common/customer';
 import {repeat, request} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
+import {complete_document} from './documents';
 import type {Form} from './stored';
 import {t} from './texts';
 
@@ -21,6 +22,7 @@ export const load_choices = () => repeat(async () => {
     const {checkout, ...rest} = await request<About & {checkout?: CheckoutChoices}>('v1/shop');
     about.value = rest;
     if (!checkout && (has_checkout || is_closed)) throw new Error('This frontend has no checkout.');
+    if (checkout) await complete_document();
     choices.value = checkout ?? null;
 }, () => false);
 
