@@ -247,11 +247,12 @@ class DemoTest(unittest.TestCase):
             demo.wait_sales(3)
             shop = f'127.0.0.1:{demo.port + 1}'
             books = http.request(shop, 'GET', '/v1/books?limit=1000', repeat=True).json()['books']
-            self.assertEqual((100, ['Jane Austen']), (len(books), books[0]['authors']))
+            self.assertEqual((101, ['Jane Austen']), (len(books), books[0]['authors']))
             home = http.request(shop, 'GET', '/', repeat=True).text
             for part in ('Lamplight Books', '?page=terms', books[2]['cover']):
                 self.assertIn(part, home)
             self.assertEqual('image/webp', http.request(shop, 'GET', '/' + books[2]['cover'], repeat=True).headers['Content-Type'])
+            self.assertIn('hardcover', http.request(shop, 'GET', '/?book=3', repeat=True).text)
             self.pay_for_a_book(shop)
             for book in books:
                 change = {'stock': 0} if book['id'] <= 10 else {'listed': False}
