@@ -309,7 +309,7 @@ class Checkouts:
 
 
 class Office:
-    """What feature level 10 adds."""
+    """The additions of feature level 10."""
 
     def __init__(self, checkouts: Checkouts) -> None:
         self.checkouts, self.send = checkouts, checkouts.send

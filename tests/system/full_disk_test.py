@@ -117,12 +117,17 @@ class FullDisk(unittest.TestCase):
             disk.empty()
             shop.start()
             file = shop.folder / 'long.jsonl'
-            file.write_text(''.join(json.dumps({'id': n, 'title': f'Volume {n}', 'topic': 'long', 'cost': 100, 'stock': 1,
-                                                'description': 'x' * 20_000}) + '\n' for n in range(101, 551)))
+
+            def start_import(end: int, cost: int) -> subprocess.Popen[bytes]:
+                file.write_text(''.join(json.dumps({'id': n, 'title': f'Volume {n}', 'topic': 'long', 'cost': cost, 'stock': 1,
+                                                    'description': 'x' * 20_000}) + '\n' for n in range(101, end)))
+                return self.enterContext(subprocess.Popen(
+                    [BIN / 'bookstorectl', f'--endpoints={shop.frontend().address}', f'--timeout={TIMEOUT_S}', 'import', file],
+                    stdout=subprocess.DEVNULL))
+            # These descriptions get into the log twice, so that it is full before the unstored rows reach their limit.
+            self.assertEqual(0, start_import(251, 90).wait(TIMEOUT_S))
             disk.fill()
-            importing = self.enterContext(subprocess.Popen(
-                [BIN / 'bookstorectl', f'--endpoints={shop.frontend().address}', f'--timeout={TIMEOUT_S}', 'import', file],
-                stdout=subprocess.DEVNULL))
+            importing = start_import(551, 100)
             self.addCleanup(importing.kill)
             wait_until(lambda: '.log: write: No space left' in target.log.read_text(), what='the log finding the disk full')
             self.assertNotIn('replica failed', target.log.read_text())

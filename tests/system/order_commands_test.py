@@ -45,10 +45,12 @@ class OrderCommands(unittest.TestCase):
         self.assertIn('completed, paid\n', self.ctl('ship', number, '--tracking=1Z'))
         self.assertIn('tracking  2Z\n', self.ctl('ship', number, '--correct', '--tracking=2Z'))
         self.ctl('cancel', number, status=1)
+        self.assertRegex(self.ctl('order', number), r'7 % tax +1\.24\n')
         for _ in range(2):
             self.ctl('return', number, '1:1', '--refund=7.50', '--key=once')
         self.ctl('return', number, '--money-only', '--refund=3.90')
-        self.assertRegex(self.ctl('order', number), r'(?s)Tides \(1 returned\).*7 % tax +1\.24\n.*refunded +11\.40\n')
+        self.assertRegex(self.ctl('order', number),
+                         r'(?s)Tides \(1 returned\).*new total +7\.50\n.*refunded +11\.40\n')
         self.assertRegex(self.ctl('sales', '--by=tax', '--from=2020-01-01', status=1), '1,?100')
         self.assertIn('1 of item 1 returned, refund 7.50, bank, by alice\n', self.ctl('journal', f'--order={number}'))
         self.ctl('erase', number)
