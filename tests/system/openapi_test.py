@@ -342,7 +342,7 @@ class OpenApi(unittest.TestCase):
     def try_operation(self, operation, role):
         refused = {status for name, status, _ in REFUSALS if name == operation.name} if operation.name in ('getBackup', 'readBackup', 'addMember', 'removeMember') else set()
         self.assertTrue((status := self.ask(operation.name, role).status) < 300 or status in refused)
-        is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile', 'getImage', 'getRobots', 'getSitemap')
+        is_page = operation.name in ('getShop', 'getConsole', 'getOffice', 'getWebFile', 'getImage')
         self.assertEqual(200 if is_page else 400, self.ask(operation.name, role, more='%zz').status)
         parameters = [p for p in operation.parameters if is_at(role, p)]
         if operation.path.startswith('/v1/'):

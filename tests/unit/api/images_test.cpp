@@ -1,5 +1,7 @@
 /// \file
 /// Uploading, reading and removing images.
+#include <map>
+
 #include <catch2/catch.hpp>
 
 #include <bookstore/shop/images.hpp>
