@@ -217,7 +217,7 @@ std::unique_ptr<sqlite::Database> open_index() {
     database->execute("open", "CREATE VIRTUAL TABLE texts USING fts5(text, content='', columnsize=0,"
                               " detail=none, prefix='1 2 3 4', tokenize=\"ascii tokenchars '+#.'\")");
     // FTS5 merges segments during an addition, in steps that grow with these two sizes. With its defaults, a
-    // step among a million books blocks the loop of every replica at once, long enough for an election.
+    // step among a million books takes about 90 ms, on the loop of every replica at once.
     database->execute("open", "INSERT INTO texts(texts, rank) VALUES('pgsz', 1000), ('hashsize', 131072)");
     database->execute("open", "BEGIN");
     return database;
