@@ -77,10 +77,10 @@ class SettingsTest(unittest.TestCase):
         self.save(*shown.splitlines())
         for wrong in ('name', 'flavour=red', 'paused=maybe', 'deliveries.van.price=1', 'deliveries.post.price=x'):
             self.save(wrong, status=2)
-        self.save('picks=2,1')
-        self.assertIn('picks=[2,1]\n', self.save())
         self.assertIn('email must be', self.save('email=shop', status=1))
         self.assertEqual(saved, self.ask('GET', '/v1/settings'))
+        self.save('picks=2,1')
+        self.assertIn('picks=[2,1]\n', self.save())
         self.assertIn('are ignored: checkout.delivery, checkout.payment', ctl(shop, 'doctor', status=None))
 
 

@@ -204,8 +204,7 @@ awaitable<WindowClient::Answer> WindowClient::send(http::Request sent, std::opti
 }
 
 void WindowClient::claim(const Answer& answer, const std::string& shown, decltype(Claim::fits) fits) {
-    const std::string text =
-        answer.request + ", answered " + std::to_string(answer.status) + " with " + shown;
+    std::string text = answer.request + ", answered " + std::to_string(answer.status) + " with " + shown;
     if (answer.status != 0)
         claims_.push_back({answer.call, answer.returned, std::move(fits), [text] { return text; }});
 }
