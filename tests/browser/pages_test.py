@@ -54,8 +54,10 @@ class Pages(unittest.TestCase):
                 sizes = browser.run('return performance.getEntriesByType("resource").concat(performance.getEntriesByType("navigation"))'
                                     '.map(entry => [entry.name, entry.transferSize])')
                 self.assertGreater(len(sizes), 3)
-                largest = dict(sorted(sizes))   # a busy machine makes the page repeat requests
-                self.assertLess(sum(largest.values()), first_view_bytes_max, sizes)
+                # A busy machine makes the page repeat its requests to the API.
+                answers = {name: size for name, size in sorted(sizes) if '/v1/' in name}
+                files = [size for name, size in sizes if name not in answers]
+                self.assertLess(sum(files) + sum(answers.values()), first_view_bytes_max, sizes)
 
     def test_the_content_security_policy(self):
         browser = self.enterContext(Browser(self.page))

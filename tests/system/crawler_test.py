@@ -63,6 +63,8 @@ class Crawlers(unittest.TestCase):
                         f'--directory-prefix={folder}', url], check=True, timeout=10 * TIMEOUT_S)
         self.assertEqual(listed, ids_in(os.listdir(folder)))
         self.assertIn(f'Sitemap: {url}sitemap.xml\n', shop.get('/robots.txt').text)
+        for host, named in ('a' * 80, 'a' * 80), ('a' * 81, 'localhost'):
+            self.assertIn(f'<loc>http://{named}/</loc>', shop.get('/sitemap.xml', headers={'Host': host}).text)
         self.assertEqual(listed, ids_in(locations(url + 'sitemap.xml')))
 
         for availability in 'InStock', 'OutOfStock':

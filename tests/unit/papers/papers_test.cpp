@@ -9,6 +9,7 @@
 #include <bookstore/protocol/settings.hpp>
 
 #include "outside/encodings.hpp"
+#include "papers/plain_text.hpp"
 
 namespace bookstore::papers::papers_test {
 namespace {
@@ -286,6 +287,11 @@ TEST_CASE("every language has the English texts, with their values", "[papers]")
         for (const auto& [path, names] : english)
             if (!translated.contains(path) || translated.at(path) != names) FAIL_CHECK(path);
     }
+}
+
+TEST_CASE("without the shop's address, a mail has only the absolute links of a page", "[papers]") {
+    CHECK(plain_text_of("[a](?page=b) [c](/d) [e](https://f.example)", "") ==
+          "a c e <https://f.example>\n\n");
 }
 
 } // namespace
