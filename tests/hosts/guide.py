@@ -108,7 +108,7 @@ def follow(packages, init_options=''):
     began = time.monotonic()
     install(packages)
     printed = re.findall('(?m)^    (.*)', on(1, f'{init} {init_options}'))
-    assert len(printed) == 2 * len(ALL) + 1, printed
+    assert len(printed) == 2 * len(ALL), printed
     for command in printed:
         on(1, command)
     on(1, add)
