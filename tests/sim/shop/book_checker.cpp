@@ -136,6 +136,12 @@ private:
     /// `step` has the books after `entry`.
     void follow_imports(const shop::Entry& entry, Step& step) {
         if (entry.book && entry.book->listed) step.withdrawn.erase(number(entry.book->id));
+        // If no correction has unlisted the book, an undoing has, whose entry lay in a gap of the journal.
+        if (entry.type == shop::entry_type::stock_opened && entry.book && !entry.book->listed &&
+            std::ranges::none_of(seen_.changes, [item = number(entry.book->id)](const SentChange& change) {
+                return change.item == item && change.body.contains("listed");
+            }))
+            step.withdrawn.insert(number(entry.book->id));
         if (entry.order != shop::OrderNumber{} || entry.reservation != shop::EntryNumber{})
             for (const auto& [item, delta] : entry.stock)
                 step.sold[number(item)] -= delta;
