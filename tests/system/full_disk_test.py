@@ -1,4 +1,5 @@
 """A replica is restarted on a disk that is full, or read-only. The disk is a tmpfs of a few megabytes, which only root can mount."""
+import errno
 import json
 import os
 import shutil
@@ -24,10 +25,13 @@ class SmallDisk:
 
     def fill(self, spare_kib=0):
         with open(self.folder / 'filler', 'ab', buffering=0) as filler:
-            free = os.statvfs(self.folder)
-            left = free.f_bavail * free.f_frsize - (spare_kib << 10)
-            while left > 0:
-                left -= filler.write(b'x' * min(left, 1 << 20))
+            try:    # the process may write at the same time
+                while True:
+                    filler.write(b'x' * (1 << 20))
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+            filler.truncate(max(0, filler.tell() - (spare_kib << 10)))
 
     def empty(self):
         (self.folder / 'filler').unlink()
@@ -129,7 +133,11 @@ class FullDisk(unittest.TestCase):
             disk.fill()
             importing = start_import(551, 100)
             self.addCleanup(importing.kill)
-            wait_until(lambda: '.log: write: No space left' in target.log.read_text(), what='the log finding the disk full')
+
+            def log_is_stuck() -> bool:
+                disk.fill()     # a failed write may have freed some room
+                return '.log: write: No space left' in target.log.read_text()
+            wait_until(log_is_stuck, what='the log finding the disk full')
             self.assertNotIn('replica failed', target.log.read_text())
             disk.empty()
             self.assertEqual(0, importing.wait(TIMEOUT_S))
