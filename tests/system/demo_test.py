@@ -194,6 +194,7 @@ class DemoTest(unittest.TestCase):
             return any(e.get('process') == process and e['text'].startswith(text) for moment in demo.all_moments() for e in moment['events'])
 
         with Demo('--customers=3', layout='1+1+1', spare_ports=2, env=environment()) as demo:
+            demo.wait_sales(1)
             demo.wait_rosters()
             self.assertIn('the last replica of its group', demo.refusal('retire catalog-0'))
             with socket.create_server(('127.0.0.1', demo.port + 4)):
@@ -219,6 +220,7 @@ class DemoTest(unittest.TestCase):
 
     def test_the_limits_of_replicas(self):
         with Demo('--customers=1', layout='1+1+1', spare_ports=18) as demo:
+            demo.wait_sales(1)      # a demo that cannot open its shop ends
             demo.wait_rosters()
             demo.do('pause catalog-0')      # the limits count lines, so nobody needs to join
             for number in range(1, 19):
