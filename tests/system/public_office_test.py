@@ -156,6 +156,7 @@ class PublicOffice(unittest.TestCase):
             head = self.head_of(item)
             self.assertEqual(f'{title} – Tide & Time', head.values['title'])
         self.assertEqual((title, cover, 2), (head.values['og:title'], head.values['og:image'], head.scripts))
+        self.assertEqual(('book', 'Tide & Time'), (head.values['og:type'], head.values['og:site_name']))
         for name in ('description', 'og:description'):
             self.assertEqual('One "line" ' + 'é' * 189 + '…', head.values[name])
 
