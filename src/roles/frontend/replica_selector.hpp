@@ -47,6 +47,9 @@ public:
     /// A new shop raises its feature level at once, but only the next heartbeat tells of it. Waits until
     /// `has_level` holds, for two heartbeats and half the time to `deadline` at most, and returns its value.
     boost::asio::awaitable<bool> wait_for_level(std::function<bool()> has_level, base::TimePoint deadline);
+    boost::asio::awaitable<bool> wait_for_level(std::uint64_t level, base::TimePoint deadline) {
+        return wait_for_level([this, level] { return has_level(level); }, deadline);
+    }
     /// 503 to a request that needs `level`. Asks for an upgrade only if replicas that are up use a lower one.
     http::Response level_refusal(std::uint64_t level) const;
     /// The replicas whose disks are nearly full, and why; empty: none.

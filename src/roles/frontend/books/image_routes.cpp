@@ -52,10 +52,8 @@ public:
     explicit ImageRoutes(const RouteContext& context) : context_(context) {}
 
     Answer answer(Member member, http::Request request) {
-        const std::function<bool()> is_upgraded = [this] {
-            return context_.selector.has_level(shop::images_level);
-        };
-        const bool has_level = co_await context_.selector.wait_for_level(is_upgraded, request.deadline);
+        const bool has_level =
+            co_await context_.selector.wait_for_level(shop::images_level, request.deadline);
         if (!has_level) co_return context_.selector.level_refusal(shop::images_level);
         co_return co_await (this->*member)(request);
     }

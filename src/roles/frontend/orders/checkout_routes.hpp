@@ -17,11 +17,6 @@ struct RouteContext {
     payments::Cashier& cashier;
     ReplicaSelector& selector;
     SettingsCache& settings;
-
-    /// Completes with false when the shop does not reach shop::checkout_level soon.
-    boost::asio::awaitable<bool> has_level(base::TimePoint deadline) const {
-        return selector.wait_for_level([this] { return selector.has_level(shop::checkout_level); }, deadline);
-    }
 };
 
 /// Quotes, checkouts and Stripe's events.

@@ -130,7 +130,7 @@ awaitable<http::Response> compile_report(const RouteContext& context, const Pend
     const auto call_deadline = [&] {
         return std::min(pending.deadline, node.scheduler.now() + node.config.http.request_time);
     };
-    const bool has_level = co_await context.has_level(call_deadline());
+    const bool has_level = co_await context.selector.wait_for_level(shop::checkout_level, call_deadline());
     if (!has_level) co_return context.selector.level_refusal(shop::checkout_level);
 
     SalesSum sum;

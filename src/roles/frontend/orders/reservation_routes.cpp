@@ -21,7 +21,7 @@ awaitable<http::Response> guard_checkout_route(const RouteContext& context, Chec
     const bool takes_json = request.verb == http::Verb::post || request.path.ends_with("/shipment");
     if (takes_json && !request.body.empty() && request.path != "/v1/stripe/events")
         if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
-    const bool has_level = co_await context.has_level(request.deadline);
+    const bool has_level = co_await context.selector.wait_for_level(shop::checkout_level, request.deadline);
     if (!has_level) co_return context.selector.level_refusal(shop::checkout_level);
     co_return co_await handler(context, std::move(request));
 }

@@ -13,6 +13,7 @@
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/shop/images.hpp>
 
+#include "import/book_csv.hpp"
 #include "roles/frontend/pages/owners_style.hpp"
 
 namespace bookstore::roles::frontend {
@@ -76,12 +77,6 @@ std::string preview_text(const ViewObject& book) {
     for (const auto& author : array_in(book, "authors"))
         text.append(std::exchange(separator, ", ")).append(author.as_string());
     return text;
-}
-
-std::string with_decimal_point(std::string digits, std::size_t decimals) {
-    if (decimals == 0) return digits;
-    if (digits.size() <= decimals) digits.insert(0, decimals + 1 - digits.size(), '0');
-    return digits.insert(digits.size() - decimals, ".");
 }
 
 bool is_listed_book(const ViewObject& book) {
@@ -208,7 +203,6 @@ struct PageViewBuilder {
                 {"decimals", std::to_string(base::decimals_of(config.currency))},
                 {"retention_hours", std::to_string(config.sale_retention / std::chrono::hours(1))},
                 {"checkout", settings.has_checkout() ? "true" : without_payment},
-                {"has_checkout", settings.has_checkout()},
                 {"closed", is_closed || settings.paused},
                 {"may_withdraw", settings.has_checkout() || is_closed},
                 {"files", files},
@@ -331,9 +325,9 @@ struct PageViewBuilder {
         for (const auto& name : array_in(book, "authors"))
             authors.push_back(named("Person", name));
         if (!authors.empty()) data["author"] = std::move(authors);
-        const auto decimals = static_cast<std::size_t>(base::decimals_of(config.currency));
+        const auto cost = book.at("cost").to_number<std::int64_t>();
         data["offers"] = {{"@type", "Offer"},
-                          {"price", with_decimal_point(text_in(book, "cost"), decimals)},
+                          {"price", shop::csv_price(cost, base::decimals_of(config.currency))},
                           {"priceCurrency", config.currency},
                           {"availability", book.at("stock") == 0 ? "https://schema.org/OutOfStock"
                                                                  : "https://schema.org/InStock"},
@@ -423,9 +417,8 @@ boost::json::object page_view(const cluster::Config& config, const shop::Setting
     using Kind = PageAddress::Kind;
     const PageViewBuilder builder{config, settings, address, contents};
     ViewObject view = builder.frame(is_closed);
-    if (address.kind == Kind::app) {
-        view["app"] = true;
-    } else if (contents.status == 503) {
+    if (address.kind == Kind::app) return view;
+    if (contents.status == 503) {
         view["unavailable"] = true;
     } else if (contents.main.empty()) {
         view["missing"].emplace_object()["is_book"] = address.kind == Kind::book;

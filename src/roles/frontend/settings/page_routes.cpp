@@ -46,10 +46,7 @@ std::variant<shop::ChangePage, http::Response> parse_page_change(const NodeConte
 awaitable<http::Response> change_owner_page(const RouteContext& context, http::Request request) {
     auto parsed = parse_page_change(context.link.context(), request);
     if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const std::function<bool()> is_upgraded = [&context] {
-        return context.selector.has_level(shop::window_level);
-    };
-    const bool has_level = co_await context.selector.wait_for_level(is_upgraded, request.deadline);
+    const bool has_level = co_await context.selector.wait_for_level(shop::window_level, request.deadline);
     if (!has_level) co_return context.selector.level_refusal(shop::window_level);
     if (const std::string full = context.selector.full_disks(); !full.empty())
         co_return disk_full_response(full);

@@ -120,10 +120,7 @@ awaitable<http::Response> save_settings(const RouteContext& context, http::Reque
         if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
     const auto terms = parse_change_terms(request, {});
     if (const auto* refusal = std::get_if<http::Response>(&terms)) co_return *refusal;
-    const std::function<bool()> has_level = [&context] {
-        return context.selector.has_level(shop::settings_level);
-    };
-    const bool reached = co_await context.selector.wait_for_level(has_level, request.deadline);
+    const bool reached = co_await context.selector.wait_for_level(shop::settings_level, request.deadline);
     if (!reached) co_return context.selector.level_refusal(shop::settings_level);
 
     const std::string& given_key = std::get<shop::ChangeTerms>(terms).key;

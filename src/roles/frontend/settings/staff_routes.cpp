@@ -51,10 +51,7 @@ http::Response secret_response(std::string body) {
 /// Returns the refusal, if there is one.
 awaitable<std::optional<http::Response>>
 change_staff(const RouteContext& context, const http::Request& request, const shop::ChangeStaff& change) {
-    const std::function<bool()> is_upgraded = [&] {
-        return context.selector.has_level(shop::settings_level);
-    };
-    const bool has_level = co_await context.selector.wait_for_level(is_upgraded, request.deadline);
+    const bool has_level = co_await context.selector.wait_for_level(shop::settings_level, request.deadline);
     if (!has_level) co_return context.selector.level_refusal(shop::settings_level);
 
     const NodeContext& node = context.link.context();
