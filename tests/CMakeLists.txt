@@ -62,7 +62,7 @@ foreach(layer base record shop import verify consensus storage ${asio_layers})
     target_precompile_headers(unit_${layer} REUSE_FROM unit_net)
   endif()
 endforeach()
-set_tests_properties(unit_api unit_roles unit_storage PROPERTIES COST 30) # the longest start first
+set_tests_properties(unit_api unit_roles unit_storage PROPERTIES COST 30) # long tests start first
 target_sources(unit_api PRIVATE unit/api/client.cpp unit/api/outside.cpp unit/api/shop.cpp sim/shop/loop.cpp
                                 sim/shop/network.cpp)
 # Only for this file: with an absolute path in its flags, ccache cannot share its object between checkouts.
