@@ -102,18 +102,17 @@ def install(packages, hosts=ALL):
         on(host, COMMANDS[1])
 
 
-def follow(packages, init_options=''):
+def follow(packages, init_options='', commands=COMMANDS[2:]):
     """From the packages to a purchase through the second host."""
-    init, add, buy = COMMANDS[2:]
+    init, *fill, buy = commands
     began = time.monotonic()
     install(packages)
     printed = re.findall('(?m)^    (.*)', on(1, f'{init} {init_options}'))
     assert len(printed) == 2 * len(ALL), printed
-    for command in printed:
+    for command in printed + fill:
         on(1, command)
-    on(1, add)
     assert 'total' in on(1, buy)
-    print(f'{len(ALL) + 1 + len(printed) + 2} commands, {time.monotonic() - began:.0f} s until the first purchase', flush=True)
+    print(f'{len(ALL) + len(commands) + len(printed)} commands, {time.monotonic() - began:.0f} s until the first purchase', flush=True)
     wait_until(is_whole, 'all replicas are up')
 
 

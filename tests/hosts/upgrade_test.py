@@ -9,6 +9,8 @@ import guide
 from guide import ALL, HOSTS, TOP, on, run, wait_until
 
 FORMER = '015b212'
+# From the guide of that version, whose shops start with sample books.
+FORMER_COMMANDS = 'bookstorectl init shop-1 shop-2 shop-3', 'bookstorectl --endpoints=shop-2:3213 buy 1'
 
 
 def packages_of(commit, folder):
@@ -30,7 +32,7 @@ class Upgrade(unittest.TestCase):
         with tempfile.TemporaryDirectory() as newer, tempfile.TemporaryDirectory() as former:
             guide.boot(newer)
             self.addCleanup(run, HOSTS, 'down')
-            guide.follow(packages_of(FORMER, former))
+            guide.follow(packages_of(FORMER, former), commands=FORMER_COMMANDS)
             for host in ALL:
                 run(HOSTS, 'copy', newer, host, '/root/newer')
         self.assertEqual([1, 1], feature_levels())
