@@ -40,8 +40,16 @@ class Upgrade(unittest.TestCase):
         wait_until(lambda: feature_levels() == [10, 10], 'the new feature level')
 
         on(3, 'apt-get install -y --allow-downgrades ./bookstored_*.deb')
-        refusal = 'its group uses feature level 10, and this process supports 1'
-        wait_until(lambda: refusal in on(3, 'journalctl -q -o cat -p err -u bookstored@catalog-2'), 'the refusal')
+        # A program checks the schema before the feature level. The journal's tables, of level 6, are the newest in this shop.
+        refusal = 'schema version 6 is newer than this program knows (1); run the newer program that wrote it'
+        for unit in ('bookstored@catalog-2', 'bookstored@order-2'):
+            wait_until(lambda: refusal in on(3, f'journalctl -q -o cat -p err -u {unit}'), f'the refusal of {unit}')
+            wait_until(lambda: on(3, f'systemctl show --value -p ExecMainStatus {unit}') == '1', f'the exit of {unit}')
+
+        on(3, 'apt-get install -y /root/newer/*.deb')
+        wait_until(guide.is_whole, 'all replicas are up')
+        self.assertIn('total', on(1, 'bookstorectl --endpoints=shop-3:3213 buy 2'))
+        self.assertIn('clean', on(1, 'bookstorectl audit'))
 
 
 if __name__ == '__main__':
