@@ -9,7 +9,7 @@ import threading
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from support.entries import all_orders, explained_journal, read, stock_of
@@ -95,14 +95,14 @@ class RollingUpgrade(unittest.TestCase):
             return all(len(self.finished[story]) >= goal for story, goal in goals.items())
         wait_until(reached, what='further orders of each kind')
 
-    def upgrade(self, host):
+    def install(self, host, programs, *arguments):
         processes = [p for p in self.shop.processes.values() if p.id == host]
         for process in processes:
             self.assertEqual(0, process.stop(), process.log_tail())
         self.wait_for_trade()
         for process in processes:
-            process.programs = BIN
-            process.start()
+            process.programs = programs
+            process.start(*arguments)
         self.shop.wait_settled()
 
     def let_lead(self, role, hosts):
@@ -116,21 +116,15 @@ class RollingUpgrade(unittest.TestCase):
             self.shop.wait_settled()
         wait_until(leads, what=f'a {role} leader on one of the hosts {hosts}')
 
-    def test_no_order_is_lost_or_doubled(self):
-        begun = {story: self.check_out(story[0]) for story in STORIES[1:3]}     # these end after the upgrade
+    @contextmanager
+    def trading(self):
+        """Customers and staff work during the block. After it, all their orders and payments are checked."""
+        begun = {story: self.check_out(story[0]) for story in STORIES[1:3]}     # these end after the block
         with ThreadPoolExecutor(len(STORIES)) as pool:
             self.traders = [pool.submit(self.trade, *story) for story in STORIES]
             try:
                 self.wait_for_trade()
-                self.upgrade(0)
-                # Each program leads each group, beside each program as the other group's leader.
-                for catalog, order in itertools.product(((1, 2), (0,)), repeat=2):
-                    self.let_lead('catalog', catalog)
-                    self.let_lead('order', order)
-                    self.wait_for_trade()
-                for host in (1, 2):
-                    self.upgrade(host)
-                    self.wait_for_trade()
+                yield
             finally:
                 self.stopping.set()
         for trader in self.traders:
@@ -139,7 +133,25 @@ class RollingUpgrade(unittest.TestCase):
             self.finish(checkout, *story)
         self.check_payments()
         self.check_shop()
+
+    def test_no_order_is_lost_or_doubled(self):
+        with self.trading():
+            self.install(0, BIN)
+            # Each program leads each group, beside each program as the other group's leader.
+            for catalog, order in itertools.product(((1, 2), (0,)), repeat=2):
+                self.let_lead('catalog', catalog)
+                self.let_lead('order', order)
+                self.wait_for_trade()
+            for host in (1, 2):
+                self.install(host, BIN)
+                self.wait_for_trade()
         self.check_first_save()
+
+    def test_an_upgrade_that_keeps_the_feature_level_can_be_undone(self):
+        with self.trading():
+            for programs, host in itertools.product((BIN, Path(os.environ['RELEASED_BIN'])), range(3)):
+                self.install(host, programs, '--consensus.feature-level-max=9')
+                self.wait_for_trade()
 
     def check_first_save(self) -> None:
         """The file of the last release has counted so far."""
