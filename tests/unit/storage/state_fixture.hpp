@@ -3,6 +3,7 @@
 /// The smallest state machine with both kinds of table: integer keys and text keys.
 #include <array>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include <bookstore/base/state_machine.hpp>
@@ -59,10 +60,19 @@ public:
         return sum;
     }
 
-    void change(const RowChange& change) {
-        auto& rows = rows_.at(change.table);
-        std::erase_if(rows, [&](const base::Row& row) { return row.front() == change.row.front(); });
-        if (change.kind == RowChange::Kind::put) rows.push_back(change.row);
+    /// The last change of each key counts.
+    void change(const std::vector<RowChange>& changes) {
+        for (std::uint8_t table = 0; table < rows_.size(); ++table) {
+            std::unordered_map<base::Row::value_type, const RowChange*> last;
+            for (const RowChange& change : changes) {
+                if (change.table == table) last[change.row.front()] = &change;
+            }
+            auto& rows = rows_.at(table);
+            std::erase_if(rows, [&](const base::Row& row) { return last.contains(row.front()); });
+            for (const auto& [key, change] : last) {
+                if (change->kind == RowChange::Kind::put) rows.push_back(change->row);
+            }
+        }
     }
 
     const std::vector<base::Row>& books() const { return rows_[0]; }
@@ -96,8 +106,7 @@ inline RowChange erase_sale(std::string key) {
 inline void apply(StateStore& store, const std::vector<RowChange>& changes, StateStore::Position position) {
     TestMachine machine;
     store.load(machine);
-    for (const auto& change : changes)
-        machine.change(change);
+    machine.change(changes);
     store.apply(listed(changes), position, machine.digest());
 }
 
