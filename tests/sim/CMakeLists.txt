@@ -1,6 +1,6 @@
 # Each simulator is a program, and a test that runs it for SIMULATION_SECONDS (environment, default 10).
-add_subdirectory(raft)
 add_subdirectory(shop)
+add_subdirectory(raft)
 
 # simulator_tests(<name> HUNT <option>... FRESH_SEEDS <count> MUTANTS <name>...)
 #
@@ -24,3 +24,4 @@ simulator_tests(shop HUNT --seeds 1000 FRESH_SEEDS 200
                 MUTANTS hits-without-lease takes-copies-again skips-entry forgets-digest ignores-expected-total
                         ignores-late-payment reads-stale-customer trusts-own-clock drops-refused-mail
                         refunds-at-average-rate repeats-invoice-number)
+set_tests_properties(sim_shop_mutants PROPERTIES COST 50)

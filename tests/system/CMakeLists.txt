@@ -1,4 +1,5 @@
 # The real programs, started as a user starts them. One CTest test per file; they need only Python's standard library.
+set(Python3_ROOT_DIR /usr CACHE PATH "Where to look for Python first; the distribution's is optimised")
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 # Libraries for LD_PRELOAD, found beside the programs: a slow disk for scripts/fault/slow-disk, and host names.

@@ -8,6 +8,7 @@ target_compile_options(shop_simulation PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 set_target_properties(shop_simulation PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
 
 bookstore_tests(sim_shop FOLDER . NEEDS verify server LIBRARIES shop_simulation LABEL sim)
+set_tests_properties(sim_shop PROPERTIES COST 50)
 
 add_executable(shop_simulator main.cpp)
 target_include_directories(shop_simulator PRIVATE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
