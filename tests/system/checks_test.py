@@ -20,8 +20,8 @@ COPIED = ('.clang-tidy', 'tests/.clang-tidy', '.gitignore', 'setup.cfg', 'tests/
           'CMakeLists.txt', 'src/web/eslint.config.js', 'src/web/package.json', 'src/web/package-lock.json')
 
 
-def needs(program):
-    return unittest.skipUnless(shutil.which(program), f'{program} is not installed')
+def needs(program, *alternatives):
+    return unittest.skipUnless(any(map(shutil.which, (program, *alternatives))), f'{program} is not installed')
 
 
 class NewCode(unittest.TestCase):
@@ -84,7 +84,7 @@ class NewCode(unittest.TestCase):
         for tool in ('clang-tidy', 'flake8', 'mypy', 'eslint'):
             self.assertIn('is not installed', self.check(tool, status=2))
 
-    @needs('clang-tidy-19')
+    @needs('clang-tidy-22', 'clang-tidy-19')
     def test_clang_tidy_checks_sources_tests_and_headers(self):
         self.write({'src/good.cpp': '#include <bookstore/old.hpp>\n'})
         self.assertIn('clang-tidy: passed', self.check('clang-tidy', status=0))
@@ -95,7 +95,7 @@ class NewCode(unittest.TestCase):
         for name in bad:
             self.assertRegex(said, rf'{name}:\d+:\d+: error: use nullptr')
 
-    @needs('clang-tidy-19')
+    @needs('clang-tidy-22', 'clang-tidy-19')
     def test_the_analyzer_checks_each_source_of_a_folder_and_no_test(self):
         divides = 'int {}() {{\n    int zero = 0;\n    return 1 / zero;\n}}\n'
         self.write({f'{name}.cpp': divides.format(name[-3:]) for name in ('src/one', 'src/two', 'tests/six')})

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <boost/algorithm/string/case_conv.hpp>
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -253,7 +252,7 @@ net::Endpoint loopback_address(const std::string& option, const std::string& tex
 std::vector<StandInServer::Receiver> parse_receivers(const std::string& text) {
     constexpr std::string_view scheme = "http://";
     std::vector<std::string> urls;
-    if (!text.empty()) boost::split(urls, text, boost::is_any_of(","));
+    if (!text.empty()) boost::split(urls, text, [](char c) { return c == ','; });
     std::vector<StandInServer::Receiver> receivers;
     for (const std::string& url : urls) {
         const std::size_t path = url.find('/', scheme.size());

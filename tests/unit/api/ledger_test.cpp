@@ -40,6 +40,7 @@ std::string place(Shop& shop, const std::string& body) {
 
 std::string hledger(const std::string& journal, const std::string& arguments) {
     const cluster::TemporaryFile file(journal);
+    // NOLINTNEXTLINE(bugprone-command-processor): the test writes the whole command
     FILE* pipe = ::popen(("hledger -f journal:" + file.name() + " " + arguments + " 2>&1").c_str(), "r");
     REQUIRE(pipe != nullptr);
     std::string output;

@@ -120,6 +120,7 @@ struct NewReturn : shop::Return {
     static constexpr auto fields() {
         return shop::Return::fields() + list(field("method", &NewReturn::method, {.optional = true}));
     }
+    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
     record::Problem problem() const {
         if (auto found = shop::Return::problem()) return found;
         return method.empty() ? record::Problem() : Payment{{}, method}.problem();
