@@ -9,7 +9,7 @@ add_library(test_options INTERFACE)
 target_include_directories(test_options INTERFACE ${CMAKE_SOURCE_DIR}/tests ${CMAKE_SOURCE_DIR}/src)
 target_compile_options(test_options INTERFACE -O0 $<$<NOT:$<CONFIG:Debug>>:-g0> -U_FORTIFY_SOURCE
                        -fno-stack-protector $<$<BOOL:${BOOKSTORE_FUZZ}>:-fno-sanitize=fuzzer-no-link>)
-target_compile_options(test_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-ffold-simple-inlines>)
+target_compile_options(test_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:-ffold-simple-inlines>) # no calls of std::move
 target_link_libraries(test_options INTERFACE bookstore_options)
 find_program(MOLD mold)
 if(MOLD)
@@ -41,10 +41,12 @@ function(bookstore_tests name)
   list(TRANSFORM ARG_NEEDS PREPEND bookstore_ OUTPUT_VARIABLE needed)
   add_executable(${name} ${sources} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE catch_main ${needed} ${ARG_LIBRARIES} test_options)
-  # Of several copies of a template, mold keeps the first. That should be a layer's, which is optimised.
-  foreach(library bookstore_base ${needed})
-    target_link_options(${name} PRIVATE $<TARGET_FILE:${library}>)
-  endforeach()
+  # Of several copies of a template, mold keeps the first. So these optimised libraries go before the tests.
+  if(MOLD AND NOT CMAKE_BINARY_DIR MATCHES "[$]") # CMake escapes a $ in link options twice
+    foreach(library bookstore_base ${needed})
+      target_link_options(${name} PRIVATE $<TARGET_FILE:${library}>)
+    endforeach()
+  endif()
   set_target_properties(${name} PROPERTIES UNITY_BUILD ${BOOKSTORE_UNITY} UNITY_BUILD_BATCH_SIZE 0)
   add_test(NAME ${name} COMMAND ${name} ${BOOKSTORE_TEST_FILTER})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABEL}" TIMEOUT 1200 PROCESSORS 4)
@@ -73,6 +75,7 @@ target_sources(unit_api PRIVATE unit/api/client.cpp unit/api/outside.cpp unit/ap
 # Only for this file: with an absolute path in its flags, ccache cannot share its object between checkouts.
 set_source_files_properties(unit/cluster/config_manual_test.cpp PROPERTIES
                             COMPILE_DEFINITIONS "PROJECT_FOLDER=\"${CMAKE_SOURCE_DIR}\"")
+set(Python3_ROOT_DIR /usr CACHE PATH "Where to look for Python first; the distribution's is optimised")
 foreach(part sim scenario fuzz browser containers hosts model system) # long compilations first
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})

@@ -40,7 +40,7 @@ class Upgrade(unittest.TestCase):
         wait_until(lambda: feature_levels() == [10, 10], 'the new feature level')
 
         on(3, 'apt-get install -y --allow-downgrades ./bookstored_*.deb')
-        # A program checks the schema before the feature level. The journal's tables, of level 6, are the newest in this shop.
+        # A program checks the schema before the feature level. It is 6: this shop uses no table newer than the journal's.
         refusal = 'schema version 6 is newer than this program knows (1); run the newer program that wrote it'
         for unit in ('bookstored@catalog-2', 'bookstored@order-2'):
             wait_until(lambda: refusal in on(3, f'journalctl -q -o cat -p err -u {unit}'), f'the refusal of {unit}')

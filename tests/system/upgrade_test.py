@@ -1,4 +1,5 @@
 """Three hosts are upgraded from the last release, one by one, while customers check out and the staff works on orders.
+An upgrade that keeps the feature level is also undone.
 
 RELEASED_BIN is the folder with the programs of that release. `scripts/test --all` builds them.
 """
