@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <boost/algorithm/string/case_conv.hpp>
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/algorithm/string/split.hpp>
@@ -192,7 +191,7 @@ std::string with_generated_mark(std::string_view text) {
 std::string parse_domain(const std::string& given) {
     std::string domain = boost::to_lower_copy(given);
     std::vector<std::string> labels;
-    boost::split(labels, domain, boost::is_any_of("."));
+    boost::split(labels, domain, [](char c) { return c == '.'; });
     const auto is_label = [](const std::string& label) {
         return !label.empty() && label.size() <= 63 && !label.starts_with('-') && !label.ends_with('-') &&
                label.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;

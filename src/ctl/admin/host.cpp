@@ -8,7 +8,6 @@
 #include <set>
 
 #include <boost/algorithm/string/case_conv.hpp>
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/split.hpp>
@@ -65,7 +64,7 @@ std::set<Role> chosen_roles(const Options& options) {
     const auto given = options.setting("roles");
     if (!given) return roles;
     std::vector<std::string> names;
-    for (const std::string& name : boost::split(names, *given, boost::is_any_of(","))) {
+    for (const std::string& name : boost::split(names, *given, [](char c) { return c == ','; })) {
         const auto* role = std::ranges::find(host_roles, name, [](Role one) { return to_string(one); });
         if (role == host_roles.end())
             throw UsageError("--roles=" + *given + ": allowed are catalog, order and frontend, with commas");
@@ -121,7 +120,7 @@ cluster::Replicas without_hosts(const cluster::Config& config, const std::vector
 /// The text of the configuration with other replicas. Lines that keep their values keep their comments.
 std::string text_with(const cluster::Config& config, cluster::Replicas wanted) {
     std::vector<std::string> text;
-    boost::split(text, contents_of_file(config.file), boost::is_any_of("\n"));
+    boost::split(text, contents_of_file(config.file), [](char c) { return c == '\n'; });
     for (const Role role : host_roles) {
         const auto &before = config.of(role), &after = lines_in(wanted, role);
         const std::string key = std::string(to_string(role)) + ".replica";

@@ -7,7 +7,6 @@
 #include <system_error>
 #include <utility>
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -22,7 +21,7 @@ std::map<std::string, std::string> parse_pairs(const Options& options, const std
     const auto given = options.setting(name);
     if (!given) return pairs;
     std::vector<std::string> parts;
-    boost::split(parts, *given, boost::is_any_of(","));
+    boost::split(parts, *given, [](char c) { return c == ','; });
     for (const std::string& part : parts) {
         const std::size_t equals = part.find('=');
         if (equals == std::string::npos ||

@@ -1,6 +1,5 @@
 #include <utility>
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/split.hpp>
@@ -31,10 +30,10 @@ std::string settable_names() {
 
 boost::json::array split_names(const std::string& text) {
     std::vector<std::string> parts;
-    boost::split(parts, text, boost::is_any_of(";"));
+    boost::split(parts, text, [](char c) { return c == ';'; });
     boost::json::array names;
     for (std::string& part : parts) {
-        boost::trim_if(part, boost::is_any_of(" "));
+        boost::trim_if(part, [](char c) { return c == ' '; });
         if (!part.empty()) names.emplace_back(part);
     }
     return names;
