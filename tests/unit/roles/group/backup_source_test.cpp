@@ -28,9 +28,9 @@ struct Saving {
         store(stored_version);
         start();
     }
-    void start() {
-        source.emplace(context, group.replica(0), folder, catalog.tables(),
-                       [this] { return std::make_unique<VirtualWorker>(group.scheduler, latency); });
+    void start() { source.emplace(context, group.replica(0), folder, catalog.tables(), virtual_workers()); }
+    BackupSource::MakeWorker virtual_workers() {
+        return [this] { return std::make_unique<VirtualWorker>(group.scheduler, latency); };
     }
     void store(std::uint64_t version) {
         std::filesystem::remove_all(folder);
@@ -133,7 +133,8 @@ TEST_CASE("a backup counts when the command reports it as stored, also after a r
                                      replica.random,
                                      metrics,
                                      replica.transport};
-    const BackupSource restarted(context, replica.group.replica(0), replica.folder, replica.catalog.tables());
+    const BackupSource restarted(context, replica.group.replica(0), replica.folder, replica.catalog.tables(),
+                                 replica.virtual_workers());
     CHECK(time_in(metrics) == time);
     CHECK(attempt_in(metrics) == attempt);
 
