@@ -11,7 +11,8 @@ file(WRITE ${BOOKSTORE_LAYERS_FILE} "")
 # bookstore_part(<name> <layer>...)
 #
 # With BOOKSTORE_JOIN, the layers of a part are one translation unit. The templates that they share are then compiled
-# once, which saves a third of the work, but only one processor can work on a part.
+# once, which saves a third of the work, but only one processor can work on a part. Parts may need each other;
+# a program that uses one of them then waits for both.
 function(bookstore_part part)
   if(BOOKSTORE_JOIN)
     add_library(bookstore_${part} STATIC)
