@@ -335,10 +335,10 @@ void Session::on_received(error_code ec, std::size_t bytes) {
     if (in_reserve_ && evicted_) return; // it was refused after this read had completed
     filled_ += bytes;
     if (std::exchange(expired_, false)) return on_expired();
-    if (ec.category() == net::tls_category())
+    if (ec.category() == net::tls_category()) {
         base::log::debug("closing a client's connection", {{"reason", ec.message()}});
-    if (net::is_plain_http(ec)) {
         stream_.leave_tls();
+        if (!net::is_plain_http(ec)) return drain_input(); // so that the client gets the alert
         reject(problem(400, "This port uses TLS: connect with https."), Rejection::malformed);
         return;
     }

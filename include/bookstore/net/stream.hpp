@@ -49,7 +49,7 @@ public:
     /// Does the handshake of a client. The server's certificate must be for `host`, a name or an IP address.
     boost::asio::awaitable<error_code> connect_tls(const Tls& tls, std::string host);
 
-    /// Goes on without TLS, to answer a client that does not use it.
+    /// Goes on without TLS, after it has failed.
     void leave_tls() { tls_.reset(); }
 
     bool has_tls() const { return tls_ != nullptr; }

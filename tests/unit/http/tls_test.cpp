@@ -94,6 +94,29 @@ TEST_CASE("a server that wants a certificate takes those of its authority only",
     shop.run(scenario);
 }
 
+TEST_CASE("a refused certificate does not reset the connection", "[http][tls]") {
+    const Certificates ours, foreign;
+    TlsServer shop(ours, net::ClientCertificate::required);
+    const net::Tls own(GENERATE(false, true) ? foreign.trusting(ours) : ours.authority_only());
+    const auto scenario = [&]() -> awaitable<void> {
+        const net::ConnectOptions options{&own};
+        auto stream = co_await net::connect(shop.loop, *shop.scheduler, options, shop.where,
+                                            shop.in(base::seconds(15)));
+        REQUIRE(stream.has_value()); // in TLS 1.3 the client ends its handshake before the server decides
+        co_await stream->socket().async_wait(net::Stream::Socket::wait_read, boost::asio::use_awaitable);
+        boost::system::error_code ec;
+        for (int request = 0; request < 2; ++request) { // a closed socket answers the first with a reset
+            stream->write_some(boost::asio::buffer(get_hello), ec);
+            CHECK(!ec);
+        }
+        char byte = 0;
+        stream->read_some(boost::asio::buffer(&byte, 1), ec);
+        CHECK(net::is_alert(ec));
+        CHECK_AWAITED(co_await shop.eventually([&] { return shop.server.connections() == 0; }));
+    };
+    shop.run(scenario);
+}
+
 TEST_CASE("a client without TLS is told to use it", "[http][tls]") {
     const Certificates certificates;
     TlsServer shop(certificates);
