@@ -1,6 +1,6 @@
 // ESLint's and typescript-eslint's recommended rules. Usage: npx eslint FILE...
 // typescript-eslint needs the programming interface of TypeScript 6, so package.json installs that version as "typescript".
-// The compiler, tsc, is "@typescript/native".
+// The compiler is "@typescript/native". Both have a command tsc, so package.json calls it by its path.
 import javascript from '@eslint/js';
 import {defineConfig, globalIgnores} from 'eslint/config';
 import globals from 'globals';
