@@ -7,6 +7,7 @@ import subprocess
 import sys
 import unittest
 
+from support import npm
 from support.paths import odd_folder
 from support.shop import TIMEOUT_S, TOP
 
@@ -120,12 +121,9 @@ class NewCode(unittest.TestCase):
         self.write({'tests/checks/tool': BAD_PYTHON})
         self.assertRegex(self.check('mypy', status=1), r'tests/checks/tool:5: .*no-untyped-def')
 
-    @needs('npm')
     def test_eslint_checks_pages_and_tests_but_not_built_files(self):
         self.write({'src/web/new.tsx': BAD_TYPESCRIPT, 'tests/new.mjs': 'missing();\n', 'src/web/dist/a.js': 'b();\n'})
-        done = subprocess.run(['npm', 'ping', '--fetch-retries=0'], capture_output=True, text=True, timeout=TIMEOUT_S)
-        if done.returncode != 0:
-            self.skipTest(f'npm cannot reach its registry: {done.stderr.strip()[-300:]}')
+        npm.require_registry(self.top)
         said = self.check('eslint', status=1)
         self.assertRegex(said, r'new\.tsx\n.*no-explicit-any')
         self.assertRegex(said, r'new\.mjs\n.*no-undef')

@@ -8,6 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from support import npm
 from support.shop import Shop
 
 PACKAGES = ('@redocly/cli@2.83.0', 'oazapfts@7.5.0', '@oazapfts/runtime@1.2.0', 'typescript@5.9.3')
@@ -47,15 +48,9 @@ class GeneratedClient(unittest.TestCase):
         return done.stdout
 
     def test_a_client_made_from_the_document_buys_a_book(self):
-        if not shutil.which('node') or not shutil.which('npm'):
-            self.skipTest('there is no Node with npm here')
         self.folder = Path(tempfile.mkdtemp(prefix='bookstored-client-'))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
-        (self.folder / 'package.json').write_text('{"private": true}')
-        install = subprocess.run(['npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', '--no-package-lock', '--ignore-scripts', *PACKAGES],
-                                 cwd=self.folder, capture_output=True, text=True, timeout=600)
-        if install.returncode != 0:
-            self.skipTest(f'npm cannot install {" ".join(PACKAGES)}: {install.stderr.strip()[-300:]}')
+        npm.install(self.folder, *PACKAGES)
 
         with Shop(catalogs=1, orders=1, frontends=1, credentials=True) as shop:
             shop.start()

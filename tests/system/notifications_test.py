@@ -4,12 +4,12 @@ import http.server
 import json
 import re
 import secrets
-import shutil
 import subprocess
 import threading
 import unittest
 import uuid
 
+from support import npm
 from support.mail_server import LATE_S, PASSWORD, USER, MailServer
 from support.shop import BIN, TIMEOUT_S, Shop, free_ports, long_test, wait_until
 
@@ -200,15 +200,8 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 
 class Webhooks(unittest.TestCase):
     def test_the_official_package_verifies_every_entry(self):
-        if not shutil.which('node') or not shutil.which('npm'):
-            self.skipTest('there is no Node with npm here')
         shop = self.enterContext(Shop(catalogs=1, orders=1, settings=CHECKOUT, books=BOOKS, credentials=True))
-        (shop.folder / 'package.json').write_text('{"private": true}')
-        install = subprocess.run(['npm', 'install', '--no-audit', '--no-fund', '--ignore-scripts',
-                                  '--prefer-offline', 'standardwebhooks@1.1.1'],
-                                 cwd=shop.folder, capture_output=True, text=True, timeout=600)
-        if install.returncode != 0:
-            self.skipTest(f'npm cannot install standardwebhooks: {install.stderr.strip()[-300:]}')
+        npm.install(shop.folder, 'standardwebhooks@1.1.1')
         receiver = self.enterContext(http.server.HTTPServer(('127.0.0.1', *free_ports(1)), Receiver))
         receiver.calls = calls = []
         threading.Thread(target=receiver.serve_forever).start()

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 from datetime import datetime
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from support import http
+from support import http, npm
 from support.shop import BIN, TIMEOUT_S, TOP, Shop, environment, wait_until
 from support.stripe import SECRET_KEY, WEBHOOK_SECRET, StripeStandIn, events_of
 
@@ -184,14 +184,8 @@ class Payments(WithStripe):
         return json.loads(done.stdout)
 
     def install_package(self):
-        if not shutil.which('npm'):
-            self.skipTest('there is no Node with npm here')
         self.package = self.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-stripe-'))
-        done = subprocess.run(['npm', 'install', f'--prefix={self.package}', '--ignore-scripts', '--no-audit',
-                               '--no-fund', '--prefer-offline', 'stripe@23.4.0'],
-                              capture_output=True, text=True, timeout=600)
-        if done.returncode != 0:
-            self.skipTest(f'npm cannot install stripe: {done.stderr.strip()[-300:]}')
+        npm.install(self.package, 'stripe@23.4.0')
         self.own_relay = self.enterContext(Relay(self.stripe))
 
     def test_the_official_package_sends_the_same_requests_and_its_signatures_count(self):
