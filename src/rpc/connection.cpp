@@ -78,8 +78,8 @@ asio::awaitable<base::result<OpenedStream>> open_stream(asio::io_context& loop, 
     {
         const net::StreamDeadline limit(scheduler, stream, deadline);
         const std::string request = upgrade_request(to, credential);
-        const auto [ec, bytes] = co_await asio::async_write(stream, asio::buffer(request), as_result);
-        if (!ec) read_ahead = co_await read_answer(stream);
+        co_await asio::async_write(stream, asio::buffer(request), as_result);
+        read_ahead = co_await read_answer(stream); // also after a failed write: an alert may say why
         if (limit.passed()) co_return Errc::unreachable;
     }
     if (!read_ahead) co_return read_ahead.error();

@@ -106,13 +106,14 @@ TEST_CASE("a refused certificate does not reset the connection", "[http][tls]") 
         co_await stream->socket().async_wait(net::Stream::Socket::wait_read, boost::asio::use_awaitable);
         boost::system::error_code ec;
         for (int request = 0; request < 2; ++request) { // a closed socket answers the first with a reset
-            stream->write_some(boost::asio::buffer(get_hello), ec);
+            stream->socket().write_some(boost::asio::buffer(get_hello), ec);
             CHECK(!ec);
         }
         char byte = 0;
         stream->read_some(boost::asio::buffer(&byte, 1), ec);
         CHECK(net::is_alert(ec));
         CHECK_AWAITED(co_await shop.eventually([&] { return shop.server.connections() == 0; }));
+        CHECK(shop.cached == 0); // the requests in plain text were not served
     };
     shop.run(scenario);
 }
