@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import tempfile
 import unittest
+import uuid
 from pathlib import Path
 
 from support import npm
@@ -22,7 +23,7 @@ async function buy(): Promise<void> {
     const page = await listBooks({ topic: "ds" });
     if (page.status !== 200) throw new Error(page.data.detail);
     const book = page.data.books[0];
-    const bought = await createOrder({ lines: [{ item: book.id, quantity: 2 }] }, { idempotencyKey: crypto.randomUUID() });
+    const bought = await createOrder({ lines: [{ item: book.id, quantity: 2 }] }, { idempotencyKey: process.argv[3] });
     if (bought.status !== 201) throw new Error(bought.data.detail);
     const { order, key, total } = bought.data;
     const read = await getOrder(order, { idempotencyKey: key });
@@ -61,7 +62,7 @@ class GeneratedClient(unittest.TestCase):
             self.assertEqual([], lint['problems'])
             self.run_node(tools / 'oazapfts', 'openapi.json', 'shop.ts')
             self.run_node(tools / 'tsc', '--strict', '--skipLibCheck', '--target', 'es2022', '--lib', 'es2022,dom', '--module', 'commonjs', 'buyer.ts')
-            said = self.run_node('node', 'buyer.js', f'http://{shop.frontend().address}')
+            said = self.run_node('node', 'buyer.js', f'http://{shop.frontend().address}', str(uuid.uuid4()))
             self.assertEqual('How to get a good grade in 677 in 20 minutes a day: true, then 404\n', said)
 
 
