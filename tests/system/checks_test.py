@@ -123,7 +123,7 @@ class NewCode(unittest.TestCase):
 
     def test_eslint_checks_pages_and_tests_but_not_built_files(self):
         self.write({'src/web/new.tsx': BAD_TYPESCRIPT, 'tests/new.mjs': 'missing();\n', 'src/web/dist/a.js': 'b();\n'})
-        npm.require_registry(self.top)
+        npm.require_registry()
         said = self.check('eslint', status=1)
         self.assertRegex(said, r'new\.tsx\n.*no-explicit-any')
         self.assertRegex(said, r'new\.mjs\n.*no-undef')
