@@ -29,6 +29,8 @@ class Demo:
         self.address = f'127.0.0.1:{self.port}'
         if not any(option.startswith('--customers') for option in options):
             options += ('--customers=8',)
+        self.temporary = tempfile.TemporaryDirectory(prefix='bookstored-test-', ignore_cleanup_errors=True)
+        env = {**(env or os.environ), 'TMPDIR': self.temporary.name}    # a killed demo cannot remove its data
         self.process = subprocess.Popen([BIN / 'bookstorectl', 'demo', f'--port={self.port}', f'--layout={layout}', *options],
                                         stdin=subprocess.PIPE, stdout=stdout, stderr=subprocess.STDOUT, text=True, env=env)
         self.names, self.last = [], None
@@ -42,6 +44,7 @@ class Demo:
         if self.process.poll() is None:
             self.process.kill()         # its processes end with it
         self.process.communicate()
+        self.temporary.cleanup()
 
     def _cluster(self):
         assert self.process.poll() is None, self.process.communicate()[0]
