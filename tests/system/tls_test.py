@@ -53,10 +53,9 @@ class Tls(unittest.TestCase):
         with Shop(tls=True) as foreign:
             context = self.shop.client_tls(certificate=False)
             context.load_cert_chain(foreign.folder / 'cert.pem', foreign.folder / 'key.pem')
-            with self.assertRaises(ssl.SSLError):
+            with self.assertRaisesRegex(ssl.SSLError, 'ALERT_UNKNOWN_CA'):
                 with context.wrap_socket(socket.create_connection(http.split(self.shop.frontend().address), TIMEOUT_S),
                                          server_hostname='127.0.0.1') as stream:
-                    stream.sendall(b'GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n')
                     stream.recv(1000)
 
     def test_a_recorded_connection_cannot_be_replayed(self):
