@@ -74,7 +74,7 @@ asio::awaitable<base::result<OpenedStream>> open_stream(asio::io_context& loop, 
     auto connected = co_await net::connect(loop, scheduler, options, to, deadline);
     if (!connected) co_return connected.error();
     auto stream = std::move(*connected);
-    base::result<std::string> read_ahead = Errc::unreachable;
+    base::result<std::string> read_ahead;
     {
         const net::StreamDeadline limit(scheduler, stream, deadline);
         const std::string request = upgrade_request(to, credential);
