@@ -1,4 +1,5 @@
 """A failed installation of npm packages skips a test only if the registry cannot be reached."""
+import contextlib
 import functools
 import http.server
 import os
@@ -28,6 +29,13 @@ class Install(unittest.TestCase):
 
     def test_it_skips_without_a_registry(self):
         self.assertIsInstance(self.outcome(), unittest.SkipTest)
+
+    def test_it_installs_what_needs_no_registry(self):
+        (self.folder / 'local').mkdir()
+        (self.folder / 'local' / 'package.json').write_text('{"name": "local", "version": "1.0.0"}')
+        with contextlib.suppress(unittest.SkipTest):
+            npm.install(self.folder, './local')
+        self.assertTrue((self.folder / 'node_modules' / 'local' / 'package.json').exists())
 
     def test_it_fails_if_the_registry_lacks_a_package(self):
         (self.folder / '-').mkdir()

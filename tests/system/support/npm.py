@@ -21,9 +21,18 @@ def require_registry():
 
 
 def install(folder, *packages):
-    """Installs `packages`, or else those of the folder's lock file. Skips the test only without npm or its registry."""
-    require_registry()
-    done = _run(folder, 'install' if packages else 'ci', f'--prefix={folder}', '--prefer-offline', '--ignore-scripts',
-                '--no-audit', '--no-fund', *packages)
+    """Installs `packages`, or else those of the folder's lock file.
+
+    Skips the test only without npm, or if the registry cannot be reached and npm's cache lacks a package.
+    """
+    command = ('install' if packages else 'ci', f'--prefix={folder}', '--ignore-scripts', '--no-audit', '--no-fund',
+               *packages)
+    try:
+        require_registry()
+    except unittest.SkipTest:
+        if _run(folder, *command, '--offline').returncode == 0:
+            return
+        raise
+    done = _run(folder, *command, '--prefer-offline')
     if done.returncode != 0:
         raise AssertionError(f'npm cannot install the packages: {done.stderr}')
