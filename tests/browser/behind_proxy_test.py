@@ -145,7 +145,7 @@ class BehindProxy(unittest.TestCase):
         self.proxy.faults['POST'].extend([held, problem(400)])
         self.browser.click(BUY)
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
-        self.browser.driver.refresh()
+        self.browser.refresh()
         self.assert_bought_once()
 
     def test_a_purchase_that_is_too_old_to_repeat_is_reported_until_the_customer_confirms(self):

@@ -99,6 +99,33 @@ class Browser:
     def open(self, path='/'):
         self.driver.get(self.page + path)
 
+    def back(self):
+        self._wait_active()
+        self.driver.back()
+
+    def forward(self):
+        self._wait_active()
+        self.driver.forward()
+
+    def refresh(self):
+        self._wait_active()
+        self.driver.refresh()
+
+    def save_screenshot(self, path):
+        self._wait_active()
+        self.driver.save_screenshot(path)
+
+    def _wait_active(self):
+        """A page can finish loading before Chromium makes it the active page. Until then, the commands above fail."""
+        def active():
+            try:
+                return self.driver.execute_cdp_cmd('Page.getNavigationHistory', {})
+            except WebDriverException as error:
+                if 'Not attached to an active page' in str(error):
+                    return None
+                raise
+        wait_until(active, what='an active page')
+
     def all(self, selector, text=''):
         """The visible elements that match and contain the text."""
         return self._ask(VISIBLE, selector, text)

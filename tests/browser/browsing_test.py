@@ -55,26 +55,26 @@ class Browsing(unittest.TestCase):
         return wait_same_view
 
     def test_back_and_reload_show_the_same_list_at_the_same_place(self):
-        browser, driver = self.browser, self.browser.driver
+        browser = self.browser
         for path in ('/', '/?q=volume'):
             with self.subTest(path=path):
                 wait_same_view = self.scroll_far(path)
                 browser.find('[href="?book=120"]').click()
                 browser.find('h1', 'Volume 120')
-                driver.back()
+                browser.back()
                 wait_same_view()
                 self.assertEqual('?book=120', browser.run('return document.activeElement.search'))
-                driver.refresh()
+                browser.refresh()
                 wait_same_view()
-                driver.forward()
+                browser.forward()
                 browser.find('h1', 'Volume 120')
-                driver.refresh()
+                browser.refresh()
                 browser.click('.book-page a')       # another list in between
                 self.wait_books(41)
                 browser.run('history.go(-2)')
                 wait_same_view()
                 browser.open('/healthz')
-                driver.back()
+                browser.back()
                 wait_same_view()
 
     def test_the_list_is_read_again_after_back_and_a_link_begins_anew(self):
@@ -83,7 +83,7 @@ class Browsing(unittest.TestCase):
         browser.find('[href="?book=120"]').click()
         browser.find('h1', 'Volume 120')
         self.shop.patch('/v1/books/120', {'cost': 777})
-        browser.driver.back()
+        browser.back()
         browser.find('.book:has([href="?book=120"])', '$7.77')
         wait_same_view()
         browser.click('.top .name')
@@ -93,7 +93,7 @@ class Browsing(unittest.TestCase):
         self.browser.open()
         self.wait_books(48)
         self.browser.run('history.replaceState({pages: 22}, "")')
-        self.browser.driver.refresh()
+        self.browser.refresh()
         self.wait_books(1056)
         self.browser.click('.more .button')
         self.wait_books(1100)
@@ -124,7 +124,7 @@ class Browsing(unittest.TestCase):
                                          {'x': 200, 'y': y, 'xDistance': -9000, 'speed': 50_000})
             wait_until(lambda: TOPICS[-1] in phone.run(REACHABLE), what='the last topic')
             phone.click('.chip', TOPICS[-1])
-            phone.driver.refresh()
+            phone.refresh()
             wait_until(lambda: TOPICS[-1] in phone.run(REACHABLE), what='the chosen topic')
 
     def test_hundreds_of_topics(self):
@@ -144,7 +144,7 @@ class Browsing(unittest.TestCase):
                 self.browser.open(path)
                 self.browser.click('[href="?book=1"]')
                 self.browser.find('h1', 'Volume 1')
-                self.browser.driver.back()
+                self.browser.back()
                 self.wait_books(48)
                 self.assertEqual([], self.browser.errors())
 

@@ -143,7 +143,7 @@ class Checkout(unittest.TestCase):
             self.shop[role, 0].signal(signal.SIGCONT)
 
     def reload(self):
-        self.browser.driver.refresh()
+        self.browser.refresh()
 
     def kill_frontend(self):
         """Kills the frontend that serves the browser. It starts again as the second choice."""
@@ -355,7 +355,7 @@ class Checkout(unittest.TestCase):
 
     def test_back_from_stripe_and_paying_after_all(self):
         self.to_stripe()
-        self.browser.driver.back()
+        self.browser.back()
         self.browser.click('.summary a', 'Pay €33.40')
         self.browser.click('[value=cancel]')
         self.browser.find('main', 'The books are held for you until')
@@ -442,7 +442,7 @@ class Checkout(unittest.TestCase):
         self.browser.find('main', f'ask the shop about checkout {checkout}')
 
     def test_accessibility(self):
-        axe, browser = axe_script(self), self.browser
+        axe, browser = axe_script(), self.browser
 
         def check():
             self.assertEqual([], browser.violations(axe))

@@ -133,7 +133,7 @@ class Lab(unittest.TestCase):
             self.assertEqual([], browser.errors())
 
     def test_accessibility(self):
-        axe = axe_script(self)
+        axe = axe_script()
         with Demo('--customers=1', layout='3+1+1', env=environment()) as demo, LabBrowser(demo) as browser:
             demo.wait_sales(1)
             browser.open()

@@ -68,7 +68,7 @@ class Lessons(unittest.TestCase):
 
     def keep_picture(self):
         if folder := os.environ.get('LAB_PICTURES'):
-            self.browser.driver.save_screenshot(f'{folder}/{self._testMethodName}-{self.steps}.png')
+            self.browser.save_screenshot(f'{folder}/{self._testMethodName}-{self.steps}.png')
 
     def end(self, stock):
         """The guess was right, and the shop itself has this stock."""

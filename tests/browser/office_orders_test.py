@@ -157,7 +157,7 @@ class Orders(unittest.TestCase):
         proxy.keys.clear()
         office.fill(refund='10,5\n')
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
-        office.driver.refresh()
+        office.refresh()
         office.find('.notice', 'The books are taken out')
         self.assertEqual([proxy.keys[0]] * 2, proxy.keys)
         self.assertEqual((1050, 9), (self.order(number)['refunded'], self.stock(emma)))

@@ -147,11 +147,11 @@ class BackOffice(unittest.TestCase):
 
     def test_a_tab_signs_in_once(self):
         office = self.office
-        office.driver.refresh()
+        office.refresh()
         office.find('.books')
         self.assertNotIn(self.token, office.run('return JSON.stringify([localStorage, document.cookie])'))
         office.click('button', 'Sign out')
-        office.driver.refresh()
+        office.refresh()
         for wrong in ('0' * 32, 'Schlüssel…'):
             office.type('#token', wrong + '\n')
             office.find('[role=alert]', 'The shop does not know this token.')
@@ -201,7 +201,7 @@ class BackOffice(unittest.TestCase):
         office.click(SAVE)
         office.find('[role=alert]', 'Title → Their Kelp')
         self.assertEqual(900, self.now(book)['cost'])
-        office.driver.refresh()
+        office.refresh()
         self.assertEqual(['My Kelp', '11', 'Shore'], [office.value(name) for name in ('title', 'cost', 'topic')])
         office.click(SAVE)
         office.find('h1', 'My Kelp')
@@ -216,7 +216,7 @@ class BackOffice(unittest.TestCase):
         office.double_click('button', 'Take out')
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
         self.assertTrue(office.find('[name=copies]').get_property('readOnly'))
-        office.driver.refresh()
+        office.refresh()
         office.sign_in(self.token)
         office.find('[role=alert]', 'Not this time.')
         office.click('button', 'Take out')
@@ -252,7 +252,7 @@ class BackOffice(unittest.TestCase):
         office.scan(one['isbn'], '0306406152', one['isbn'] + '51299')
         office.wait_lines([(one['isbn'], 2), (two['isbn'], 1)])
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
-        office.driver.refresh()
+        office.refresh()
         office.wait_lines([('Oar', 2), ('Sail', 1)])
 
         # The focus is on a button, in a number of copies, and in the note.
@@ -272,7 +272,7 @@ class BackOffice(unittest.TestCase):
         office.double_click(BOOK, 'Book the delivery')
         self.assertTrue(held.arrived.wait(TIMEOUT_S))
         office.scan(one['isbn'])
-        office.driver.refresh()
+        office.refresh()
         office.find('.notice', 'The delivery is booked: 18 copies of 2 books.')
         office.wait_lines([('Oar', 1)])
         self.assertEqual((14, 24, 1), (self.now(one)['stock'], self.now(two)['stock'], len(set(self.proxy.keys))))

@@ -19,7 +19,7 @@ class Owner(Office):
             size = {'width': width, 'height': 1100, 'deviceScaleFactor': 1, 'mobile': False}
             self.driver.execute_cdp_cmd('Emulation.setDeviceMetricsOverride', size)
             if folder := os.environ.get('SHOP_PICTURES'):
-                self.driver.save_screenshot(f'{folder}/{name}-{width}.png')
+                self.save_screenshot(f'{folder}/{name}-{width}.png')
             assert self.run('return document.documentElement.scrollWidth') <= width, f'{name} at {width} px'
 
     def enter(self, field: str, text: str) -> None:

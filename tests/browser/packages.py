@@ -1,4 +1,5 @@
 """The npm packages of src/web, for the tests that need them."""
+import functools
 import json
 import shutil
 import tempfile
@@ -19,9 +20,10 @@ def web_packages(test):
     return folder
 
 
-def axe_script(test):
+@functools.cache
+def axe_script():
     """The source of the accessibility checker."""
     version = json.loads((SOURCES / 'package.json').read_text())['devDependencies']['axe-core']
-    folder = Path(test.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-axe-')))
-    npm.install(folder, f'axe-core@{version}')
-    return (folder / 'node_modules' / 'axe-core' / 'axe.min.js').read_text()
+    with tempfile.TemporaryDirectory(prefix='bookstored-axe-') as folder:
+        npm.install(folder, f'axe-core@{version}')
+        return Path(folder, 'node_modules', 'axe-core', 'axe.min.js').read_text()

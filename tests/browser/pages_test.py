@@ -88,7 +88,7 @@ class Pages(unittest.TestCase):
 
     def test_accessibility(self):
         require_browser()
-        axe = axe_script(self)
+        axe = axe_script()
         browser = self.enterContext(Browser(self.page))
         browser.forget()
         browser.run('localStorage.cart = arguments[0]', CART)
@@ -113,7 +113,7 @@ class Pages(unittest.TestCase):
         self.addCleanup(catalog.signal, signal.SIGCONT)
         browser.open('/?book=5')
         browser.find('h1', 'cannot show this page')
-        self.assertEqual([], browser.violations(axe_script(self)))
+        self.assertEqual([], browser.violations(axe_script()))
         catalog.signal(signal.SIGCONT)
         browser.find('h1', 'How Clocks Learned to Agree')
 

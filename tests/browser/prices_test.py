@@ -61,14 +61,14 @@ class ChangedPrice(unittest.TestCase):
 
     def test_a_cart_that_is_opened_later_shows_the_change(self):
         self.set_cost(4900)
-        self.browser.driver.refresh()
+        self.browser.refresh()
         self.browser.find(BUY, 'Buy for $49.00')
         self.browser.find('.line', 'The price was $2.00')
 
     def test_a_purchase_that_was_never_sent_keeps_its_total(self):
         self.browser.store('bookstored:/purchase', {**self.browser.stored('cart'), 'since': self.browser.now_ms()})
         self.set_cost(4900)
-        self.browser.driver.refresh()
+        self.browser.refresh()
         self.browser.find('[role=alert]', 'The total is now $49.00 instead of $2.00.')
         self.assertEqual(0, self.sold())
 
@@ -77,7 +77,7 @@ class ChangedPrice(unittest.TestCase):
         self.set_cost(4900)
         self.shop.bought((2, 1), key=cart['key'])
         self.browser.store('purchase', {**cart, 'since': self.browser.now_ms()})
-        self.browser.driver.refresh()
+        self.browser.refresh()
         self.browser.find('[role=alert]', 'Before, the total was $2.00.')
         self.assertEqual(1, self.sold())
 

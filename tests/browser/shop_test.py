@@ -73,7 +73,7 @@ class ShopPage(unittest.TestCase):
         browser.find('.receipt li', TITLES[BREAD])
         browser.click('.receipt a', TITLES[BREAD])
         browser.find('h1', TITLES[BREAD])
-        browser.driver.back()
+        browser.back()
         browser.find('h1', 'Order ')
         self.assertEqual([], browser.errors())
 
@@ -123,7 +123,7 @@ class ShopPage(unittest.TestCase):
         release = self.hold_orders()
         self.browser.click('.summary button')
         self.browser.find('.summary button', 'Buying')
-        self.browser.driver.refresh()
+        self.browser.refresh()
         self.browser.find('.summary button', 'Buying')
         release()
         self.assert_bought(1)

@@ -38,7 +38,6 @@ class Window(unittest.TestCase):
     shop: Shop
     proxy: Proxy
     owner: Owner
-    axe = ''
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -61,9 +60,8 @@ class Window(unittest.TestCase):
         return answer.json()
 
     def check(self, name: str) -> None:
-        Window.axe = Window.axe or axe_script(self)
         self.owner.look(name)
-        self.assertEqual([], self.owner.violations(self.axe), name)
+        self.assertEqual([], self.owner.violations(axe_script()), name)
 
     def choose(self, label: str, files: dict[str, bytes]) -> None:
         for name, content in files.items():
@@ -107,7 +105,7 @@ class Window(unittest.TestCase):
         owner.open('/office?settings=pages')
         owner.click('[aria-label="Write: Terms of sale"]')
         owner.enter('markdown', '# Prices\n<script>x</script>')
-        owner.driver.refresh()
+        owner.refresh()
         owner.find('.preview h2', 'Prices')
         owner.click('.save-bar .main')
         owner.click('[aria-label="Edit: Terms of sale"]')
@@ -185,7 +183,7 @@ class Window(unittest.TestCase):
         owner.find('footer', '1 Quay Street')
 
         owner.driver.execute_cdp_cmd('Emulation.setScriptExecutionDisabled', {'value': False})
-        owner.driver.refresh()
+        owner.refresh()
         owner.click('.actions button')
         self.assertEqual([{'item': 2, 'title': 'Emma', 'variant': 'signed', 'cost': 900, 'quantity': 1}],
                          owner.stored('cart', '/books/')['lines'])
