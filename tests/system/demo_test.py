@@ -36,7 +36,11 @@ class Demo:
         self.names, self.last = [], None
 
     def __enter__(self):
-        cluster = wait_until(self._cluster, what='the page')
+        try:
+            cluster = wait_until(self._cluster, what='the page')
+        except BaseException:
+            self.__exit__()
+            raise
         self.names = [f'{p["role"]}-{p["id"]}' for p in cluster['processes']]
         return self
 
@@ -47,7 +51,7 @@ class Demo:
         self.temporary.cleanup()
 
     def _cluster(self):
-        assert self.process.poll() is None, self.process.communicate()[0]
+        assert self.process.poll() is None, self.process.stdout and self.process.stdout.read()
         try:
             return http.request(self.address, 'GET', '/cluster').json()
         except OSError:
