@@ -116,12 +116,12 @@ class Browser:
         self.driver.save_screenshot(path)
 
     def _wait_active(self):
-        """A page can finish loading before Chromium makes it the active page. Until then, the commands above fail."""
+        """Back, Forward, Reload and screenshots fail until Chromium has made a loaded page the active one."""
         def active():
             try:
                 return self.driver.execute_cdp_cmd('Page.getNavigationHistory', {})
             except WebDriverException as error:
-                if 'Not attached to an active page' in str(error):
+                if any(part in str(error) for part in ('Not attached to an active page', *PAGE_REPLACED)):
                     return None
                 raise
         wait_until(active, what='an active page')
