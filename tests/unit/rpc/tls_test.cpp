@@ -1,4 +1,5 @@
 // Streams between processes over TLS.
+#include "rpc/connection.hpp"
 #include "support/certificates.hpp"
 #include "unit/rpc/transport_fixture.hpp"
 
@@ -63,6 +64,32 @@ TEST_CASE("a peer with a foreign certificate, or with none, is not served", "[rp
         }
         CHECK(there.messages.empty());
         there.transport.close();
+    };
+    fixture.run(scenario);
+}
+
+TEST_CASE("a peer's alert is reported although it resets the connection", "[rpc][tls][fault]") {
+    using boost::asio::ip::tcp;
+    LoopFixture fixture;
+    const Certificates ours, foreign;
+    const net::Tls right(ours.files()), wrong(foreign.trusting(ours));
+    tcp::acceptor listener(fixture.loop, {boost::asio::ip::address_v4::loopback(), 0});
+    const net::Endpoint where{"127.0.0.1", listener.local_endpoint().port()};
+    const auto refuse_and_close = [&]() -> awaitable<void> {
+        tcp::socket socket = co_await listener.async_accept(boost::asio::use_awaitable);
+        socket.set_option(tcp::no_delay(true));
+        net::Stream stream(std::move(socket));
+        stream.accept_tls(right, net::ClientCertificate::required);
+        char byte = 0;
+        co_await stream.async_read_some(boost::asio::buffer(&byte, 1), as_result);
+    };
+    net::spawn(fixture.loop.get_executor(), "peer", refuse_and_close);
+    const auto scenario = [&]() -> awaitable<void> {
+        const net::ConnectOptions options{&wrong};
+        const std::string credential(16u << 20, 'x'); // more than the sockets hold, so the write fails
+        const auto opened = co_await rpc::open_stream(fixture.loop, *fixture.scheduler, options, where,
+                                                      credential, fixture.in(base::seconds(15)));
+        CHECK(net::is_alert(opened.error()));
     };
     fixture.run(scenario);
 }
