@@ -80,8 +80,8 @@ awaitable<std::optional<int>> ReplicaSnapshot::rank() {
 }
 
 awaitable<void> ReplicaSnapshot::begin() {
-    const http::Response begun = co_await request(http::Verb::post, "/v1/backup");
-    target_ = with_json(begun, [](const json::value& answer) {
+    const http::Response created = co_await request(http::Verb::post, "/v1/backup");
+    target_ = with_json(created, [](const json::value& answer) {
         return "/v1/backup/" + std::string(answer.at("backup").as_string());
     });
 }
@@ -115,7 +115,9 @@ awaitable<http::Response> ReplicaSnapshot::request(http::Verb verb, std::string 
     base::result<http::Response> answer = base::Errc::unreachable;
     for (int i = 0; i < attempts && !answer; ++i)
         answer = co_await send_to(*context_, replica_.endpoint, secret_, verb, target);
-    if (!answer) throw CommandFailed(replica_.name() + ": " + answer.error().message());
+    if (!answer) throw ReplicaUnavailable(replica_.name() + ": " + answer.error().message());
+    if (answer->status == 503 || answer->status == 409)
+        throw ReplicaUnavailable(replica_.name() + ": " + problem_text(*answer));
     if (answer->status >= 300) throw CommandFailed(replica_.name() + ": " + problem_text(*answer));
     co_return std::move(*answer);
 }

@@ -42,6 +42,11 @@ http::ClientRequest with_token(const Context& context, http::ClientRequest reque
 /// The shop id of most replicas that serve, without those of the group `except`. 0: none of them has one.
 boost::asio::awaitable<std::uint64_t> ask_shop_id(Context& context, std::string except);
 
+/// A replica gave no answer, 503 (as during an election), or 409 (it makes another snapshot).
+struct ReplicaUnavailable : CommandFailed {
+    using CommandFailed::CommandFailed;
+};
+
 /// A snapshot of one replica's state, which the replica makes on demand: its part of a backup, or the proof
 /// that its rows are intact. Every call but rank() throws CommandFailed that names the replica, after three
 /// attempts.
@@ -55,7 +60,9 @@ public:
 
     /// 0 for a follower that serves, which is preferred; 1 for the leader; none when it does not serve.
     boost::asio::awaitable<std::optional<int>> rank();
+    /// May be called again after ReplicaUnavailable.
     boost::asio::awaitable<void> begin();
+    bool begun() const { return !target_.empty(); }
     /// None until the snapshot is complete. Then the replica has read all its rows and verified their digest.
     /// It drops the snapshot when nobody asks for some time.
     boost::asio::awaitable<std::optional<offline::BackupPart>> poll();

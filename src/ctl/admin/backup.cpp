@@ -5,6 +5,7 @@
 #include <ctime>
 #include <exception>
 #include <fstream>
+#include <map>
 #include <system_error>
 #include <utility>
 
@@ -67,7 +68,6 @@ awaitable<BackupPart> read_snapshot(Context& context, ReplicaSnapshot& from, Bac
 
 /// Drops the snapshot after a failure, too: the replica would refuse the next attempt for some time.
 awaitable<BackupPart> copy(Context& context, ReplicaSnapshot& from, BackupTarget& out) {
-    co_await from.begin();
     BackupPart part;
     std::exception_ptr failure;
     try {
@@ -82,23 +82,28 @@ awaitable<BackupPart> copy(Context& context, ReplicaSnapshot& from, BackupTarget
 
 /// Prefers followers, because the leader has more work. Waits up to --timeout for a replica that serves,
 /// because none does during an election.
-awaitable<ReplicaSnapshot> choose_source(Context& context, const std::vector<ReplicaAddress>& replicas,
-                                         std::string role, const std::string& secret) {
+awaitable<ReplicaSnapshot> begin_snapshot(Context& context, const std::vector<ReplicaAddress>& replicas,
+                                          std::string role, const std::string& secret) {
     const base::TimePoint deadline = context.scheduler.now() + context.options.timeout;
     for (;;) {
-        std::optional<ReplicaSnapshot> chosen;
-        int best = 0;
+        const bool last_round = context.scheduler.now() >= deadline; // a frozen leader makes a round long
+        std::string cause;
+        std::multimap<int, ReplicaSnapshot> by_rank;
         for (const ReplicaAddress& replica : replicas) {
             if (replica.role != role) continue;
             ReplicaSnapshot source(context, replica, secret);
             const std::optional<int> rank = co_await source.rank();
-            if (!rank || (chosen && best <= *rank)) continue;
-            chosen.emplace(source);
-            best = *rank;
+            if (rank) by_rank.emplace(*rank, source);
         }
-        if (chosen) co_return *chosen;
-        if (context.scheduler.now() >= deadline)
-            throw CommandFailed("no replica of the " + role + " group serves");
+        for (auto& ranked : by_rank) {
+            try {
+                co_await ranked.second.begin();
+                co_return ranked.second;
+            } catch (const ReplicaUnavailable& failure) {
+                cause = std::string("; ") + failure.what();
+            }
+        }
+        if (last_round) throw CommandFailed("no replica of the " + role + " group serves" + cause);
         co_await pause_between_polls(context);
     }
 }
@@ -235,9 +240,9 @@ awaitable<offline::BackupContents> write_backup(Context& context, const std::vec
     BackupTarget out{file, spare_bytes};
     offline::BackupSummary summary;
     summary.at = context.scheduler.wall_now();
-    ReplicaSnapshot catalog = co_await choose_source(context, replicas, "catalog", secret);
+    ReplicaSnapshot catalog = co_await begin_snapshot(context, replicas, "catalog", secret);
     summary.catalog = co_await copy(context, catalog, out);
-    ReplicaSnapshot orders = co_await choose_source(context, replicas, "order", secret);
+    ReplicaSnapshot orders = co_await begin_snapshot(context, replicas, "order", secret);
     summary.order = co_await copy(context, orders, out);
 
     offline::BackupContents contents;

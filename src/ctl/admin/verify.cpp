@@ -24,25 +24,26 @@ struct Snapshot {
     ReplicaSnapshot source;
     std::optional<offline::BackupPart> part;
     std::string failure; ///< why there is no part
+    std::optional<base::TimePoint> begin_by{};
 
     bool pending() const { return !part && failure.empty(); }
 };
 
-awaitable<void> begin(Snapshot& snapshot) {
+/// Begins the snapshot, or asks whether it is complete. Waits up to --timeout for an unavailable replica.
+awaitable<void> advance(Context& context, Snapshot& snapshot) {
+    if (!snapshot.begin_by) snapshot.begin_by = context.scheduler.now() + context.options.timeout;
+    const bool last_attempt = snapshot.source.begun() || context.scheduler.now() >= *snapshot.begin_by;
     try {
-        co_await snapshot.source.begin();
+        if (snapshot.source.begun())
+            snapshot.part = co_await snapshot.source.poll();
+        else
+            co_await snapshot.source.begin();
+    } catch (const ReplicaUnavailable& failure) {
+        if (last_attempt) snapshot.failure = failure.what();
     } catch (const CommandFailed& failure) {
         snapshot.failure = failure.what();
     }
-}
-
-awaitable<void> poll(Snapshot& snapshot) {
-    try {
-        snapshot.part = co_await snapshot.source.poll();
-    } catch (const CommandFailed& failure) {
-        snapshot.failure = failure.what();
-    }
-    if (!snapshot.pending()) co_await snapshot.source.drop();
+    if (snapshot.source.begun() && !snapshot.pending()) co_await snapshot.source.drop();
 }
 
 /// Number of replicas by (is catalog, version) and digest.
@@ -71,13 +72,10 @@ awaitable<Verification> verify_shop(Context& context) {
     std::vector<Snapshot> snapshots;
     for (const ReplicaAddress& replica : replicas)
         snapshots.push_back({ReplicaSnapshot(context, replica, secret), std::nullopt, {}});
-    for (Snapshot& snapshot :
-         snapshots) // all before the first is waited for, so that their versions are close
-        co_await begin(snapshot);
     while (std::ranges::any_of(snapshots, &Snapshot::pending)) {
+        for (Snapshot& snapshot : snapshots) // side by side, so that their versions are close
+            if (snapshot.pending()) co_await advance(context, snapshot);
         co_await pause_between_polls(context);
-        for (Snapshot& snapshot : snapshots)
-            if (snapshot.pending()) co_await poll(snapshot);
     }
     Digests digests;
     for (const Snapshot& one : snapshots)
