@@ -32,14 +32,15 @@ struct Snapshot {
 /// Begins the snapshot, or asks whether it is complete. Waits up to --timeout for an unavailable replica.
 awaitable<void> advance(Context& context, Snapshot& snapshot) {
     if (!snapshot.begin_by) snapshot.begin_by = context.scheduler.now() + context.options.timeout;
-    const bool last_attempt = snapshot.source.begun() || context.scheduler.now() >= *snapshot.begin_by;
     try {
         if (snapshot.source.begun())
             snapshot.part = co_await snapshot.source.poll();
         else
             co_await snapshot.source.begin();
     } catch (const ReplicaUnavailable& failure) {
-        if (last_attempt) snapshot.failure = failure.what();
+        // A frozen replica gets no second round: the snapshots of the others would expire meanwhile.
+        if (snapshot.source.begun() || context.scheduler.now() >= *snapshot.begin_by)
+            snapshot.failure = failure.what();
     } catch (const CommandFailed& failure) {
         snapshot.failure = failure.what();
     }

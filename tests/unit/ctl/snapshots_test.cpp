@@ -1,6 +1,7 @@
 // `backup` and `verify` with replicas that are ready, but cannot begin a snapshot.
 #include <limits>
 
+#include <boost/asio/ip/tcp.hpp>
 #include <catch2/catch.hpp>
 
 #include "unit/ctl/fake_shop.hpp"
@@ -64,6 +65,20 @@ TEST_CASE("verify drops a failed snapshot, and does not retry it", "[ctl][backup
     CHECK(run_with(leader, follower, "verify").status == 1);
     REQUIRE(follower.requests().size() == 3);
     CHECK(follower.requests().back().verb == http::Verb::delete_);
+}
+
+TEST_CASE("verify gives up a frozen replica after three attempts", "[ctl][backup]") {
+    boost::asio::io_context loop;
+    boost::asio::ip::tcp::acceptor frozen(loop, {boost::asio::ip::address_v4::loopback(), 0});
+    const std::string status = R"({"replicas":[{"role":"catalog","id":0,"address":"127.0.0.1:)" +
+                               std::to_string(frozen.local_endpoint().port()) + "\"}]}";
+    const FakeShop frontend([&](const http::Request&) { return http::json_response(status); });
+    CHECK(at(frontend.address(), {"--timeout=2", "verify"}).status == 1);
+    frozen.non_blocking(true);
+    int connections = 0;
+    for (boost::system::error_code none_left; frozen.accept(none_left).is_open();)
+        ++connections;
+    CHECK(connections == 3);
 }
 
 TEST_CASE("backup and verify give up at the timeout, and at once after 401", "[ctl][backup]") {
