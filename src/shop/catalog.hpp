@@ -36,6 +36,15 @@ struct WithdrawnBook {
     }
 };
 
+/// The last invoice number of a year. Dates have four digits for the year, which limits these rows.
+struct InvoiceCount {
+    std::int64_t year = 0, count = 0;
+    static constexpr auto fields() {
+        return list(field("year", &InvoiceCount::year, {.min = 0, .max = 9'999}),
+                    field("count", &InvoiceCount::count, {.min = 1, .max = change_number_max}));
+    }
+};
+
 struct Catalog {
     explicit Catalog(InventoryObserver* observer) : inventory(tables, shop, observer) {}
 
@@ -72,6 +81,8 @@ struct Catalog {
     record::Table<WithdrawnBook> withdrawn_books{tables,
                                                  {withdrawn_books_table, "withdrawn_books", imports_level}};
     record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", window_level}};
+    record::Table<InvoiceCount> invoice_counts{tables,
+                                               {invoice_counts_table, "invoice_counts", release_0_3_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
 };
 

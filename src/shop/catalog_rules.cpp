@@ -114,6 +114,11 @@ CatalogOutcome decide(Catalog& catalog, const MatchQuotedKeys&) {
     return Done{};
 }
 
+CatalogOutcome decide(Catalog& catalog, const CountInvoicesByYear&) {
+    catalog.shop.invoices_by_year = true;
+    return Done{};
+}
+
 CatalogOutcome decide(Catalog& catalog, const SetShopId& command) {
     if (catalog.shop.shop_id != 0) return Done{};
     catalog.shop.shop_id = command.id.value;

@@ -277,6 +277,10 @@ bool CatalogState::matches_quoted_keys() const {
     return impl_->shop.quoted_keys;
 }
 
+bool CatalogState::counts_invoices_by_year() const {
+    return impl_->shop.invoices_by_year;
+}
+
 bool CatalogState::crowded_by_refusals() const {
     return impl_->outcomes.bytes(RememberedOutcomes::Kind::refusal) > impl_->refusals_bytes_max() / 2;
 }

@@ -108,15 +108,27 @@ OrderView without_charges(OrderView order) {
 
 // ---- Invoice numbers ----
 
-/// Each year and each shop.restored begins a series. A takeover ends with that entry, so the counter need not
-/// follow from entries. The entry's number is its time in microseconds, at least a second after the last one.
-std::string next_invoice_number(ShopRow& shop, base::WallTime local_time) {
-    const std::int64_t year =
-        std::max<std::int64_t>(std::stoi(base::to_iso8601(local_time)),
-                               shop.invoice_restore == shop.restored ? shop.invoice_year : 0);
-    if (year != shop.invoice_year || shop.invoice_restore != shop.restored) shop.invoice_count = 0;
-    shop.invoice_year = year;
-    shop.invoice_restore = shop.restored;
+/// Takes the next number of the year.
+std::int64_t count_invoice(Catalog& catalog, std::int64_t year) {
+    if (year == catalog.shop.invoice_year) return ++catalog.shop.invoice_count;
+    const InvoiceCount* last = catalog.invoice_counts.find(year);
+    return catalog.invoice_counts.put({year, last == nullptr ? 1 : last->count + 1}).count;
+}
+
+/// Each year and each shop.restored begins a series. A takeover ends with that entry, so the counters need
+/// not follow from entries. The entry's number is its time in microseconds, at least a second after the last.
+std::string next_invoice_number(Catalog& catalog, base::WallTime local_time) {
+    ShopRow& shop = catalog.shop;
+    if (std::exchange(shop.invoice_restore, shop.restored) != shop.restored) {
+        shop.invoice_year = shop.invoice_count = 0;
+        while (!catalog.invoice_counts.empty())
+            catalog.invoice_counts.erase(catalog.invoice_counts.front().year);
+    }
+    std::int64_t year = std::stoi(base::to_iso8601(local_time));
+    if (!shop.invoices_by_year || MUTANT("keeps-later-year")) {
+        if (year > shop.invoice_year) shop.invoice_count = 0;
+        year = shop.invoice_year = std::max(year, shop.invoice_year);
+    }
 
     std::string series = std::to_string(year) + "-";
     if (shop.restored != EntryNumber{}) {
@@ -125,8 +137,10 @@ std::string next_invoice_number(ShopRow& shop, base::WallTime local_time) {
         std::erase_if(time, [](char c) { return c < '0' || c > '9'; });
         series += "R" + time + "-";
     }
+    // The single counter has forgotten the numbers of earlier years, so those get a second series.
+    if (year < shop.invoice_year) series += "B-";
     constexpr std::size_t digits_min = 4;
-    const std::string count = std::to_string(++shop.invoice_count);
+    const std::string count = std::to_string(count_invoice(catalog, year));
     return series + std::string(digits_min - std::min(count.size(), digits_min), '0') + count;
 }
 
@@ -227,7 +241,7 @@ private:
     }
 
     void issue(Invoice paper, const Issuer& issuer, std::uint64_t billing) {
-        paper.number = next_invoice_number(catalog_.shop, later_by(terms_.at, issuer.utc_offset_seconds));
+        paper.number = next_invoice_number(catalog_, later_by(terms_.at, issuer.utc_offset_seconds));
         paper.at = terms_.at;
         paper.issuer = issuer;
         paper.billing = billing;
@@ -500,8 +514,9 @@ void invoice_new_order(Catalog& catalog, const Entry& placed) {
 
 CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry) {
     if (!decides_checkouts(catalog)) return NotReady{};
-    if (MUTANT("repeats-invoice-number") && command.order == OrderNumber{} && catalog.shop.invoice_count > 0)
-        --catalog.shop.invoice_count; // a new leader proposes this command
+    if (MUTANT("repeats-invoice-number") && command.order == OrderNumber{}) // a new leader proposes this
+        for (const InvoiceCount& last : catalog.invoice_counts.rows())
+            catalog.invoice_counts.put({last.year, std::max<std::int64_t>(last.count - 1, 1)});
     if (record::check(command) || command.known.number != command.order) return InvalidCommand{};
     const HeldOrder* held = catalog.holdings.order(command.order);
     if (held == nullptr && (command.seen < catalog.shop.dropped || command.action == OrderAction::expire))

@@ -56,6 +56,7 @@ struct ShopRow {
     EntryNumber dropped{};
     EntryNumber invoice_restore{};
     std::int64_t invoice_year = 0, invoice_count = 0;
+    bool invoices_by_year = false;
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -80,7 +81,8 @@ struct ShopRow {
             field("descriptions_digest", &S::descriptions_digest), field("dropped", &S::dropped, counter),
             field("invoice_restore", &S::invoice_restore, counter),
             field("invoice_year", &S::invoice_year, counter),
-            field("invoice_count", &S::invoice_count, counter));
+            field("invoice_count", &S::invoice_count, counter),
+            field("invoices_by_year", &S::invoices_by_year, flag));
     }
 };
 

@@ -17,7 +17,10 @@ namespace bookstore::base {
 ///   7: details of books, corrections, stock changes and imports
 ///   8: reservations, checkouts, changes to orders, personal data and followers
 ///   9: rosters: the numbers of replicas change while the shop runs
-///  10: the id of the shop, pauses after a jump in time, and deferred mails
-inline constexpr std::uint64_t feature_level = 10;
+///  10: the id of the shop, pauses after a jump in time, the outbox, accounts and invoices, saved settings,
+///      staff, the history and undoing of imports, images, the owner's pages, pages of authors, the sitemap,
+///      and more details and new ids of customers
+///  11: a counter of invoices for each year
+inline constexpr std::uint64_t feature_level = 11;
 
 } // namespace bookstore::base

@@ -49,6 +49,9 @@ inline constexpr std::uint64_t checkout_level = 8;
 inline constexpr std::uint64_t window_level = 10;
 std::uint64_t level_of_cover(std::string_view cover);
 
+/// The feature level of all commands, fields and tables that release 0.3.0 adds.
+inline constexpr std::uint64_t release_0_3_level = 11;
+
 /// Books with one ISBN.
 inline constexpr std::size_t variants_max = 10;
 

@@ -51,6 +51,7 @@ enum CatalogTable : std::uint8_t {
     imports_table,
     withdrawn_books_table,
     pages_table,
+    invoice_counts_table,
 };
 
 struct Catalog;
@@ -97,7 +98,9 @@ struct Catalog;
 ///       restored  the last shop.restored
 ///       opening, opening_change   books from this id on with at most this version lack their stock.opened
 ///       descriptions_digest   the part of the digest that the table `descriptions` has
-///       invoice_restore, invoice_year, invoice_count   the series of the last invoice, and its number
+///       invoices_by_year   1 after CountInvoicesByYear
+///       invoice_restore   the last shop.restored before the last invoice
+///       invoice_year, invoice_count   the last series from before CountInvoicesByYear, and its last number
 ///       dropped   the last entry of any row that has left the next three tables
 ///   reservations(id, key, at, expires_at, lines, total, checkout, status, session, ...)
 ///       the open ones, and the others of the retention time
@@ -119,6 +122,8 @@ struct Catalog;
 ///       JSON. The last row counts; the others are there in case a waiting entry is taken back.
 ///   pages(entry, value)
 ///       JSON. The last row names all of the owner's pages, and the last row with each name has its text.
+///   invoice_counts(year, count)
+///       the last number of each other year since `invoice_restore`
 class CatalogState final : public record::Machine {
 public:
     /// When waiting entries take this much memory, decisions get MemoryFull.
@@ -214,6 +219,7 @@ public:
     std::optional<KeyAge> key_age() const; ///< the last one that was applied
     bool hashes_keys() const;              ///< HashKeys was applied
     bool matches_quoted_keys() const;      ///< MatchQuotedKeys was applied
+    bool counts_invoices_by_year() const;  ///< CountInvoicesByYear was applied
     /// Refusals use more than half of their memory.
     bool crowded_by_refusals() const;
     /// A command that forgets at most `limit` outcomes of each kind, the oldest, numbered up to `until`. The

@@ -329,6 +329,15 @@ struct MatchQuotedKeys {
     bool operator==(const MatchQuotedKeys&) const = default;
 };
 
+/// From now on, an invoice or a credit note has the year of its date, and each year has its own counter.
+/// Before, the one counter never went back to an earlier year.
+struct CountInvoicesByYear {
+    static constexpr std::uint64_t feature_level = release_0_3_level;
+    static constexpr auto fields() { return list(); }
+
+    bool operator==(const CountInvoicesByYear&) const = default;
+};
+
 /// Limits the memory for remembered outcomes. See CatalogState::memory_max().
 struct LimitMemory {
     std::uint64_t bytes = 0;
@@ -491,7 +500,7 @@ using CatalogCommand =
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
-                 SaveSettings, ChangeStaff, UndoImport, ChangePage>;
+                 SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear>;
 
 // ---- Commands of the order group ----
 

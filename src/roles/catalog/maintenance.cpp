@@ -183,6 +183,9 @@ std::optional<shop::CatalogCommand> CatalogMaintenance::next_key_command(base::T
     if (!state.matches_quoted_keys() &&
         replica_.status().feature_level >= shop::MatchQuotedKeys::feature_level)
         return shop::MatchQuotedKeys{};
+    if (!state.counts_invoices_by_year() &&
+        replica_.status().feature_level >= shop::CountInvoicesByYear::feature_level)
+        return shop::CountInvoicesByYear{};
     if (const auto old = state.forgettable(expired_keys(now), keys_per_command); old != shop::ForgetKeys{})
         return old;
     return next_key_age(now);

@@ -38,6 +38,7 @@ const std::vector<CatalogCommand> catalog_commands{
     HashKeys{},
     SellAtTotal{{"key", {{ItemId{1}, 2}}, base::WallTime{9}}, int_max},
     MatchQuotedKeys{},
+    CountInvoicesByYear{},
     LimitMemory{id_max},
     RenumberChanges{17, id_max},
     ContinueOrders{OrderNumber{100'000}},
