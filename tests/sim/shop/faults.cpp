@@ -56,7 +56,7 @@ void Simulation::inject(Fault fault) {
     case Fault::misread:
         return random_host().disk.misread_next_order();
     case Fault::clock_jump:
-        return seen_.wrong_host ? set_wrong_clock() : set_clock(random_host());
+        return jump_clocks();
     case Fault::disk_loss:
         return lose_disk(random_host());
     case Fault::stripe_down:

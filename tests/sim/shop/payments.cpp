@@ -139,6 +139,7 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     if (const auto problem = find_unsettled(ledger, *stripe_, seen_, clients_clock_.wall(schedule_.now())))
         throw sim::Failure("in a quiet shop, " + *problem);
     if (seen_.wrong_host) check_against_true_time();
+    check_invoice_years(entries);
     check_decisions(entries, ledger, *stripe_, seen_);
     check_customers(ledger, seen_);
 

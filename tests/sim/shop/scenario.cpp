@@ -134,7 +134,7 @@ void set_payments(Scenario& s, base::Random& random) {
     if (payments.short_keys) s.config.sale_retention = base::seconds(1);
     if (!payments.short_keys) s.config.sale_retention = base::seconds(86'400);
     s.short_retention = false; // nobody can tell what became of the payments in a gap of the journal
-    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7, 9, 9});
+    if (s.upgrade) s.upgrade->from_level = pick<std::uint64_t>(random, {6, 7, 9, 9, 10});
     if (s.upgrade) s.upgrade->stalls = false;
     // The other clients change prices and stock, and read the books.
     s.clients = 3;

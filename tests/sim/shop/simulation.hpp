@@ -123,6 +123,8 @@ private:
     void plan_wrong_clock();
     net::Endpoint address_in_shop(Role role, unsigned id) const;
     void set_wrong_clock();
+    void jump_clocks();
+    void check_invoice_years(const Entries& entries) const;
     void check_against_true_time();
 
     // The operator: operator.cpp.

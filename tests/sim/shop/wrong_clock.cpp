@@ -1,4 +1,5 @@
-// Shops of three hosts, one of which has a wrong clock. The processes with one id share a host.
+// Wrong wall clocks. In a shop of three hosts, one of which has a wrong clock, the processes with one id
+// share a host.
 
 #include <ranges>
 
@@ -27,6 +28,22 @@ void Simulation::set_wrong_clock() {
         if (host->config().id != seen_.wrong_host) continue;
         trace("set the wall clock of " + host->name() + " ahead by " + std::to_string(error.count()) + " s");
         host->clock.set_wall_error(error);
+    }
+}
+
+void Simulation::jump_clocks() {
+    seen_.wrong_host ? set_wrong_clock() : set_clock(random_host());
+}
+
+/// The simulated shops are in UTC. Until an upgrade is complete, numbers never go back to an earlier year.
+void Simulation::check_invoice_years(const Entries& entries) const {
+    using namespace std::chrono;
+    for (const shop::Entry& entry : entries | std::views::values) {
+        if (!entry.invoice) continue;
+        const sys_days day(floor<days>(milliseconds(static_cast<std::int64_t>(entry.invoice->at))));
+        const year dated = year_month_day(day).year(), numbered(std::stoi(entry.invoice->number));
+        require(numbered == dated || (scenario_.upgrade && numbered > dated), entry,
+                "has the invoice " + entry.invoice->number + " with a date in another year");
     }
 }
 
