@@ -11,6 +11,13 @@
  * request of a former life may reach a leader late. An invalidation is received and acknowledged in one step: if it arrives
  * late or twice, the fence is already raised.
  *
+ * In its first life the frontend's machine may be paused, any number of times: its clock stops, and the others go on. It
+ * cannot know that, so it may show stale answers afterwards. That must end with the first grant that it takes for a request
+ * from after the pause. For this the leader gives each registration a higher number, and every grant repeats it. One bit
+ * stands for the number: whether it is higher than the last one that the frontend has taken.
+ *
+ * A leader may refuse any request, which covers every rule for probation. The frontend then drops its lease.
+ *
  * Not modelled, because it only shortens grants: a frontend that has not acknowledged an invalidation is granted no more
  * time than it could have had when the invalidation was sent.
  *
@@ -21,6 +28,9 @@
  *   -DBUG_NEWCOMER   a frontend that asks a new leader counts as having acknowledged before its grant has arrived
  *   -DBUG_OVERTAKE   a grant resets the fence below an invalidation that has overtaken it
  *   -DBUG_RENEW      a grant that arrives after the lease has expired renews it, and the cache is kept
+ *   -DBUG_NONUMBER   registrations have no numbers: only the frontend's clock tells whether its lease was broken
+ *   -DBUG_TELLONCE   only the first grant of a registration tells that it is new
+ *   -DBUG_PROBATION  a leader forgets the lease of a frontend that it refuses
  *   -DBUG_TWOLIVES   a frontend is started again while its former process still runs (no lock on its data)
  *   -DBUG_BETWEEN    bookkeeping is appended between an invalidation and its write
  *   -DBUG_NOTAGS     a write that readers can see is treated as bookkeeping, without an invalidation
@@ -49,6 +59,7 @@ byte predecessor_until;  /* the new leader's */
 bool arrived;            /* the frontend has registered with the new leader */
 byte until[2 * S];       /* 0: not in the table */
 bool acknowledged[2 * S];
+bool higher[2 * S];      /* the registration has a number that the frontend has not taken yet */
 
 /* on the way, one for each session: an ask, then its grant */
 mtype = { none, ask, grant };
@@ -66,6 +77,11 @@ byte cache[S] = NONE;    /* version cached, or NONE */
 byte fence[S];
 byte announced_term[S], announced_index[S]; /* the newest that was acknowledged */
 
+/* the first life's pauses, which no process can see */
+bool excused;            /* it has taken no grant for a request from after the last pause */
+bool asked_before;       /* its request on the way is from before the last pause */
+#define is_fresh(s, version) ((version) >= kver[commit] || (s) == 0 && excused)
+
 #define max(a, b) ((a) > (b) -> (a) : (b))
 #define last(l) ((l) == OLD && elected -> last_ : commit)
 
@@ -80,11 +96,18 @@ inline ended(s) {
 #endif
 }
 
+inline tick_at_leaders() {
+  run_down(authority); run_down(predecessor_until);
+  run_down(until[0]); run_down(until[1]); run_down(until[2]); run_down(until[3])
+}
+
 active proctype clock() {
   do
+  /* a pause changes nothing for a frontend that has neither a lease nor a request */
+  :: atomic { !alive[1] && (live[0] > 0 || asked_left[0] > 0) ->
+       tick_at_leaders(); excused = true; asked_before = (way[0] != none) }
   :: atomic {
-       run_down(authority); run_down(predecessor_until);
-       run_down(until[0]); run_down(until[1]); run_down(until[2]); run_down(until[3]);
+       tick_at_leaders();
        run_down(asked_left[0]); run_down(asked_left[1]);
        run_down(live[0]); run_down(live[1]);
        ended(0); ended(1)
@@ -107,22 +130,49 @@ inline append(is_write) {
 #define may_propose(l) (acked(l, 0) && acked(l, 1) && predecessors_gone(l))
 #define leads(l) ((l) == OLD -> !elected : elected)
 
+inline lose(s) {
+  way[s] = none; with[s] = 0; asked_left[s] = 0; known_term[s] = 0; granted_fence[s] = 0;
+  if :: s == 0 -> asked_before = false :: else fi
+}
+
+/* Probation. A refusal that changes nothing at the leader, and is lost, is the same as a lost request. */
+inline refuse(l, s) {
+#ifdef BUG_PROBATION
+  until[AT(l, s)] = 0;
+  if :: live[s] = 0 :: skip fi;
+#else
+  live[s] = 0;
+#endif
+  ended(s);
+  lose(s)
+}
+
 /* LeaseTable::ask, at the leader that the ask has reached */
 inline asked(l, s) {
   if
   :: until[AT(l, s)] == 0 ->
+#ifndef BUG_NONUMBER
+       /* without a lease, the frontend takes the next grant as a new registration anyway */
+       higher[AT(l, s)] = (live[s] > 0);
+#endif
 #ifdef BUG_NEWCOMER
        acknowledged[AT(l, s)] = true
 #else
        acknowledged[AT(l, s)] = (l == OLD || predecessor_until == 0)
 #endif
-  :: else
+  :: else ->
+#ifdef BUG_TELLONCE
+       higher[AT(l, s)] = false
+#else
+       skip
+#endif
   fi;
   if :: l == NEW -> arrived = true :: else fi;
   until[AT(l, s)] = L;
   granted_fence[s] = max(last(l), announced[l]);
   way[s] = grant;
-  known_term[s] = 0
+  known_term[s] = 0;
+  if :: !alive[s] -> lose(s) :: else fi
 }
 
 #ifdef BUG_AUTHORITY
@@ -135,6 +185,8 @@ proctype leader(byte l) {
   do
   :: atomic { way[0] == ask && with[0] == l && known_term[0] <= l + 1 && may_grant(l) -> asked(l, 0) }
   :: atomic { way[1] == ask && with[1] == l && known_term[1] <= l + 1 && may_grant(l) -> asked(l, 1) }
+  :: atomic { way[0] == ask && with[0] == l -> refuse(l, 0) }
+  :: atomic { way[1] == ask && with[1] == l -> refuse(l, 1) }
   /* LeaseTable::begin */
   :: atomic { (l == OLD || elected) && announced[l] == 0 && writes < WRITES ->
        announced[l] = last(l) + 1;
@@ -159,8 +211,9 @@ proctype leader(byte l) {
   od
 }
 
-inline lose(s) {
-  way[s] = none; with[s] = 0; asked_left[s] = 0; known_term[s] = 0; granted_fence[s] = 0
+inline taken(s) {
+  higher[AT(with[s], s)] = false;
+  if :: s == 0 && !asked_before -> excused = false :: else fi
 }
 
 /* LeasedCache::granted */
@@ -172,12 +225,13 @@ inline granted(s) {
   if
   :: from_term < term[s] || asked_left[s] == 0 /* of a deposed leader, or run out on the way */
 #ifdef BUG_RENEW
-  :: asked_left[s] > 0 && from_term == term[s] ->
+  :: asked_left[s] > 0 && from_term == term[s] && !higher[AT(with[s], s)] ->
 #else
-  :: asked_left[s] > 0 && from_term == term[s] && live[s] > 0 ->
+  :: asked_left[s] > 0 && from_term == term[s] && !higher[AT(with[s], s)] && live[s] > 0 ->
 #endif
-       live[s] = max(live[s], asked_left[s])
+       live[s] = max(live[s], asked_left[s]); taken(s)
   :: else ->
+       taken(s);
        term[s] = from_term; live[s] = asked_left[s]; cache[s] = NONE; fence[s] = granted_fence[s];
 #ifndef BUG_OVERTAKE
        if :: announced_term[s] >= from_term -> fence[s] = max(fence[s], announced_index[s]) :: else fi
@@ -209,12 +263,12 @@ proctype frontend(byte s) {
   alive[s];
   do
   :: atomic { !alive[s] -> break }
-  :: atomic { live[s] > 0 && cache[s] != NONE -> assert(cache[s] >= kver[commit]) }
+  :: atomic { live[s] > 0 && cache[s] != NONE -> assert(is_fresh(s, cache[s])) }
   /* a miss: any replica that has applied the fence */
   :: atomic { live[s] > 0 && cache[s] == NONE && fence[s] <= commit ->
        at = fence[s];
        do :: at < commit -> at++ :: break od;
-       assert(kver[at] >= kver[commit]);
+       assert(is_fresh(s, kver[at]));
        cache[s] = kver[at]; at = 0 }
   /* LeaseRenewer asks; what was on the way before is lost */
   :: atomic { alive[s] -> lose(s); asks(s, OLD) }
@@ -227,6 +281,7 @@ proctype frontend(byte s) {
 #ifndef BUG_TWOLIVES
        alive[0] = false; live[0] = 0; cache[0] = NONE; fence[0] = 0; term[0] = 0;
        announced_term[0] = 0; announced_index[0] = 0;
+       asked_left[0] = 0; higher[AT(OLD, 0)] = false; higher[AT(NEW, 0)] = false; excused = false; asked_before = false;
        if :: way[0] == grant -> lose(0) :: else fi;
 #endif
        alive[1] = true }
