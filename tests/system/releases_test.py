@@ -99,10 +99,10 @@ class Ce5ceac(ReleaseTest):
     def check_digests(self, shop, shown):
         """One group at a time: together they would record the order of the last sale."""
         for role, processes in (('order', shop.of('order')), ('catalog', [*shop.of('catalog'), shop.frontend()])):
-            # At a higher level the catalog would change its rules for keys, and with them its digest.
-            limit = ['--consensus.feature-level-max=4'] if self.release == 'ce5ceac' else []
+            # At a higher level the catalog would change its rules for keys or invoices, and with them its digest.
+            limit = f'--consensus.feature-level-max={4 if self.release == "ce5ceac" else 10}'
             for process in processes:
-                process.start(*limit)
+                process.start(limit)
             for process in shop.of(role):
                 wait_until(process.ready, what=f'{process.name} being ready')
                 wait_until(lambda: process.get('/heartbeat').json()['version'] > shown[role]['version'])
