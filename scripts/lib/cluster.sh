@@ -67,6 +67,15 @@ wait_gone() {
     done
 }
 
+# end_process NAME -SIGNAL: sends a signal that ends the process, and waits until it has gone. A paused process would not
+# notice SIGTERM, so it is continued.
+end_process() {
+    pid=$(pid_of "$1")
+    kill "$2" "$pid"
+    kill -CONT "$pid" 2>/dev/null || true
+    wait_gone "$1" "$timeout" || fail "$1 (pid $pid) is still there $timeout s after kill $2"
+}
+
 # start ROLE ID [ARGUMENT...]: starts one process in the background.
 start() {
     name=$1-$2
