@@ -2,13 +2,14 @@
 what clients saw."""
 import os
 import re
+import runpy
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
 from support.paths import odd_folder
-from support.shop import BIN, SANITIZERS_SAY, TEST_ALL, TIMEOUT_S, TOP, environment, free_ports
+from support.shop import BIN, SANITIZERS_SAY, TEST_ALL, TIMEOUT_S, TOP, environment, free_ports, long_test
 
 FAULT = TOP / 'scripts' / 'fault'
 SETTINGS = '[consensus]\nelection-ms = 800\n'     # the drills wait for many elections
@@ -91,6 +92,73 @@ class DrillsTest(unittest.TestCase):
         asked = (tools / 'asked').read_text().splitlines()
         self.assertIn('kill -s KILL bookstored@catalog-1', asked)
         self.assertIn('start --no-block bookstored@order-1', asked)
+
+    def test_status_at_once_after_kill_and_restart(self):
+        def after(script, *arguments):
+            self.run_script(TOP / 'scripts' / script, 'catalog', '1', *arguments)
+            return re.search(r'^catalog +1 +\S+ +(\w+)', self.run_script(TOP / 'scripts' / 'status'), re.M)[1]
+        self.assertEqual('down', after('kill-replica', '-9'))
+        self.assertEqual('up', after('restart-replica'))
+        self.run_script(TOP / 'scripts' / 'kill-replica', 'catalog', '1', '-STOP')
+        self.assertEqual('up', after('restart-replica'))
+        self.assertEqual('down', after('kill-replica'))
+
+
+class ThreeHostsTest(unittest.TestCase):
+    """The drills with a shop of their own, which has the default timings."""
+
+    def drill(self, name, rounds):
+        done = subprocess.run([FAULT / name], capture_output=True, text=True, timeout=8 * TIMEOUT_S,
+                              env={**os.environ, 'SHOP_BIN': str(BIN), 'TMPDIR': str(odd_folder(self))})
+        if done.returncode == 77:
+            self.skipTest(done.stdout)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+        self.assertEqual(rounds, len(re.findall(r'^\| [^|]+ \| \d+ / \d+ / \d+ \|', done.stdout, re.M)), done.stdout)
+
+    @long_test
+    def test_pause_machine(self):
+        self.drill('pause-machine', rounds=2)
+
+    @long_test
+    def test_cut_link(self):
+        self.drill('cut-link', rounds=1)
+
+    @long_test
+    def test_close_port(self):
+        self.drill('close-port', rounds=3)
+
+    @long_test
+    def test_crash_loop(self):
+        self.drill('crash-loop', rounds=2)
+
+    @long_test
+    def test_older_disk(self):
+        self.drill('older-disk', rounds=1)
+
+
+class CustomersTest(unittest.TestCase):
+    """The shop is healthy from 0 to 3 s, has the fault from 10 to 20 s, and is whole at 22 s."""
+    customers = runpy.run_path(str(FAULT / 'lib' / 'customers.py'))
+    HEALTHY, SETTLED = ('checkout', 1, 1.01), ('checkout', 16, 16.015)
+
+    def report(self, faulty, *requests):
+        """Host 1 has these requests; the others are served well."""
+        hosts = [[self.customers['Request'](*one) for one in host] for host in ([self.HEALTHY, self.SETTLED], requests, [self.HEALTHY, self.SETTLED])]
+        _, row, *harm = self.customers['report']([self.customers['Round'].parse(f'it\t{faulty}\t0 3000 10000 20000 22000')], hosts)
+        return row, harm
+
+    def test_one_wait_at_the_start_is_allowed(self):
+        self.assertEqual(('| it | 0 / 0 / 1 | 0 / 0 / 0 | 15 / 15 / 4,000 | 15.0 / 15.0 / 15.0 | 10.0 / 10.0 / 10.0 |', []),
+                         self.report('2', self.HEALTHY, ('checkout', 10, 14, [(13, '503')]), self.SETTLED))
+
+    def test_harm_counts_at_healthy_hosts_and_at_the_ends_of_a_link(self):
+        for requests, harm in (([self.SETTLED, ('page', 15, 16, [(15.5, '503')])], '1 requests failed after the first 5 s (503, after 5.5 s)'),
+                               ([self.SETTLED, ('page', 21, 22, [(21.5, '503')])], '1 requests failed after the first 5 s (503, after 11.5 s)'),
+                               ([self.SETTLED, ('order', 10, 15.5)], 'a customer waited for more than 5 s'),
+                               ([('checkout', 16, 16.03)], 'a checkout takes 30.0 ms instead of 10.0 ms'),
+                               ([('page', 16, 16.01)], 'no checkout was answered')):
+            for faulty, expected in (('0', [f'it: at host 1, {harm}']), ('1 2', [f'it: at host 1, {harm}']), ('1', [])):
+                self.assertEqual(expected, self.report(faulty, self.HEALTHY, *requests)[1])
 
 
 class ResultsTest(unittest.TestCase):

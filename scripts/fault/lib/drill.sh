@@ -77,7 +77,8 @@ write_header() {
     (umask 077 && LC_ALL=C sed -n 's/#.*//; s/^.*://; s|[^-A-Za-z0-9._~+/=]||g; /./{ s/^/Authorization: Bearer /p; q; }' "$1" >"$work/$2")
 }
 
-begin() {
+# prepare WORDS: all of begin, without its clients.
+prepare() {
     need_hosts
     work=$(mktemp -d "${TMPDIR:-/tmp}/bookstored-fault.XXXXXX")
     trap leave EXIT
@@ -93,6 +94,10 @@ begin() {
             fail "cannot stock up book $item"
         stock_before=$(stock)
     fi
+}
+
+begin() {
+    prepare "$1"
     # A shop with a checkout takes plain purchases only from its staff.
     if [ -n "$admin_secret" ]; then write_header "$admin_secret" buyer; else : >"$work/buyer"; fi
     start_checkouts
@@ -246,7 +251,7 @@ whole_again() {
     fi
     _took=$(($(now_ms) - _repaired))
     [ $_took -le $whole_ms ] || whole_ms=$_took
-    say "  whole again after $_took ms; $(bought) purchases answered so far"
+    say "  whole again after $_took ms$([ ! -f "$work/buy" ] || echo "; $(bought) purchases answered so far")"
 }
 
 # orders_since: "number key" of every order from the first to the last that the buyer got, and some beyond.
