@@ -55,8 +55,8 @@ class Time(unittest.TestCase):
         self.assertEqual([], shop.get('/v1/overdue').json()['orders'])
 
     @long_test
-    @unittest.skipUnless(os.environ.get('RELEASED_BIN'), 'needs the programs of 0.1.0 in RELEASED_BIN')
-    def test_a_released_frontend_with_a_wrong_clock_gets_503(self) -> None:
+    @unittest.skipUnless(os.environ.get('RELEASED_BIN'), 'needs the programs of a release in RELEASED_BIN')
+    def test_a_released_frontend_with_a_wrong_clock_sets_no_early_deadline(self) -> None:
         shop = self.enterContext(Shop(catalogs=1, orders=1, frontends=2, settings=SETTINGS))
         shop.start()
         former = shop.frontend(1)
@@ -65,10 +65,14 @@ class Time(unittest.TestCase):
         former.start(environment=clock_ahead(shop.folder, -30))
         shop.wait_ready()
         key = {'Idempotency-Key': str(uuid.uuid4())}
-        refused = former.request('POST', '/v1/reservations', {'lines': CART['lines']}, key, repeat=False)
-        self.assertEqual(503, refused.status)
-        (shop.folder / 'ahead').unlink()
-        self.assertEqual(201, former.request('POST', '/v1/reservations', {'lines': CART['lines']}, key).status)
+        before = shop.bought((1, 1))['at']
+        if former.get('/heartbeat').json()['program'].startswith('0.1.'):      # it takes no part in the vote
+            refused = former.request('POST', '/v1/reservations', {'lines': CART['lines']}, key, repeat=False)
+            self.assertEqual(503, refused.status)
+            (shop.folder / 'ahead').unlink()
+        made = former.request('POST', '/v1/reservations', {'lines': CART['lines']}, key)
+        self.assertEqual(201, made.status, made.text)
+        self.assertGreater(made.json()['expires_at'], before)
 
     @long_test
     def test_the_drill(self) -> None:

@@ -1,7 +1,7 @@
 """Three hosts are upgraded from the last release, one by one, while customers check out and the staff works on orders.
 An upgrade that keeps the feature level is also undone.
 
-RELEASED_BIN is the folder with the programs of that release. `scripts/test --all` builds them.
+RELEASED_BIN is the folder with the programs of that release, or of 0.1.0. `scripts/test --all` builds them.
 """
 import itertools
 import os
@@ -18,6 +18,7 @@ from support.shop import BIN, TIMEOUT_S, Shop, wait_until
 from support.stripe import StripeStandIn, events_of
 
 COST, STOCK = 1070, 100_000
+INVOICES_LEVEL = 10
 TOTAL = 2 * COST + 390
 BOOKS = [{'id': 1, 'title': 'Tides', 'topic': 'sea', 'cost': COST, 'stock': STOCK}]
 SETTINGS = '''[shop]
@@ -42,9 +43,13 @@ class RollingUpgrade(unittest.TestCase):
         for process in shop.processes.values():
             process.programs = Path(os.environ['RELEASED_BIN'])
         shop.start()
+        self.former_level = min(self.levels())
         self.frontends = itertools.cycle(shop.of('frontend'))
         self.finished = {story: [] for story in STORIES}    # of checkouts
         self.stopping = threading.Event()
+
+    def levels(self):
+        return [group['feature_level'] for group in self.shop.get('/v1/status').json()['groups']]
 
     def send(self, method, target, body=None, key=None):
         """To the next frontend that runs. With a key as the customer, otherwise as the staff."""
@@ -73,6 +78,8 @@ class RollingUpgrade(unittest.TestCase):
         order = f'/v1/orders/{checkout["order"]}'
         if payment == 'later':
             self.send('POST', f'{order}/payment')
+        if self.former_level >= INVOICES_LEVEL:
+            self.send('POST', f'{order}/invoices')
         self.send('PATCH', f'{order}/customer', {'address': {'line1': 'Quay 2'}})
         if cancelled:
             self.send('POST', f'{order}/cancellation')
@@ -146,12 +153,13 @@ class RollingUpgrade(unittest.TestCase):
             for host in (1, 2):
                 self.install(host, BIN)
                 self.wait_for_trade()
+            self.assertGreater(min(self.levels()), self.former_level)
         self.check_first_save()
 
     def test_an_upgrade_that_keeps_the_feature_level_can_be_undone(self):
         with self.trading():
             for programs, host in itertools.product((BIN, Path(os.environ['RELEASED_BIN'])), range(3)):
-                self.install(host, programs, '--consensus.feature-level-max=9')
+                self.install(host, programs, f'--consensus.feature-level-max={self.former_level}')
                 self.wait_for_trade()
 
     def check_first_save(self) -> None:
@@ -186,6 +194,8 @@ class RollingUpgrade(unittest.TestCase):
                              (order['status'], order['refunded']), order)
             self.assertEqual((checkout['key'], 'Quay 2'),
                              (order['customer']['name'], order['customer']['address']['line1']))
+            if self.former_level >= INVOICES_LEVEL:     # audit has checked each series; an upgrade begins none
+                self.assertRegex(' '.join(paper['number'] for paper in order['invoices']), r'^\d{4}-\d+ \d{4}-\d+$')
         self.assertEqual({1: STOCK - sum(not cancelled for _, cancelled in sales)}, stock_of(self.shop))
         explained_journal(self, self.shop)
 
