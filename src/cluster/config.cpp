@@ -407,7 +407,7 @@ Config read_for_client(const std::filesystem::path& file) {
     for (const Setting& setting : settings_of_file(file))
         if (setting.key->name == "replica" || setting.key->section == "cluster" ||
             setting.key->section == "tls" || setting.key->section == "stripe" ||
-            setting.key->option() == "checkout.url")
+            setting.key->option() == "checkout.url" || setting.key->option() == "cache.lease-ms")
             apply(setting, config);
     return config;
 }

@@ -76,6 +76,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
         : executor(std::move(on)),
           scheduler(s),
           settings(config.health),
+          request_time(config.http.request_time),
           probe(std::move(p)),
           may_close(!config.checkout.enabled() && !config.checkout.sell_without_payment) {
         set_replicas(config.replicas);
@@ -133,9 +134,11 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
             replica.health.refused();
         else
             replica.health.missed();
-        const base::TimePoint next = std::max(started + settings.interval, scheduler.now());
-        replica.timer = scheduler.at(next, [this, &replica] { poll(replica); }); // destroyed with this
         report_change(before, replica.health.view());
+        const bool is_awaited = scheduler.now() < awaited_until[static_cast<std::size_t>(before.role)];
+        const base::Duration interval = is_awaited ? settings.interval / 10 : settings.interval;
+        const base::TimePoint next = std::max(started + interval, scheduler.now());
+        replica.timer = scheduler.at(next, [this, &replica] { poll(replica); }); // destroyed with this
     }
 
     /// The last replica that was up has gone. Another may have restarted since its last heartbeat.
@@ -144,6 +147,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
             return replica.health.view().state == ReplicaState::up;
         };
         if (std::ranges::any_of(of(gone.role), is_up)) return;
+        awaited_until[static_cast<std::size_t>(gone.role)] = scheduler.now() + request_time;
         for (Watched& other : of(gone.role)) {
             if (other.retired || other.health.view().id == gone.id) continue;
             other.health.doubt();
@@ -159,6 +163,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
                             {{"replica", std::string(to_string(now.role)) + "-" + std::to_string(now.id)},
                              {"was", to_string(before.state)}});
         if (before.state == ReplicaState::up && now.state == ReplicaState::down) poll_others(now);
+        if (now.state == ReplicaState::up) awaited_until[static_cast<std::size_t>(now.role)] = {};
         for (const auto& handler : handlers)
             handler(now);
     }
@@ -166,10 +171,12 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
     boost::asio::any_io_executor executor;
     base::Scheduler& scheduler;
     const Health settings;
+    const base::Duration request_time;
     const Probe probe;
     const bool may_close;
     std::array<std::deque<Watched>, 3> watched; ///< by role and id; pending heartbeats refer to them
     std::array<std::size_t, 3> turn{};          ///< round-robin, by role
+    std::array<base::TimePoint, 3> awaited_until{};
     std::vector<std::function<void(const ReplicaView&)>> handlers;
     bool running = false;
 };
@@ -215,6 +222,10 @@ void HealthMonitor::report_refused(Role role, unsigned id) {
     replica.health.refused();
     impl_->report_change(before, replica.health.view());
     impl_->poll(replica);
+}
+
+base::TimePoint HealthMonitor::awaited_until(Role role) const {
+    return impl_->awaited_until[static_cast<std::size_t>(role)];
 }
 
 bool HealthMonitor::shop_is_closed() const {

@@ -19,9 +19,12 @@ constexpr base::Duration recheck_interval = base::milliseconds(200);
 /// before the answer, although the leader works.
 constexpr base::Duration attempt_min = base::milliseconds(800);
 
-RetryPolicy policy_for(const Group& group) {
+/// A larger request gets all the time for one attempt. On a narrow link, a second copy would only delay both.
+constexpr std::size_t resent_bytes_max = 64u << 10;
+
+RetryPolicy policy_for(const Group& group, std::size_t request_bytes) {
     RetryPolicy policy;
-    policy.attempts = static_cast<int>(group.slots.size());
+    policy.attempts = request_bytes > resent_bytes_max ? 1 : static_cast<int>(group.slots.size());
     policy.attempt_min = attempt_min;
     policy.pause_max = pause_max;
     policy.leader_only = true;
@@ -73,7 +76,7 @@ void LeaderClient::set_group(Group group) {
 
 boost::asio::awaitable<base::result<std::string>>
 LeaderClient::call(rpc::Method method, std::string request, base::TimePoint deadline, Repeat repeat) {
-    Retry retry(policy_for(group_), deadline, repeat);
+    Retry retry(policy_for(group_, request.size()), deadline, repeat);
     const base::TimePoint began = scheduler_.now();
     std::optional<Searching> searching;
     while (scheduler_.now() < deadline) {

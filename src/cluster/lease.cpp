@@ -7,8 +7,31 @@
 
 namespace bookstore::cluster {
 
-LeaseTable::LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin)
-    : first_frontends_(frontends), lease_(lease), margin_(margin) {
+void Probation::begin(unsigned frontend, base::TimePoint now) {
+    if (has(frontend) || MUTANT("skips-probation")) return;
+    const auto [entry, is_first] = records_.try_emplace(frontend);
+    Record& record = entry->second;
+    const bool repeats =
+        !is_first && now - record.began < lease_ * memory_leases && !MUTANT("forgets-probation");
+    const base::Duration wait = std::clamp(2 * record.wait, lease_, lease_ * wait_leases_max);
+    record = {.active = true, .began = now, .wait = repeats ? wait : base::Duration{}};
+}
+
+void Probation::probed(FrontendSession who, bool reached, bool is_needed, base::TimePoint now) {
+    if (!has(who.frontend)) return;
+    Record& record = records_.at(who.frontend);
+    if (!reached) return record.reached.reset();
+    if (!record.reached || record.reached->first != who.session) record.reached.emplace(who.session, now);
+    if (is_needed || now - record.reached->second >= record.wait) record.active = false;
+}
+
+bool Probation::has(unsigned frontend) const {
+    const auto record = records_.find(frontend);
+    return record != records_.end() && record->second.active;
+}
+
+LeaseTable::LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin, base::Duration slow)
+    : first_frontends_(frontends), lease_(lease), margin_(margin), slow_(slow) {
     INVARIANT(lease > base::Duration::zero() && margin >= base::Duration::zero());
     for (unsigned id = 0; id < first_frontends_; ++id)
         frontends_.insert(id);
@@ -40,16 +63,42 @@ std::uint64_t LeaseTable::term() const {
     return term_;
 }
 
+void LeaseTable::bump_epoch() {
+    ++epoch_;
+    for (auto& [who, lease] : leases_)
+        lease.epoch = epoch_;
+}
+
+void LeaseTable::probed(FrontendSession who, std::optional<base::Duration> took, base::TimePoint now) {
+    const bool is_needed = std::ranges::none_of(leases_, [&](const auto& other) {
+        return other.first.frontend != who.frontend && now < other.second.until;
+    });
+    probation_.probed(who, took && !is_slow(who.frontend, *took), is_needed, now);
+}
+
+bool LeaseTable::is_slow(unsigned frontend, base::Duration took) const {
+    if (took <= slow_ || MUTANT("keeps-slow-frontend")) return false;
+    std::size_t faster = 0;
+    for (const auto& [who, lease] : leases_) {
+        if (who.frontend == frontend || !lease.took) continue;
+        if (took - *lease.took <= slow_) return false;
+        ++faster;
+    }
+    return faster >= 2;
+}
+
 std::optional<LeaseGrant> LeaseTable::ask(FrontendSession who, std::uint64_t known_term, std::uint64_t fence,
                                           base::TimePoint now, base::TimePoint authority) {
     if (!leading_ || known_term > term_ || now >= authority || !frontends_.contains(who.frontend))
         return std::nullopt;
     forget_expired(now);
+    if (on_probation(who.frontend)) return std::nullopt;
     registered_.insert(who.frontend);
     // A new session without any older live lease starts with an empty cache and a fence that covers the
     // pending batch: nothing to acknowledge. Another one may use an older lease until this grant arrives: a
     // predecessor's, or ours, when this request was delayed.
     const auto [lease, is_new] = leases_.try_emplace(who);
+    if (is_new) lease->second.epoch = MUTANT("repeats-epoch") ? epoch_ : ++epoch_;
     if (is_new && now >= predecessor_until_) lease->second.acknowledged = announced_;
     // A session that has not acknowledged the pending batch gets no more time than it could have had when the
     // batch was announced. It may reach us without receiving invalidations, and must not delay writes for
@@ -58,8 +107,8 @@ std::optional<LeaseGrant> LeaseTable::ask(FrontendSession who, std::uint64_t kno
     const base::TimePoint from = behind ? std::min(now, announced_at_) : now;
     const base::Duration left = std::max(base::Duration::zero(), from + lease_ - now);
     lease->second.until = std::max(lease->second.until, from + lease_ + margin_);
-    if (MUTANT("registers-at-committed")) return LeaseGrant{term_, fence, left, epoch_};
-    return LeaseGrant{term_, std::max(fence, announced_), left, epoch_};
+    if (MUTANT("registers-at-committed")) return LeaseGrant{term_, fence, left, lease->second.epoch};
+    return LeaseGrant{term_, std::max(fence, announced_), left, lease->second.epoch};
 }
 
 std::vector<FrontendSession> LeaseTable::begin(std::uint64_t index, base::TimePoint now) {
@@ -79,10 +128,16 @@ std::vector<FrontendSession> LeaseTable::waiting(base::TimePoint now) const {
     return sessions;
 }
 
-void LeaseTable::acknowledge(FrontendSession who, std::uint64_t term, std::uint64_t index) {
+void LeaseTable::acknowledge(FrontendSession who, std::uint64_t term, std::uint64_t index,
+                             base::Duration took) {
     if (!leading_ || term != term_ || index != announced_) return;
-    const auto lease = leases_.find(who);
-    if (lease != leases_.end()) lease->second.acknowledged = index;
+    const auto found = leases_.find(who);
+    if (found == leases_.end()) return;
+    Lease& lease = found->second;
+    lease.acknowledged = index;
+    lease.took = took;
+    lease.slow_batches = is_slow(who.frontend, took) ? lease.slow_batches + 1 : 0;
+    if (lease.slow_batches >= slow_batches_max) probation_.begin(who.frontend, announced_at_);
 }
 
 bool LeaseTable::may_propose(base::TimePoint now) const {
@@ -97,6 +152,8 @@ base::TimePoint LeaseTable::latest_wait(base::TimePoint now) const {
 }
 
 void LeaseTable::end() {
+    for (const auto& [who, lease] : leases_)
+        if (lease.acknowledged < announced_) probation_.begin(who.frontend, lease.until);
     announced_ = 0;
 }
 
@@ -106,6 +163,8 @@ bool LeaseTable::predecessors_gone(base::TimePoint now) const {
 }
 
 void LeaseTable::forget_expired(base::TimePoint now) {
+    for (const auto& [who, lease] : leases_)
+        if (now >= lease.until && lease.acknowledged < announced_) probation_.begin(who.frontend, now);
     std::erase_if(leases_, [&](const auto& entry) { return now >= entry.second.until; });
 }
 

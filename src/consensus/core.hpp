@@ -44,6 +44,7 @@ struct Leadership {
     base::TimePoint last_sent{};      ///< AppendRequest::sent_at of the newest request
     std::vector<PendingRead> reads{}; ///< the oldest first
     std::optional<Transfer> transfer{};
+    base::TimePoint leased_at{}; ///< the last heartbeat that left under a lease; TimePoint{}: none
 
     Progress* find(NodeId node) {
         for (auto& peer : peers)
@@ -67,6 +68,7 @@ struct Core {
     void on(const ReadRequested& request);
     void on(const CommitUpdateRequested& request);
     void on(const TransferRequested& request);
+    void on(const TermsSkipped& skipped);
     void on(const PeerLost& lost);
     void on(SnapshotInstalled snapshot);
     void on(const SnapshotSent& sent);
@@ -134,6 +136,11 @@ struct Core {
     /// An empty request: proves leadership, detects lost entries, carries the commit index.
     void send_heartbeat(Progress& peer);
     void send_heartbeats();
+    /// Heartbeats wait behind entries, which may take longer than T on a narrow link. This request needs no
+    /// entry that is on its way, so it may overtake them.
+    void send_keep_alive(Progress& peer);
+    /// The majority had answered in time for a lease, and has now been too slow for that for a while.
+    bool has_become_slow();
     /// Messages in flight to `node` are probably lost.
     void resend_to(NodeId node);
     void append_succeeded(Progress& peer, const AppendReply& reply);

@@ -139,6 +139,12 @@ void Core::on(const TransferRequested& request) {
     if (successor && successor->voter) start_transfer(successor->node);
 }
 
+void Core::on(const TermsSkipped& skipped) {
+    if (!leadership) return;
+    hard_state.term = Term{number(hard_state.term) + skipped.terms};
+    campaign(true);
+}
+
 const Progress* Core::find_successor() const {
     const Progress* best = nullptr;
     for (const auto& peer : leadership->peers)

@@ -12,6 +12,10 @@ namespace {
 /// Check-quorum, in T: by then every voter may have started an election. The lease ended at T, so reads are
 /// safe long before.
 constexpr int quorum_silence = 2;
+/// In T. A leader that has no lease for so long leaves the next election to the others for so long, too.
+constexpr int slowness_endured = 4;
+/// A peer that has not answered for so many heartbeat intervals gets keep-alives.
+constexpr int keep_alive_heartbeats = 2;
 /// CommitUpdateRequested is valid for so many heartbeat intervals.
 constexpr int commit_update_heartbeats = 2;
 /// More reads than these wait for one confirmation only when the caller has a bug.
@@ -47,11 +51,25 @@ void Core::tick_leader() {
         return become_follower(hard_state.term, no_node);
     abort_overdue_transfer();
     if (!leadership || leadership->next_heartbeat > now) return;
+    if (has_become_slow()) {
+        become_follower(hard_state.term, no_node);
+        election_deadline += options.election_timeout * slowness_endured;
+        return;
+    }
     leadership->next_heartbeat = now + options.heartbeat_interval;
     drop_silent_learners();
     send_heartbeats();
+    for (auto& peer : leadership->peers)
+        send_keep_alive(peer);
     consider_transfer();
     send_timeout_now();
+}
+
+// A leader that never had a lease stays: all links may be slow, and then no other node would do better.
+bool Core::has_become_slow() {
+    if (lease_until() > now) leadership->leased_at = now;
+    return leadership->leased_at != base::TimePoint{} && !MUTANT("keeps-slow-leader") &&
+           leadership->leased_at + options.election_timeout * slowness_endured <= now;
 }
 
 void Core::replicate_to_all() {
@@ -95,6 +113,13 @@ void Core::send_heartbeat(Progress& peer) {
 void Core::send_heartbeats() {
     for (auto& peer : leadership->peers)
         send_heartbeat(peer);
+}
+
+void Core::send_keep_alive(Progress& peer) {
+    if (peer.in_flight.empty() || peer.match < log.base() || MUTANT("sends-no-keep-alive")) return;
+    if (peer.heard + options.heartbeat_interval * keep_alive_heartbeats > now) return;
+    effects.messages.push_back(
+        {options.self, peer.node, hard_state.term, start_request(peer, peer.match), true});
 }
 
 void Core::on(const CommitUpdateRequested& request) {
@@ -268,7 +293,9 @@ void Core::on(const ReadRequested& request) {
     // Until its no-op is committed, a new leader does not know its predecessors' commit index. But everything
     // that they committed is below the no-op.
     const auto index = std::max(commit_index, leadership->first_index);
-    if (lease_until() > now || MUTANT("reads-without-confirmation")) {
+    const bool is_majority = is_voter() && configuration().voters.size() == 1;
+    const bool trusts_lease = !request.asks_majority || is_majority || MUTANT("trusts-stopped-clock");
+    if ((trusts_lease && lease_until() > now) || MUTANT("reads-without-confirmation")) {
         effects.reads.push_back({request.id, true, index});
         return;
     }

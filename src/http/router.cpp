@@ -410,7 +410,9 @@ void Router::handle(Request& request, Responder responder) const {
 }
 
 boost::asio::awaitable<void> Router::identify(std::string token, Request request, Responder responder) const {
-    const auto person = co_await staff_->find(std::move(token), request.deadline);
+    auto person = co_await staff_->find(token, request.deadline);
+    if (const Entry* found = find(request); person && found != nullptr && changes(found->route))
+        person = co_await staff_->confirm(std::move(token), request.deadline);
     if (person) request.person = *person;
     if (person || person.error() == base::Errc::not_found)
         dispatch(request, std::move(responder));

@@ -73,12 +73,10 @@ std::unique_ptr<base::StateMachine> make_machine(const std::string& group) {
 std::string first_command(const base::StateMachine& state) {
     const auto* catalog = dynamic_cast<const shop::CatalogState*>(&state);
     if (catalog == nullptr) return {};
-    // The time in microseconds is above any number in use, because changes are rarer than that.
     const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
-    const auto now = std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count();
-    const std::uint64_t last = catalog->last_change();
-    return encode(shop::CatalogCommand{
-        shop::RenumberChanges{last, std::max(last + 1, static_cast<std::uint64_t>(now))}});
+    const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count();
+    return encode(
+        shop::CatalogCommand{shop::RenumberChanges::after(catalog->last_change(), base::WallTime{now})});
 }
 
 } // namespace bookstore::offline

@@ -463,6 +463,10 @@ struct AffectedTags::Visitor {
 
 void AffectedTags::add(const shop::CatalogCommand& command) {
     if (state_.open() && std::holds_alternative<shop::LoadCatalog>(command)) return; // it is ignored
+    if (std::holds_alternative<shop::RenumberChanges>(command)) { // any cached answer may be outdated
+        changes_settings_ = true;
+        others_.push_back(all_tag());
+    }
     if (const auto* reserve = std::get_if<shop::Reserve>(&command))
         if (const auto& checkout = reserve->checkout;
             checkout && checkout->customer == 0 && !checkout->anonymous)

@@ -68,9 +68,9 @@ struct Node final : std::enable_shared_from_this<Node>, Applier::Client {
     /// the group may use commands that this program does not know.
     bool require_feature_level(const consensus::Configuration& configuration);
     std::uint64_t feature_level() const { return feature_level_; } ///< of the group
-    /// The log on disk is older than what this replica has acknowledged. Renames the log and ends the
-    /// process; the next start finds no log and joins anew.
-    void log_lost_entries();
+    /// The log on disk does not fit the group's. Renames the log and ends the process; the next start finds
+    /// no log and joins anew.
+    void give_up_log(const std::string& cause);
     static boost::asio::awaitable<void> stop(std::shared_ptr<Node> self, base::TimePoint deadline);
     void close();
     bool ended() const { return state == State::failed || state == State::stopped; }

@@ -24,7 +24,7 @@ Peers::Slot Peers::slot_of(consensus::NodeId node) const {
 }
 
 rpc::Method Peers::number_of(GroupMethod method) const {
-    return rpc::Method{static_cast<std::uint16_t>(options_.methods + static_cast<std::uint16_t>(method))};
+    return method_of(options_.methods, method);
 }
 
 boost::asio::awaitable<base::result<std::string>> Peers::call(Slot to, GroupMethod method,
@@ -43,7 +43,8 @@ void Peers::send(const consensus::Message& message, std::uint64_t generation) {
     base::ByteWriter out;
     out.varint(generation);
     consensus::encode(message, out);
-    if (message.to != consensus::no_node) return notify(slot_of(message.to), GroupMethod::raft, out.take());
+    const GroupMethod method = message.is_urgent ? GroupMethod::keep_alive : GroupMethod::raft;
+    if (message.to != consensus::no_node) return notify(slot_of(message.to), method, out.take());
     for (unsigned slot = 0; slot < options_.members.size(); ++slot)
         notify(slot, GroupMethod::raft, std::string(out.view()));
 }

@@ -22,9 +22,19 @@ bool changes_nothing(const consensus::Raft& raft, const consensus::AppendRequest
     return append.entries.empty();
 }
 
+/// A leader has every committed entry, unless a voter has lost entries unnoticed, and has then elected it.
+bool contradicts_committed(const consensus::Raft& raft, const consensus::AppendRequest& append) {
+    const auto differs = [&](consensus::LogIndex index, consensus::Term term) {
+        return index <= raft.commit_index() && raft.term_at(index).value_or(term) != term;
+    };
+    return differs(append.prev_index, append.prev_term) ||
+           std::ranges::any_of(append.entries, [&](const auto& e) { return differs(e.index, e.term); });
+}
+
 } // namespace
 
 void RaftDriver::listen() {
+    node_.receive(GroupMethod::keep_alive, *this, &RaftDriver::receive);
     node_.receive(GroupMethod::raft, *this, &RaftDriver::receive);
     node_.receive(GroupMethod::commit_update, *this, &RaftDriver::commit_update_requested);
     node_.env.transport.on_state(
@@ -86,7 +96,9 @@ void RaftDriver::halt() {
 }
 
 void RaftDriver::carry_out(consensus::Effects effects) {
-    if (effects.lost_entries) return node_.log_lost_entries();
+    if (effects.lost_entries)
+        return node_.give_up_log("its log lacks entries that it had acknowledged, as after the return of an "
+                                 "older copy of its disk");
     // One message may bring a higher level together with commands of that level.
     if (!node_.require_feature_level(raft_->configuration())) return;
     node_.check_leadership(); // first, because entries committed below may replace those of a deposed leader
@@ -166,6 +178,10 @@ void RaftDriver::receive(const std::string& bytes) {
 /// leader and counts for the leader's majority, but falls behind. The leader sends the entries again.
 void RaftDriver::receive_append(consensus::Message message) {
     auto& append = std::get<consensus::AppendRequest>(message.body);
+    const bool is_current = message.to == node_.identity.node && message.term >= raft()->term();
+    if (is_current && !node_.snapshots.replaces_log() && contradicts_committed(*raft(), append))
+        return node_.give_up_log("its log has entries that its group has lost, as after the return of an "
+                                 "older copy of another replica's disk");
     if (!changes_nothing(*raft(), append)) {
         if (node_.snapshots.replaces_log()) return; // entries for the old log would be lost
         if (const auto reason = cannot_take_entries()) {

@@ -129,6 +129,14 @@ boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::read_barrier(base:
     return hold(node_, node_->reads.read_barrier(deadline));
 }
 
+boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::majority_barrier(base::TimePoint deadline) {
+    return hold(node_, node_->reads.majority_barrier(deadline));
+}
+
+void RaftNode::skip_terms(std::uint64_t terms) {
+    node_->driver.step(consensus::TermsSkipped{terms});
+}
+
 boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::wait_applied(std::uint64_t version,
                                                                            base::TimePoint deadline) {
     return hold(node_, node_->reads.wait_applied(version, deadline));
@@ -608,10 +616,9 @@ bool Node::require_feature_level(const consensus::Configuration& configuration) 
     return false;
 }
 
-void Node::log_lost_entries() {
+void Node::give_up_log(const std::string& cause) {
     if (ended()) return;
-    fail("its log lacks entries that it had acknowledged, as after the return of an older copy of its disk: "
-         "it rejoins its group as a new member when it is started again");
+    fail(cause + ": it rejoins its group as a new member when it is started again");
     env.log_worker.submit(
         [&store = env.log] { store.preserve_corrupt(); },
         [weak = weak_from_this()](const std::exception_ptr& problem) {

@@ -72,9 +72,10 @@ Errc to_errc(std::uint64_t code) {
 
 } // namespace
 
-Client::Client(std::shared_ptr<TransportContext> context, net::Endpoint peer)
+Client::Client(std::shared_ptr<TransportContext> context, net::Endpoint peer, bool is_urgent)
     : context_(std::move(context)),
       peer_(std::move(peer)),
+      is_urgent_(is_urgent),
       pending_(context_->scheduler),
       back_off_(context_->limits.reconnect_min) {}
 
@@ -152,8 +153,8 @@ asio::awaitable<void> Client::open(std::shared_ptr<Client> self) {
 void Client::on_opened(OpenedStream stream) {
     state_ = State::up;
     back_off_ = context_->limits.reconnect_min;
-    const auto level =
-        std::exchange(last_connect_failed_, false) ? base::log::Level::info : base::log::Level::debug;
+    const bool is_news = std::exchange(last_connect_failed_, false) && !is_urgent_;
+    const auto level = is_news ? base::log::Level::info : base::log::Level::debug;
     base::log::write(level, "peer connected", {{"peer", to_string(peer_)}});
     if (!net::is_numeric(peer_)) watch_address(net::remote_address(stream.stream));
     connection_ = std::make_shared<Connection>(context_, std::move(stream.stream), to_string(peer_),
@@ -181,7 +182,7 @@ void Client::watch_address(const asio::ip::address& address) {
 }
 
 void Client::on_refused(error_code why) {
-    if (!std::exchange(last_connect_failed_, true))
+    if (!std::exchange(last_connect_failed_, true) && !is_urgent_)
         base::log::warning("cannot reach peer, will keep trying",
                            {{"peer", to_string(peer_)}, {"reason", why.message()}});
     queued_ = {};
@@ -226,7 +227,12 @@ bool Client::on_frame(const Frame& frame) {
     return true;
 }
 
+void Client::disconnect() {
+    if (connection_) connection_->close();
+}
+
 void Client::report_state(bool connected) {
+    if (is_urgent_) return;
     for (const auto& handler : context_->state_handlers)
         handler(peer_, connected);
 }

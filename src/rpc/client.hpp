@@ -58,7 +58,8 @@ private:
 /// attempt and the next.
 class Client : public std::enable_shared_from_this<Client> {
 public:
-    Client(std::shared_ptr<TransportContext> context, net::Endpoint peer);
+    /// The stream for urgent methods leaves the log and the state handlers to the other one.
+    Client(std::shared_ptr<TransportContext> context, net::Endpoint peer, bool is_urgent);
 
     void notify(Method method, std::string_view message);
     void call(Method method, std::string_view request, base::TimePoint deadline, PendingCalls::Answer answer);
@@ -67,6 +68,8 @@ public:
     /// two peers that close each other's streams would reconnect without a pause.
     void skip_back_off();
 
+    /// Ends the stream, if it is up, as if it had broken.
+    void disconnect();
     /// Ends the stream and every call, for good.
     void close();
 
@@ -87,6 +90,7 @@ private:
 
     std::shared_ptr<TransportContext> context_;
     net::Endpoint peer_;
+    bool is_urgent_;
     State state_ = State::unused;
     std::shared_ptr<Connection> connection_;
     std::string queued_; ///< frames sent before the stream is up

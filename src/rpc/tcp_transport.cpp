@@ -1,5 +1,7 @@
 #include <bookstore/rpc/tcp_transport.hpp>
 
+#include <algorithm>
+#include <array>
 #include <map>
 #include <unordered_set>
 
@@ -203,9 +205,10 @@ struct TcpTransport::Impl : std::enable_shared_from_this<Impl> {
         context->tolerates = [](std::string_view, Method) { return false; };
     }
 
-    Client& client(const net::Endpoint& to) {
-        auto& client = clients[to];
-        if (!client) client = std::make_shared<Client>(context, to);
+    Client& client(const net::Endpoint& to, Method method) {
+        const bool is_urgent = std::ranges::find(urgent_methods, method) != urgent_methods.end();
+        auto& client = clients[is_urgent ? 1 : 0][to];
+        if (!client) client = std::make_shared<Client>(context, to, is_urgent);
         return *client;
     }
 
@@ -225,20 +228,23 @@ struct TcpTransport::Impl : std::enable_shared_from_this<Impl> {
         });
         // The peer has probably just started. The stream does not identify it, so retry every peer that could
         // not be reached.
-        for (const auto& [to, client] : clients)
-            client->skip_back_off();
+        for (const auto& kind : clients)
+            for (const auto& [to, client] : kind)
+                client->skip_back_off();
     }
 
     void close() {
         closed = true;
-        for (const auto& [to, client] : clients)
-            client->close();
+        for (const auto& kind : clients)
+            for (const auto& [to, client] : kind)
+                client->close();
         for (const auto& stream : accepted)
             stream->close();
     }
 
     std::shared_ptr<TransportContext> context;
-    std::map<net::Endpoint, std::shared_ptr<Client>> clients;
+    std::array<std::map<net::Endpoint, std::shared_ptr<Client>>, 2> clients; ///< ordinary ones, urgent ones
+    std::vector<Method> urgent_methods;
     std::unordered_set<std::shared_ptr<AcceptedStream>> accepted;
     bool closed = false;
 };
@@ -285,10 +291,19 @@ void TcpTransport::set_gate(const std::shared_ptr<Gate>& gate) {
     impl_->context->gate = gate;
 }
 
+void TcpTransport::set_urgent(Method method) {
+    impl_->urgent_methods.push_back(method);
+}
+
+void TcpTransport::disconnect(const net::Endpoint& peer) {
+    for (const auto& kind : impl_->clients)
+        if (const auto client = kind.find(peer); client != kind.end()) client->second->disconnect();
+}
+
 void TcpTransport::notify(const net::Endpoint& to, Method method, std::string message) {
     if (impl_->closed) return;
     if (!fits_frame(message.size())) return impl_->context->metrics.count_dropped_message();
-    impl_->client(to).notify(method, message);
+    impl_->client(to, method).notify(method, message);
 }
 
 asio::awaitable<base::result<std::string>> TcpTransport::call(net::Endpoint to, Method method,
@@ -297,7 +312,7 @@ asio::awaitable<base::result<std::string>> TcpTransport::call(net::Endpoint to, 
     if (!fits_frame(request.size())) co_return Errc::too_large;
     if (deadline <= impl_->context->scheduler.now()) co_return Errc::timed_out;
     PendingCalls::Answer answer;
-    impl_->client(to).call(method, request, deadline, answer);
+    impl_->client(to, method).call(method, request, deadline, answer);
     co_return co_await std::move(answer).wait();
 }
 

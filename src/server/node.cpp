@@ -6,7 +6,9 @@
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/replication/protocol.hpp>
 #include <bookstore/replication/replica.hpp>
+#include <bookstore/rpc/detour.hpp>
 #include <bookstore/server/process.hpp>
 
 #include "roles/catalog/catalog_loader.hpp"
@@ -89,6 +91,30 @@ void answer_announcements(const NodeContext& context) {
     context.transport.on_call(supported_level_method, std::move(tell_level));
 }
 
+/// The transport of all nodes. Leases and elections must not wait behind large messages.
+rpc::Transport& with_detours(const NodeContext& host) {
+    const base::Duration probe_time = std::max(cluster::Health().timeout, host.config.health.timeout);
+    rpc::Detour& detour = rpc::Detour::over(host.transport, host.executor, host.scheduler, host.metrics,
+                                            host.config.name(), probe_time);
+    const auto set_peers = [&detour, &directory = *host.directory, self = host.config.name()] {
+        std::vector<rpc::Detour::Peer> peers;
+        for (const Role role : {Role::catalog, Role::order, Role::frontend})
+            for (std::size_t id = 0; id < directory.of(role).size(); ++id)
+                if (!cluster::is_retired(directory.of(role)[id]) && process_name(role, id) != self)
+                    peers.push_back({process_name(role, id), directory.of(role)[id]});
+        // A relay hides the sender's fingerprint, whose numbers of replicas matter until there is a roster.
+        if (directory.needs_equal_files()) peers.clear();
+        detour.set_peers(peers);
+    };
+    set_peers();
+    host.directory->on_change(set_peers);
+    for (const std::uint16_t group : {catalog_group_methods, order_group_methods})
+        detour.set_urgent(method_of(group, replication::GroupMethod::keep_alive));
+    detour.set_urgent(method::lease);
+    detour.set_urgent(method::invalidate);
+    return detour;
+}
+
 } // namespace
 
 Disks files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler) {
@@ -114,9 +140,10 @@ Disks files_in(const storage::DataDirectory& directory, base::Scheduler& schedul
 
 std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& host, const Disks& disks,
                                               cluster::HealthMonitor::Probe probe) {
-    const NodeContext context = host.with(*host.time, host.transport);
+    rpc::Transport& transport = with_detours(host);
+    const NodeContext context = host.with(*host.time, transport);
     std::vector<std::unique_ptr<Node>> nodes;
-    nodes.push_back(make_clock_exchange(host));
+    nodes.push_back(make_clock_exchange(host.with(host.scheduler, transport)));
     if (context.config.role == Role::catalog) nodes.push_back(make_catalog_node(context, disks.open));
     if (context.config.role == Role::order) nodes.push_back(make_order_node(context, disks.open));
     if (context.config.role == Role::frontend) {

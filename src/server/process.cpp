@@ -532,10 +532,10 @@ void Process::watch_readiness() {
         reported_.ready ? readiness_interval : readiness_interval_until_ready, [this] { watch_readiness(); });
 }
 
-/// While this frontend cannot serve, the kernel gives new connections to the others that share the address.
-/// When all of them wait for a new leader, connections must not be refused: hence the delay.
+/// While this frontend cannot show pages, the kernel gives new connections to the others that share the
+/// address. When all of them wait for a new leader, connections must not be refused: hence the delay.
 void Process::update_public_listener() {
-    if (reported_.ready) {
+    if (reported_.ready || reported_.shows_pages) {
         unready_since_.reset();
         if (!public_open_) open_public_listener();
         return;

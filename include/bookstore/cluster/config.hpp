@@ -42,6 +42,9 @@ struct Timings {
     base::Duration drift_margin = base::milliseconds(30);   ///< [consensus] drift-margin-ms
     base::Duration lease = base::milliseconds(1000);        ///< a frontend's: [cache] lease-ms
     base::Duration lease_renewal = base::milliseconds(250); ///< [cache] lease-renewal-ms
+
+    /// A process that answers later than the others by more than this is slow, and not merely distant.
+    base::Duration slow() const { return lease / 4; }
 };
 
 /// Health checks of a frontend; the counts are those of HAProxy.

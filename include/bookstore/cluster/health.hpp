@@ -96,6 +96,10 @@ public:
     /// A request met a refused or reset connection: counts at once, and the replica is polled again at once.
     void report_refused(Role role, unsigned id);
 
+    /// Requests wait until this time for a replica of `role`: the last one that was up has just gone, and
+    /// another may be starting. Meanwhile the replicas are polled ten times as often.
+    base::TimePoint awaited_until(Role role) const;
+
     /// This process takes no payment, but the last heartbeats tell of a checkout, and the configuration does
     /// not allow sales without payment. False is certain only after an order replica has been up.
     bool shop_is_closed() const;

@@ -11,6 +11,8 @@
 ///      acknowledged that it dropped the keys of the write.
 ///   3. A new lease starts with a fence that is not below any write that the frontend has acknowledged in
 ///      that term: grants and invalidations may overtake each other.
+///   4. A grant has the epoch of the grant before it only if the table has kept the lease in between. So a
+///      frontend whose clock was stopped learns that it has missed invalidations.
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -36,12 +38,44 @@ struct LeaseGrant {
     std::uint64_t epoch = 0;   ///< within the term; a later one is a new registration
 };
 
+/// Frontends that delay writes: one that has missed an invalidation, or confirms them much later than all
+/// others. Such a frontend gets no lease until the leader has reached it. If that repeats, one run of its
+/// process must stay reachable for a time that doubles, which a process that keeps crashing never does.
+class Probation {
+public:
+    /// The longest wait, and the time after which an offence is forgotten; both in leases.
+    static constexpr int wait_leases_max = 16, memory_leases = 60;
+
+    explicit Probation(base::Duration lease) : lease_(lease) {}
+
+    void begin(unsigned frontend, base::TimePoint now);
+    /// The leader has called `who`. `is_needed`: no other frontend has a lease, so `who` need not wait.
+    void probed(FrontendSession who, bool reached, bool is_needed, base::TimePoint now);
+    bool has(unsigned frontend) const;
+
+private:
+    struct Record {
+        bool active = false;
+        base::TimePoint began{};
+        base::Duration wait{};
+        std::optional<std::pair<std::uint64_t, base::TimePoint>> reached{}; ///< the session, and since when
+    };
+
+    base::Duration lease_;
+    std::map<unsigned, Record> records_;
+};
+
 /// The leader's side. One writer batch at a time goes through begin() ... may_propose() ... end().
 class LeaseTable {
 public:
+    /// A frontend that is slow to confirm so many batches in a row is put on probation.
+    static constexpr unsigned slow_batches_max = 3;
+
     /// `lease`: what a grant lasts, the same at every replica. `margin`: added at this end for clock drift.
     /// `frontends`: the ids below it may hold a lease, until set_frontends().
-    LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin);
+    /// `slow`: see Timings::slow().
+    LeaseTable(unsigned frontends, base::Duration lease, base::Duration margin,
+               base::Duration slow = base::Duration::max());
 
     /// The frontends that may hold a lease, of this leader or an earlier one. Others get none.
     void set_frontends(std::set<unsigned> ids) { frontends_ = std::move(ids); }
@@ -55,7 +89,12 @@ public:
     std::uint64_t term() const;
     /// Cached answers may be wrong, whatever their version: every frontend registers anew with its next
     /// renewal, and so drops its cache. Leases stay valid, so no write waits for this.
-    void bump_epoch() { ++epoch_; }
+    void bump_epoch();
+
+    /// ask() refuses such a frontend. Probation outlasts a term.
+    bool on_probation(unsigned frontend) const { return probation_.has(frontend); }
+    /// The leader has called `who`, which is on probation. `took`: until the answer; nothing: there was none.
+    void probed(FrontendSession who, std::optional<base::Duration> took, base::TimePoint now);
 
     /// Registers `who`, or renews its lease while that is unbroken in this term. `known_term`: of its current
     /// registration; a later term than ours means that we are deposed. `fence`: the last index
@@ -71,8 +110,8 @@ public:
     /// never told delays the batch by one lease.
     std::vector<FrontendSession> waiting(base::TimePoint now) const;
     /// `who` has dropped the keys of the batch announced at `index` in `term`. Acknowledgements of other
-    /// terms are ignored.
-    void acknowledge(FrontendSession who, std::uint64_t term, std::uint64_t index);
+    /// terms are ignored. `took`: from sending the invalidation until its answer.
+    void acknowledge(FrontendSession who, std::uint64_t term, std::uint64_t index, base::Duration took = {});
     /// All leases have acknowledged begin()'s index or expired, and no predecessor's lease is left.
     bool may_propose(base::TimePoint now) const;
     /// When may_propose() becomes true without further messages. Only while leading.
@@ -84,16 +123,22 @@ private:
     struct Lease {
         base::TimePoint until;          ///< its holder stops using it earlier
         std::uint64_t acknowledged = 0; ///< announced_, or less
+        std::uint64_t epoch = 0;
+        std::optional<base::Duration> took{}; ///< its last acknowledgement
+        unsigned slow_batches = 0;            ///< in a row
     };
+    /// Whether `frontend` is the one slow frontend among at least three.
+    bool is_slow(unsigned frontend, base::Duration took) const;
     bool predecessors_gone(base::TimePoint now) const;
     void forget_expired(base::TimePoint now);
 
     std::set<unsigned> frontends_;
     unsigned first_frontends_; ///< their number at the start
-    base::Duration lease_, margin_;
+    base::Duration lease_, margin_, slow_;
+    Probation probation_{lease_};
     bool leading_ = false;
     std::uint64_t term_ = 0;
-    std::uint64_t epoch_ = 0;
+    std::uint64_t epoch_ = 0; ///< of the latest registration
     base::TimePoint announced_at_{};
     std::uint64_t announced_ = 0; ///< index of the pending batch, or 0
     base::TimePoint predecessor_until_{};
@@ -112,8 +157,11 @@ public:
     /// then be reset to the grant's fence or, if that is higher, to the last index that was acknowledged in
     /// the grant's term. Expired grants and those of a deposed leader change nothing.
     bool granted(const LeaseGrant& grant, base::TimePoint asked_at, base::TimePoint now);
-    /// The leader does not know this frontend: nothing may be served.
+    /// The leader refuses this frontend: nothing may be served.
     void lost();
+    /// The lease has long expired. The next grant counts whatever its term, because a group whose disks go
+    /// back in time continues in an earlier one.
+    void forget_terms() { term_ = newest_term_ = 0; }
     bool live(base::TimePoint now) const;
     base::TimePoint until() const { return until_; }
 

@@ -64,6 +64,8 @@ struct Message {
     /// The order is part of the encoding: append new kinds at the end.
     std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, TimeoutNow, JoinRequest, LostEntries>
         body;
+    /// The message should overtake earlier ones that are still on their way. Not encoded.
+    bool is_urgent = false;
 };
 
 std::string encode(const Message& message);

@@ -53,6 +53,8 @@ struct ChangeRequested {
 /// A linearizable read; ReadResult tells from which applied index on it may be answered.
 struct ReadRequested {
     std::uint64_t id = 0; ///< chosen by the caller, unique among the pending ones
+    /// Does not rely on the lease, which outlasts the leadership on a machine whose clocks were stopped.
+    bool asks_majority = false;
 };
 
 /// Follower `by` has readers that wait for the commit index. For two heartbeat intervals the leader sends it
@@ -66,6 +68,11 @@ struct CommitUpdateRequested {
 /// new term.
 struct TransferRequested {
     NodeId to = no_node;
+};
+
+/// The leader starts an election `terms` later, which the voters grant at once.
+struct TermsSkipped {
+    std::uint64_t terms = 0;
 };
 
 /// The connection to a peer broke as it does when a process dies. May start an election earlier, but voters
@@ -97,9 +104,9 @@ struct CompactionRequested {
     LogIndex index{};
 };
 
-using Event =
-    std::variant<Tick, Received, Proposed, Persisted, ChangeRequested, ReadRequested, CommitUpdateRequested,
-                 TransferRequested, PeerLost, SnapshotInstalled, SnapshotSent, CompactionRequested>;
+using Event = std::variant<Tick, Received, Proposed, Persisted, ChangeRequested, ReadRequested,
+                           CommitUpdateRequested, TransferRequested, TermsSkipped, PeerLost,
+                           SnapshotInstalled, SnapshotSent, CompactionRequested>;
 /// @}
 
 /// \name Effects

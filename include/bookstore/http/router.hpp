@@ -55,7 +55,12 @@ public:
     /// not_found: nobody holds the token now. Other errors: the directory cannot tell.
     virtual boost::asio::awaitable<base::result<Person>> find(std::string token,
                                                               base::TimePoint deadline) = 0;
-    /// The same without waiting. If the directory cannot tell, it prepares for the next call.
+    /// The same before a change, for a token that find() knows. The answer must not come from a cache.
+    virtual boost::asio::awaitable<base::result<Person>> confirm(std::string token,
+                                                                 base::TimePoint deadline) {
+        return find(std::move(token), deadline);
+    }
+    /// find() without waiting. If the directory cannot tell, it prepares for the next call.
     virtual base::result<Person> find_now(std::string_view token) = 0;
 
 protected:

@@ -12,6 +12,8 @@ namespace method {
 // frontend → any catalog member: ReadSettings → SavedSettings. Release 0.1.0 lacks it, and answers
 // protocol_error.
 inline constexpr rpc::Method read_settings{0x1010};
+// frontend → catalog leader: FindPerson → FoundPerson. Releases before 0.3.0 answer protocol_error.
+inline constexpr rpc::Method find_person{0x1011};
 // any process → catalog leader, from shop::window_level on: ReadPages → FoundPages
 inline constexpr rpc::Method read_pages{0x1040};
 // frontend → catalog leader, from shop::window_level on: FindUsedImages → UsedImages
@@ -30,6 +32,16 @@ struct SavedSettings {
         return list(&SavedSettings::settings, &SavedSettings::staff,
                     field(&SavedSettings::has_pages, {.since = shop::window_level}));
     }
+};
+
+/// The answer relies on no clock.
+struct FindPerson {
+    std::string token; ///< its stored hash
+    static constexpr auto fields() { return list(&FindPerson::token); }
+};
+struct FoundPerson {
+    std::string name = {}, role = {}; ///< empty: nobody holds the token
+    static constexpr auto fields() { return list(&FoundPerson::name, &FoundPerson::role); }
 };
 
 struct ReadPages {

@@ -25,8 +25,14 @@ enum class GroupMethod : std::uint16_t {
     slow_disk = 10,       ///< message to the leader: the sender's disk is slow
     request_offline = 11, ///< call to the leader: may the sender leave service to repair its disk?
     commit_update = 12,   ///< message to the leader: readers at the sender wait for commits
+    keep_alive = 13,      ///< message: an urgent consensus::Message
 };
 inline constexpr std::uint16_t group_methods = 16; ///< reserved for each group
+
+/// `methods`: the first number of the group.
+constexpr rpc::Method method_of(std::uint16_t methods, GroupMethod method) {
+    return rpc::Method{static_cast<std::uint16_t>(methods + static_cast<std::uint16_t>(method))};
+}
 
 std::string encode_commands(const PackedStrings& commands);
 std::string encode(const BatchResult& result);

@@ -244,6 +244,9 @@ public:
     /// the call. Returns the version reached.
     boost::asio::awaitable<base::result<std::uint64_t>> read_barrier(base::TimePoint deadline);
 
+    /// The same on the leader, whatever its clock says: a majority confirms that it still leads.
+    boost::asio::awaitable<base::result<std::uint64_t>> majority_barrier(base::TimePoint deadline);
+
     /// Completes when `version` is applied here; timed_out otherwise.
     boost::asio::awaitable<base::result<std::uint64_t>> wait_applied(std::uint64_t version,
                                                                      base::TimePoint deadline);
@@ -280,6 +283,8 @@ public:
     void note_existing_group();
     /// Stores `in_state` with the log, unless that has a shop id already. Returns the log's; 0: none.
     std::uint64_t keep_shop_id(std::uint64_t in_state);
+    /// As leader: starts an election in a term that is higher by more than `terms`.
+    void skip_terms(std::uint64_t terms);
     /// Stops taking part until the next start, as after a failure of the disk.
     void fail(const std::string& cause);
 

@@ -31,7 +31,7 @@ struct Limits {
     base::Duration dead_time =
         base::seconds(3); ///< a stream whose other end acknowledges nothing for so long ends
     std::size_t calls_in_flight_max = 4'096; ///< per accepted stream; beyond: overloaded
-    std::size_t streams_max = 256;           ///< accepted; one more is closed at once
+    std::size_t streams_max = 512;           ///< accepted; one more is closed at once
 };
 
 /// Loop thread only. Streams to others are opened on first use and kept; each carries this process's calls
@@ -61,6 +61,8 @@ public:
     void on_message(Method method, MessageHandler handler) override;
     void on_state(StateHandler handler) override;
     void set_gate(const std::shared_ptr<Gate>& gate) override;
+    void set_urgent(Method method) override;
+    void disconnect(const net::Endpoint& peer) override;
     void notify(const net::Endpoint& to, Method method, std::string message) override;
     boost::asio::awaitable<base::result<std::string>>
     call(net::Endpoint to, Method method, std::string request, base::TimePoint deadline) override;

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Remote procedure calls between the processes of a cluster: numbered methods, and one stream per pair of
+/// Remote procedure calls between the processes of a cluster: numbered methods, and streams between pairs of
 /// processes. rpc::TcpTransport sends them over TCP; the simulator over a virtual network. The layers above
 /// know only this interface.
 #include <cstdint>
@@ -50,6 +50,11 @@ public:
     virtual void on_state(StateHandler handler) = 0;
     /// For the transport of a whole process. Without a gate, everything passes.
     virtual void set_gate(const std::shared_ptr<Gate>& /*gate*/) {}
+    /// Calls and messages of `method` are small, and must not wait behind large ones on a narrow link. They
+    /// take a second stream, of which on_state() says nothing.
+    virtual void set_urgent(Method /*method*/) {}
+    /// Ends the streams to `peer` as if they had broken.
+    virtual void disconnect(const net::Endpoint& /*peer*/) {}
 
     /// Sends a one-way message, best effort: lost when the stream is down or limits::peer_queue_bytes_max are
     /// waiting. Opens the stream if there is none; messages on one stream arrive in order.

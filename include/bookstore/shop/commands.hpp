@@ -355,6 +355,11 @@ struct RenumberChanges {
     std::uint64_t next = 1;
     static constexpr auto fields() { return list(&RenumberChanges::last_known, &RenumberChanges::next); }
 
+    /// The time in microseconds is above any number in use, because changes are rarer than that.
+    static RenumberChanges after(std::uint64_t last, base::WallTime now) {
+        return {last, std::max(last + 1, static_cast<std::uint64_t>(now) * 1'000)};
+    }
+
     bool operator==(const RenumberChanges&) const = default;
 };
 

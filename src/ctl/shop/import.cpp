@@ -170,7 +170,9 @@ private:
             co_await flush();
         batch_bytes_ += bytes;
         batch_.push_back(std::move(one));
-        if (batch_.size() == batch_books_) co_await flush();
+        // Checkouts wait behind a batch, which takes its time on a narrow link between the hosts.
+        constexpr std::size_t full_batch_bytes = 64u << 10;
+        if (batch_.size() == batch_books_ || batch_bytes_ >= full_batch_bytes) co_await flush();
     }
 
     awaitable<void> flush() {

@@ -46,6 +46,16 @@ awaitable<base::result<Answer>> read_latest(CatalogReplica& replica, Request wan
     co_return Read(wanted, replica.state());
 }
 
+awaitable<base::result<FoundPerson>> find_person(CatalogReplica& replica, FindPerson wanted,
+                                                 base::TimePoint deadline) {
+    const auto reached = co_await replica.majority_barrier(deadline);
+    if (!reached) co_return reached.error();
+    if (replica.state().may_be_outdated()) co_return Errc::not_ready;
+    const shop::Staff staff = replica.state().staff();
+    const shop::Employee* employee = shop::find_by_token(staff, wanted.token);
+    co_return employee == nullptr ? FoundPerson() : FoundPerson{employee->name, employee->role};
+}
+
 class CatalogNode final : public GroupNode {
 public:
     CatalogNode(const NodeContext& context, const OpenDisk& open_disk);
@@ -75,6 +85,8 @@ private:
         BackupSource backups;
     };
 
+    replication::ReplicaOptions options();
+
     // Internal protocol.
     awaitable<base::result<shop::ShopId>> offer_shop_id(shop::ShopId offered, base::TimePoint deadline);
     awaitable<base::result<LeaseAnswer>> grant_lease(LeaseRequest request, base::TimePoint);
@@ -92,7 +104,7 @@ private:
     GroupDisk disk_;
     catalog::InvalidationBarrier barrier_;
     CatalogReplica replica_;
-    catalog::JournalSource journal_{context_.scheduler, replica_};
+    catalog::JournalSource journal_{context_, replica_};
     catalog::ReservationService reservations_{context_, replica_};
     RosterKeeper keeper_{context_, cluster::Role::catalog, replica_,
                          [this] { return state_.shop_id().value; }};
@@ -106,10 +118,17 @@ CatalogNode::CatalogNode(const NodeContext& context, const OpenDisk& open_disk)
       state_(index_.get()),
       disk_(open_disk("catalog", state_.tables())),
       barrier_(context, context.config.id, state_, [this] { return replica_.applied(); }),
-      replica_(replica_options(context, cluster::Role::catalog, catalog_group_methods),
-               environment_of(context, disk_), state_, &barrier_) {
+      replica_(options(), environment_of(context, disk_), state_, &barrier_) {
     barrier_.follow(replica_);
     if (index_) serving_ = std::make_unique<Serving>(context_, replica_, *index_);
+}
+
+replication::ReplicaOptions CatalogNode::options() {
+    auto options = replica_options(context_, cluster::Role::catalog, catalog_group_methods);
+    options.admits = [this, is_timely = std::move(options.admits)](std::string_view command) {
+        return is_timely(command) && journal_.admits(command);
+    };
+    return options;
 }
 
 void CatalogNode::start() {
@@ -121,6 +140,8 @@ void CatalogNode::start() {
                               std::bind_front(&CatalogNode::list_unconfirmed, this));
     serve<ReadSettings>(context_.transport, method::read_settings,
                         std::bind_front(&CatalogNode::read_settings, this));
+    serve<FindPerson>(context_.transport, method::find_person,
+                      std::bind_front(&find_person, std::ref(replica_)));
     serve<ReadPages>(
         context_.transport, method::read_pages,
         std::bind_front(&read_latest<catalog::find_pages, ReadPages, FoundPages>, std::ref(replica_)));

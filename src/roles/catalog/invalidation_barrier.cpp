@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include <prometheus/counter.h>
+#include <prometheus/gauge.h>
 #include <prometheus/histogram.h>
 
+#include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/cache.hpp>
@@ -28,7 +30,11 @@ InvalidationBarrier::InvalidationBarrier(const NodeContext& context, unsigned sl
       state_(state),
       applied_(std::move(applied)),
       leases_(static_cast<unsigned>(context.config.of(cluster::Role::frontend).size()),
-              context.config.timings.lease, context.config.timings.drift_margin),
+              context.config.timings.lease, context.config.timings.drift_margin,
+              context.config.timings.slow()),
+      probation_gauge_(context.metrics.gauge("bookstored_frontends_on_probation",
+                                             "At the leader: frontends that get no lease, because they have "
+                                             "delayed writes")),
       sent_(context.metrics.counter("bookstored_invalidations_sent_total",
                                     "Invalidation messages sent to frontends")),
       waited_(context.metrics.histogram("bookstored_invalidation_wait_seconds",
@@ -61,6 +67,7 @@ std::set<unsigned> InvalidationBarrier::frontends_before(replication::Seat::Stan
 
 void InvalidationBarrier::not_leading() {
     leases_.step_down();
+    report_probation();
     pending_.reset();
     timer_.reset();
 }
@@ -94,9 +101,46 @@ base::result<LeaseAnswer> InvalidationBarrier::grant(const LeaseRequest& request
     const auto grant = leases_.ask({request.frontend, request.session}, request.known_term, fence,
                                    context_.scheduler.now(), authority);
     check(); // the pending batch may wait for this frontend's registration, or has to be sent to it
+    report_probation();
+    if (leases_.on_probation(request.frontend)) {
+        probe({request.frontend, request.session});
+        return Errc::not_found;
+    }
     if (!grant) return Errc::not_leader;
     const auto duration = std::chrono::duration_cast<std::chrono::microseconds>(grant->duration);
     return LeaseAnswer{grant->term, grant->fence, static_cast<std::uint64_t>(duration.count()), grant->epoch};
+}
+
+void InvalidationBarrier::probe(cluster::FrontendSession frontend) {
+    if (probed_.insert(frontend.frontend).second)
+        net::spawn(context_.executor, "probation", [this, frontend] { return send_probe(frontend); });
+}
+
+/// The probe is an invalidation of nothing, so it takes the same way as a real one.
+boost::asio::awaitable<void> InvalidationBarrier::send_probe(cluster::FrontendSession frontend) {
+    const net::Endpoint endpoint = context_.directory->address(cluster::Role::frontend, frontend.frontend);
+    const std::string nothing = encode(Invalidation{0, 0, frontend.session, {}});
+    const base::TimePoint sent = context_.scheduler.now();
+    const auto answer = co_await context_.transport.call(endpoint, method::invalidate, nothing,
+                                                         sent + context_.config.timings.lease / 2);
+    const base::TimePoint now = context_.scheduler.now();
+    probed_.erase(frontend.frontend);
+    leases_.probed(frontend, answer ? std::optional(now - sent) : std::nullopt, now);
+    report_probation();
+}
+
+void InvalidationBarrier::report_probation() {
+    const std::set<unsigned> before = std::exchange(on_probation_, {});
+    const auto& frontends = context_.directory->of(cluster::Role::frontend);
+    for (unsigned id = 0; leases_.leading() && id < frontends.size(); ++id) {
+        if (leases_.on_probation(id) && !cluster::is_retired(frontends[id])) on_probation_.insert(id);
+        if (on_probation_.contains(id) && !before.contains(id))
+            base::log::warning("frontend has delayed writes; it gets no lease until it can be reached",
+                               {{"frontend", id}});
+        if (!on_probation_.contains(id) && before.contains(id))
+            base::log::info("frontend's probation has ended", {{"frontend", id}});
+    }
+    probation_gauge_.Set(static_cast<double>(on_probation_.size()));
 }
 
 std::vector<Tag> InvalidationBarrier::affected_tags(const std::vector<std::string_view>& commands,
@@ -163,11 +207,13 @@ void InvalidationBarrier::notify_frontends(base::TimePoint now) {
 boost::asio::awaitable<void> InvalidationBarrier::invalidate(cluster::FrontendSession frontend,
                                                              std::uint64_t batch,
                                                              std::shared_ptr<const Messages> messages) {
+    const base::TimePoint began = context_.scheduler.now();
     for (const Invalidation& message : *messages) {
         const bool acknowledged = co_await send(frontend, message, batch);
         if (!acknowledged) co_return;
     }
-    leases_.acknowledge(frontend, messages->front().term, messages->front().index);
+    leases_.acknowledge(frontend, messages->front().term, messages->front().index,
+                        context_.scheduler.now() - began);
     check();
 }
 

@@ -40,7 +40,7 @@ public:
 
     /// Registers a frontend or renews its lease. `fence` is the leader's announced index, `authority` the
     /// time until which it is certainly the only leader. invalid_argument: not a frontend of the roster;
-    /// not_leader: this replica cannot grant now.
+    /// not_leader: this replica cannot grant now; not_found: the frontend is on probation.
     base::result<LeaseAnswer> grant(const LeaseRequest& request, std::uint64_t fence,
                                     base::TimePoint authority);
 
@@ -67,6 +67,11 @@ private:
                                             std::shared_ptr<const Messages> messages);
     boost::asio::awaitable<bool> send(cluster::FrontendSession frontend, Invalidation message,
                                       std::uint64_t batch);
+    /// Calls a frontend that is on probation, unless such a call is under way.
+    void probe(cluster::FrontendSession frontend);
+    boost::asio::awaitable<void> send_probe(cluster::FrontendSession frontend);
+    /// Tells the log and the metric of frontends whose probation has begun or ended.
+    void report_probation();
     bool is_pending(std::uint64_t batch) const { return pending_ && pending_->id == batch; }
 
     NodeContext context_;
@@ -80,6 +85,9 @@ private:
     std::optional<PendingBatch> pending_;
     std::unique_ptr<base::Timer> timer_;
     base::TimePoint timer_at_{};
+    std::set<unsigned> probed_;       ///< frontends to which a probe is under way
+    std::set<unsigned> on_probation_; ///< as last reported
+    prometheus::Gauge& probation_gauge_;
     prometheus::Counter& sent_;
     prometheus::Histogram& waited_;
 };

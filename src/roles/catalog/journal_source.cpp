@@ -2,14 +2,95 @@
 
 #include <algorithm>
 
+#include <prometheus/counter.h>
+
+#include <bookstore/base/log.hpp>
+#include <bookstore/base/mutant.hpp>
+
 namespace bookstore::roles::catalog {
 
 using boost::asio::awaitable;
+
+namespace {
+
+/// Whether `command` may take copies, or give out the number of an order or an invoice.
+bool concerns_sales(const shop::CatalogCommand& command) {
+    using namespace shop;
+    const auto is_one_of = [&]<typename... Kinds>() {
+        return (std::holds_alternative<Kinds>(command) || ...);
+    };
+    return is_one_of.operator()<Sell, SellAtTotal, Reserve, ChangeReservation, ConfirmPayment,
+                                ChangeStrayPayment, ChangeOrder>();
+}
+
+} // namespace
+
+JournalSource::JournalSource(const NodeContext& context, CatalogReplica& replica)
+    : context_(context),
+      scheduler_(context.scheduler),
+      replica_(replica),
+      found_behind_(
+          context.metrics.counter("bookstored_catalog_behind_total",
+                                  "Times that this leader found its group behind the order group")) {}
+
+bool JournalSource::admits(std::string_view command) {
+    if (compared_term_ == replica_.term() || MUTANT("sells-before-comparing")) return true;
+    if (!replica_.leading()) return false; // its state may be old
+    const shop::CatalogState& state = replica_.state();
+    if (!state.journal().started || state.waits_for_order_number()) return true;
+    if (std::exchange(waiting_term_, replica_.term()) != replica_.term())
+        changes_wait_until_ = scheduler_.now() + 4 * context_.config.timings.election;
+    if (scheduler_.now() < changes_wait_until_) return false;
+    const auto decoded = shop::decode_catalog_command(command);
+    return !decoded || !concerns_sales(*decoded);
+}
+
+bool JournalSource::is_behind(const shop::Cursor& orders) const {
+    const shop::JournalStatus journal = replica_.state().journal();
+    if (orders == journal.head || MUTANT("ignores-orders-ahead")) return false;
+    // The order group closes any gap before the last shop.restored by itself.
+    if (orders.number <= std::max(journal.confirmed.number, journal.restored)) return false;
+    return replica_.state().waiting_entries(orders.number).after != orders;
+}
+
+awaitable<void> JournalSource::stop_selling(shop::Cursor orders, base::TimePoint deadline) {
+    const shop::CatalogState& state = replica_.state();
+    compared_term_ = 0;
+    if (skipped_to_ == 0 || replica_.term() < skipped_to_) {
+        // A replica with the lost entries may return. It must not win an election with them.
+        skipped_to_ = replica_.term() + terms_skipped;
+        co_return replica_.skip_terms(terms_skipped);
+    }
+    if (!context_.time->is_known()) co_return;
+    const shop::Cursor head = state.journal().head;
+    const shop::CatalogCommand renumber =
+        shop::RenumberChanges::after(state.last_change(), scheduler_.wall_now());
+    std::string command = shop::encode(renumber);
+    const auto applied = co_await replica_.propose(std::move(command), deadline);
+    if (!applied || !state.waits_for_order_number()) co_return;
+    skipped_to_ = 0;
+    found_behind_.Increment();
+    base::log::error("the catalog is behind the order group, as after the return of an older disk; taking "
+                     "over the missing entries",
+                     {{"catalog_at", number(head.number)}, {"orders_at", number(orders.number)}});
+}
 
 awaitable<base::result<FetchJournalAnswer>> JournalSource::answer(FetchJournal request,
                                                                   base::TimePoint deadline) {
     if (!replica_.leading()) co_return base::Errc::not_leader;
     if (request.after && !replica_.state().open()) co_return base::Errc::not_ready;
+    const auto must_stop = [&] {
+        return request.after && !replica_.state().waits_for_order_number() && is_behind(*request.after);
+    };
+    if (must_stop()) { // a new leader may still be applying, and a paused one may be deposed
+        const auto reached = co_await replica_.majority_barrier(deadline);
+        if (!reached) co_return reached.error();
+    }
+    if (must_stop()) {
+        co_await stop_selling(*request.after, deadline);
+        co_return base::Errc::not_ready; // the follower asks again
+    }
+    if (request.after && !is_behind(*request.after)) compared_term_ = replica_.term();
     if (request.after && replica_.state().journal().started) {
         co_await wait_for_entries(*request.after, deadline);
         auto answer = co_await read(request.after->number, deadline);

@@ -1,7 +1,8 @@
 #pragma once
 
 /// \file
-/// The catalog leader gives the journal to the order group (docs/architecture/journal.md).
+/// The catalog leader gives the journal to the order group, and learns from that group's cursor whether the
+/// catalog has lost entries (docs/architecture/journal.md).
 
 #include <optional>
 
@@ -21,8 +22,14 @@ public:
     /// would delay the syncs of purchases.
     static constexpr base::Duration gather_time = base::milliseconds(20);
 
-    JournalSource(base::Scheduler& scheduler, CatalogReplica& replica)
-        : scheduler_(scheduler), replica_(replica) {}
+    /// A catalog that has lost entries skips more terms than the lost ones can have had.
+    static constexpr std::uint64_t terms_skipped = 1'000'000;
+
+    JournalSource(const NodeContext& context, CatalogReplica& replica);
+
+    /// Whether the leader may decide `command` now. Until the order group has named a cursor that the catalog
+    /// has, nothing is sold. Other changes wait only for the time of an election: they need no order server.
+    bool admits(std::string_view command);
 
     /// Answers method::fetch_journal. An answer on which the follower would do more than copy entries, and
     /// the answer to a reader, are linearizable.
@@ -30,13 +37,23 @@ public:
                                                                     base::TimePoint deadline);
 
 private:
+    /// The order group has entries that this replica's state lacks.
+    bool is_behind(const shop::Cursor& orders) const;
+    /// Makes the catalog wait for the order group's entries, as after `recover`.
+    boost::asio::awaitable<void> stop_selling(shop::Cursor orders, base::TimePoint deadline);
     boost::asio::awaitable<void> wait_for_entries(shop::Cursor after, base::TimePoint deadline);
     boost::asio::awaitable<base::result<FetchJournalAnswer>> read(shop::EntryNumber after,
                                                                   base::TimePoint deadline);
     FetchJournalAnswer status() const;
 
+    NodeContext context_;
     base::Scheduler& scheduler_;
     CatalogReplica& replica_;
+    prometheus::Counter& found_behind_;
+    std::uint64_t compared_term_ = 0; ///< in which the order group was not ahead
+    std::uint64_t waiting_term_ = 0;  ///< of `changes_wait_until_`
+    base::TimePoint changes_wait_until_{};
+    std::uint64_t skipped_to_ = 0;                ///< the term, while stop_selling() has not finished
     shop::EntryNumber awaited_{};                 ///< the highest entry that a reader waits for
     std::optional<net::Promise<bool>> gathering_; ///< ends the wait of the latest call
 };

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
@@ -74,7 +75,7 @@ private:
     frontend::LeasedCache cache_;
     frontend::LeaseRenewer lease_;
     frontend::SettingsCache settings_{context_, catalog_, cache_, lease_, monitor_};
-    frontend::LeasedStaff staff_{context_, settings_};
+    frontend::LeasedStaff staff_{context_, settings_, catalog_};
     frontend::ReadHandler reads_;
     frontend::ShopPages pages_{context_, cache_, lease_, reads_, settings_, selector_};
     frontend::PurchaseHandler purchases_;
@@ -227,7 +228,7 @@ Readiness FrontendNode::readiness() const {
     if (!lease_.live()) return {false, why_no_lease()};
     const std::size_t catalogs = selector_.up(Role::catalog), orders = selector_.up(Role::order);
     if (catalogs == 0) return {false, "no catalog replica is up"};
-    if (orders == 0) return {false, "no order replica is up"};
+    if (orders == 0) return {false, "no order replica is up", !MUTANT("pages-need-orders")};
     return {true, std::to_string(catalogs) + " catalog and " + std::to_string(orders) +
                       " order replicas up, registered in term " + std::to_string(cache_.term())};
 }
@@ -239,6 +240,8 @@ std::string FrontendNode::why_no_lease() const {
         return "no lease: the files of the catalog servers do not name this frontend yet";
     if (catalog != nullptr && catalog->roster.frontends[id].standing >= replication::Seat::Standing::expiring)
         return "retired: this frontend gets no lease any more";
+    if (lease_.on_probation())
+        return "no lease: this frontend has delayed writes, and waits until the catalog's leader reaches it";
     return "no lease from the catalog's leader";
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/http_api.hpp>
@@ -22,10 +23,20 @@ std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned>
     for (std::size_t i = 0; i < monitor_.ids(role); ++i) {
         const auto replica = monitor_.next(role);
         if (!replica) break;
-        if (replica != avoided && ejected_until(role, *replica) <= now) return replica;
+        if (replica != avoided && ejected_until(role, *replica) <= now && !is_slow(role, *replica))
+            return replica;
         if (!second_best || second_best == avoided) second_best = replica;
     }
     return second_best;
+}
+
+bool ReplicaSelector::is_slow(Role role, unsigned replica) const {
+    const base::Duration much_sooner = round_trip(role, replica) - config_.timings.slow();
+    if (much_sooner <= base::Duration::zero() || MUTANT("asks-slow-replica")) return false;
+    for (unsigned id = 0; id < monitor_.ids(role); ++id)
+        if (monitor_.view(role, id).state == ReplicaState::up && round_trip(role, id) < much_sooner)
+            return true;
+    return false;
 }
 
 std::optional<unsigned> ReplicaSelector::leader(Role role) {
@@ -127,7 +138,8 @@ boost::asio::awaitable<std::optional<ReplicaAttempts::Attempt>> ReplicaAttempts:
     if (all_asked()) co_await pause();
     while (context_.scheduler.now() < retry_.deadline()) {
         if (const auto attempt = try_next()) co_return attempt;
-        if (context_.scheduler.now() >= wait_until_ || !selector_.any_alive(role_)) break;
+        const bool may_get_ready = context_.scheduler.now() < wait_until_ && selector_.any_alive(role_);
+        if (!may_get_ready && !selector_.awaits(role_)) break;
         co_await pause();
     }
     co_return std::nullopt;

@@ -22,7 +22,7 @@ class ReplicaSelector {
 public:
     ReplicaSelector(const NodeContext& context, cluster::HealthMonitor& monitor);
 
-    /// The next replica, preferably not `avoided` and not ejected.
+    /// The next replica, preferably not `avoided`, not ejected and not slow.
     std::optional<unsigned> next(cluster::Role role, std::optional<unsigned> avoided);
     void answered(cluster::Role role, unsigned replica) { ejected_until(role, replica) = {}; }
     void failed(cluster::Role role, unsigned replica, boost::system::error_code why);
@@ -30,6 +30,8 @@ public:
     /// Whether a replica of `role` answers heartbeats, ready or not. True before the first heartbeats have
     /// ended, so that the first requests of a new frontend wait for them.
     bool any_alive(cluster::Role role) const;
+    /// See HealthMonitor::awaited_until().
+    bool awaits(cluster::Role role) const { return scheduler_.now() < monitor_.awaited_until(role); }
     std::size_t up(cluster::Role role) const;
     /// Of the last heartbeat.
     base::Duration round_trip(cluster::Role role, unsigned replica) const {
@@ -59,6 +61,8 @@ public:
     std::optional<unsigned> leader(cluster::Role role);
 
 private:
+    /// Another replica that is up has answered its last heartbeat much sooner.
+    bool is_slow(cluster::Role role, unsigned replica) const;
     base::TimePoint& ejected_until(cluster::Role role, unsigned replica) {
         auto& times = ejected_until_[static_cast<std::size_t>(role)];
         if (replica >= times.size()) times.resize(replica + 1);
@@ -100,7 +104,7 @@ public:
 
     /// The next replica to ask, after a pause when all have been asked. While replicas are alive but not
     /// ready, waits for one for the time of an election. Nothing at the deadline, or when no replica is
-    /// alive.
+    /// alive or awaited.
     boost::asio::awaitable<std::optional<Attempt>> next();
     /// The same without waiting: nothing where next() would wait or has nothing. The first attempt goes to
     /// `preferred` if that is given.

@@ -129,8 +129,7 @@ boost::asio::awaitable<base::result<std::vector<base::Row>>> add_stored(replicat
 boost::asio::awaitable<base::result<replication::BatchResult>>
 propose_all_to(cluster::LeaderClient& group, std::uint16_t methods, replication::PackedStrings commands,
                base::TimePoint deadline, cluster::Repeat repeat) {
-    const rpc::Method propose{
-        static_cast<std::uint16_t>(methods + static_cast<std::uint16_t>(replication::GroupMethod::propose))};
+    const rpc::Method propose = method_of(methods, replication::GroupMethod::propose);
     const auto bytes = co_await group.call(propose, replication::encode_commands(commands), deadline, repeat);
     if (!bytes) co_return bytes.error();
     co_return replication::decode_batch_result(*bytes);

@@ -64,6 +64,8 @@ private:
         BackupSource backups;
     };
 
+    void follow_directory(cluster::LeaderClient& client, cluster::Role group) const;
+
     /// Executes the purchase that an HTTP client sent to this replica.
     awaitable<http::Response> purchase(PurchaseRequest parsed, http::Request request,
                                        http::Response (*to_response)(const base::result<PurchaseAnswer>&));
@@ -122,8 +124,8 @@ void OrderNode::start() {
     }
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     context_.directory->on_change([this] {
-        catalog_.set_group(context_.directory->group(cluster::Role::catalog));
-        own_group_.set_group(context_.directory->group(cluster::Role::order));
+        follow_directory(catalog_, cluster::Role::catalog);
+        follow_directory(own_group_, cluster::Role::order);
     });
     replica_.start();
     keeper_.start();
@@ -131,6 +133,14 @@ void OrderNode::start() {
         service->start();
     if (MUTANT("never-reconciles")) return;
     follower_.start(); // the tie-breaker's too: while it leads, no other member can follow the catalog
+}
+
+/// Without the announced leader, a client that has been idle would first wait for a former one that hangs.
+void OrderNode::follow_directory(cluster::LeaderClient& client, cluster::Role group) const {
+    const Directory& directory = *context_.directory;
+    client.set_group(directory.group(group));
+    if (const Announcement* announced = directory.current(group, context_.scheduler.now()))
+        client.set_leader(directory.address_of_slot(group, announced->leader_slot));
 }
 
 awaitable<void> OrderNode::stop(base::TimePoint deadline) {

@@ -64,7 +64,8 @@ struct NodeContext {
 
 struct Readiness {
     bool ready = false;
-    std::string reason; ///< why not; when ready, a summary for `systemctl status`
+    std::string reason;       ///< why not; when ready, a summary for `systemctl status`
+    bool shows_pages = false; ///< a frontend that is not ready lacks only the order servers
 };
 
 /// Thread: the loop. Destroyed after the loop has run for the last time: its tasks refer to the node.

@@ -129,6 +129,7 @@ void LeaseRenewer::renew_now() {
 void LeaseRenewer::request_lease() {
     if (!running_) return;
     if (pending_ == 0) cache_.forget_announcements();
+    if (pending_ == 0 && scheduler_.now() >= cache_.until() + timings_.lease) cache_.forget_terms();
     ++pending_;
     net::spawn(executor_, "lease", [this] { return send_request(); });
 }
@@ -145,8 +146,9 @@ boost::asio::awaitable<void> LeaseRenewer::send_request() {
 void LeaseRenewer::on_answer(const base::result<LeaseAnswer>& grant, base::TimePoint asked_at) {
     check_loss();
     const auto now = scheduler_.now();
+    on_probation_ = !grant && grant.error() == base::Errc::not_found;
     if (!grant) {
-        if (grant.error() == base::Errc::not_found) {
+        if (on_probation_) {
             cache_.lost();
             check_loss();
         }

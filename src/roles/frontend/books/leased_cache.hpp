@@ -45,7 +45,13 @@ public:
     void forget_announcements() {
         if (announced_term_ <= term()) announced_index_ = 0;
     }
-    /// The leader does not know this frontend.
+    /// No request for a lease is under way, and the last lease has long expired. See
+    /// ClientLease::forget_terms().
+    void forget_terms() {
+        lease_.forget_terms();
+        announced_term_ = announced_index_ = 0;
+    }
+    /// The leader refuses this frontend.
     void lost() { lease_.lost(); }
     bool live(base::TimePoint now) const { return lease_.live(now); }
     base::TimePoint until() const { return lease_.until(); }
@@ -118,6 +124,8 @@ public:
     boost::asio::awaitable<bool> wait_until_live(base::TimePoint deadline);
     bool live() const { return cache_.live(scheduler_.now()); }
     bool running() const { return running_; }
+    /// By the leader's last answer.
+    bool on_probation() const { return on_probation_; }
 
 private:
     void request_lease();
@@ -138,6 +146,7 @@ private:
     unsigned pending_ = 0;
     bool was_live_ = false; ///< at the last check
     bool running_ = false;
+    bool on_probation_ = false;
 };
 
 } // namespace bookstore::roles::frontend

@@ -77,9 +77,12 @@ awaitable<http::Response> ReadHandler::answer(ReadRequest parsed, http::Request 
     while (true) {
         // Check the lease after each wait: the process may have been paused.
         if (!cache_.live(context_.scheduler.now()) && !MUTANT("hits-without-lease")) {
-            if (!selector_.any_alive(cluster::Role::catalog))
+            const bool is_awaited = selector_.awaits(cluster::Role::catalog) && lease_.running() &&
+                                    context_.scheduler.now() < request.deadline;
+            if (!is_awaited && !selector_.any_alive(cluster::Role::catalog))
                 co_return http::problem_from(Errc::not_ready, "No catalog replica is up.");
-            if (co_await lease_.wait_until_live(request.deadline)) continue;
+            const bool is_live = co_await lease_.wait_until_live(request.deadline);
+            if (is_live || is_awaited) continue;
             co_return http::problem_from(Errc::not_ready,
                                          "This frontend has no lease from the catalog's leader, "
                                          "so it cannot know what is current.");

@@ -3,6 +3,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/http_api.hpp>
@@ -189,6 +190,17 @@ awaitable<base::result<http::Person>> LeasedStaff::find(std::string token, base:
     const auto view = co_await settings_.read(deadline);
     if (!view) co_return base::Errc::not_ready;
     co_return holder_of_token(**view, token);
+}
+
+awaitable<base::result<http::Person>> LeasedStaff::confirm(std::string token, base::TimePoint deadline) {
+    const std::string request = encode(FindPerson{stored_hash_of(token)});
+    const auto found = decode_answer<FoundPerson>(
+        co_await catalog_.call(method::find_person, request, deadline, cluster::Repeat::always));
+    const bool is_earlier_release = !found && found.error() == base::Errc::protocol_error;
+    if (is_earlier_release || MUTANT("trusts-cached-token")) co_return co_await find(token, deadline);
+    if (!found) co_return base::Errc::not_ready;
+    if (found->name.empty()) co_return base::Errc::not_found;
+    co_return http::Person{found->name, found->role == shop::staff_role::owner};
 }
 
 base::result<http::Person> LeasedStaff::find_now(std::string_view token) {

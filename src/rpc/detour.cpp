@@ -1,0 +1,288 @@
+#include <bookstore/rpc/detour.hpp>
+
+#include <algorithm>
+#include <map>
+#include <unordered_map>
+#include <utility>
+
+#include <prometheus/gauge.h>
+
+#include <bookstore/base/bytes.hpp>
+#include <bookstore/base/log.hpp>
+#include <bookstore/base/mutant.hpp>
+#include <bookstore/net/loop.hpp>
+#include <bookstore/net/promise.hpp>
+
+namespace bookstore::rpc {
+
+std::string encode(const Envelope& envelope) {
+    base::ByteWriter out;
+    out.string(envelope.from);
+    out.string(envelope.to);
+    out.varint(static_cast<std::uint64_t>(envelope.method));
+    out.u64(envelope.greeting);
+    out.string(envelope.payload);
+    return out.take();
+}
+
+base::result<Envelope> decode_envelope(std::string_view bytes) {
+    base::ByteReader in(bytes);
+    Envelope envelope;
+    envelope.from = in.string();
+    envelope.to = in.string();
+    const std::uint64_t method = in.varint();
+    envelope.method = static_cast<Method>(method);
+    envelope.greeting = in.u64();
+    envelope.payload = in.string();
+    if (!in.complete() || method > UINT16_MAX) return base::Errc::protocol_error;
+    return envelope;
+}
+
+namespace {
+
+using boost::asio::awaitable;
+
+class DetourTransport final : public Detour, public std::enable_shared_from_this<DetourTransport> {
+public:
+    using Answer = awaitable<base::result<std::string>>;
+
+    DetourTransport(Transport& direct, boost::asio::any_io_executor executor, base::Scheduler& scheduler,
+                    base::Metrics& metrics, std::string name, base::Duration probe_time)
+        : direct_(direct),
+          executor_(std::move(executor)),
+          scheduler_(scheduler),
+          name_(std::move(name)),
+          probe_time_(probe_time),
+          detours_(metrics.gauge("bookstored_detours", "Peers that are reached through a third process.")) {}
+
+    void listen() {
+        const auto self = shared_from_this();
+        set_urgent(probe_method);
+        on_call(probe_method, [](std::string, base::TimePoint) -> Answer { co_return std::string(); });
+        direct_.on_call(relay_method, std::bind_front(&DetourTransport::relay_call, self));
+        direct_.on_call(relayed_method, std::bind_front(&DetourTransport::receive_call, self));
+        direct_.on_message(relay_method, std::bind_front(&DetourTransport::relay_message, self));
+        direct_.on_message(relayed_method, std::bind_front(&DetourTransport::receive_message, self));
+    }
+
+    void set_peers(const std::vector<Peer>& peers) override {
+        const auto former = std::exchange(routes_, {});
+        for (const Peer& peer : peers) {
+            const auto known = former.find(peer.address);
+            const bool stays = known != former.end() && known->second->peer.name == peer.name;
+            routes_[peer.address] = stays ? known->second : std::make_shared<Route>(Route{peer});
+        }
+        count_detours();
+    }
+
+    void on_call(Method method, CallHandler handler) override {
+        calls_[method] = handler;
+        direct_.on_call(method, std::move(handler));
+    }
+    void on_message(Method method, MessageHandler handler) override {
+        messages_[method] = handler;
+        direct_.on_message(method, std::move(handler));
+    }
+    void on_state(StateHandler handler) override { direct_.on_state(std::move(handler)); }
+    void set_gate(const std::shared_ptr<Gate>& gate) override {
+        gate_ = gate;
+        direct_.set_gate(gate);
+    }
+    void set_urgent(Method method) override { direct_.set_urgent(method); }
+
+    void notify(const net::Endpoint& to, Method method, std::string message) override {
+        const Route* route = detour_to(to);
+        if (route == nullptr) return direct_.notify(to, method, std::move(message));
+        direct_.notify(route->relay.address, relay_method, enclose(*route, method, std::move(message)));
+    }
+
+    Answer call(net::Endpoint to, Method method, std::string request, base::TimePoint deadline) override {
+        const Route* route = detour_to(to);
+        if (route == nullptr) return direct_.call(std::move(to), method, std::move(request), deadline);
+        return direct_.call(route->relay.address, relay_method, enclose(*route, method, std::move(request)),
+                            deadline);
+    }
+
+private:
+    struct Route {
+        Peer peer;
+        Peer relay{};                 ///< without a name: the way is direct
+        base::TimePoint next_check{}; ///< TimePoint::max() during a check
+        unsigned direct_answers = 0;  ///< to probes in a row
+
+        bool is_detour() const { return !relay.name.empty(); }
+    };
+
+    // ---- The sender ----
+
+    /// Null if the way is direct. Starts a check of the way when one is due.
+    const Route* detour_to(const net::Endpoint& to) {
+        const auto found = routes_.find(to);
+        if (found == routes_.end() || MUTANT("takes-no-detour")) return nullptr;
+        const std::shared_ptr<Route>& route = found->second;
+        if (scheduler_.now() >= route->next_check) {
+            route->next_check = base::TimePoint::max();
+            net::spawn(executor_, "probe", [self = shared_from_this(), route] { return self->check(route); });
+        }
+        return route->is_detour() ? route.get() : nullptr;
+    }
+
+    std::string enclose(const Route& route, Method method, std::string payload) const {
+        return encode({name_, route.peer.name, method, gate_ ? gate_->greeting() : 0, std::move(payload)});
+    }
+
+    awaitable<void> check(std::shared_ptr<Route> route) {
+        const base::TimePoint began = scheduler_.now();
+        bool works = co_await answers_directly(route->peer.address, probe_time_);
+        route->direct_answers = works ? route->direct_answers + 1 : 0;
+        if (route->direct_answers == probes_to_return && route->is_detour()) {
+            base::log::info("peer is reachable directly again", {{"peer", route->peer.name}});
+            route->relay = {};
+        }
+        const bool was_silent = scheduler_.now() - began >= probe_time_ / 2;
+        if (!works && route->is_detour()) works = co_await answers_through(route->relay.address, route);
+        if (!works) works = co_await find_way(route, was_silent);
+        count_detours();
+        // The peer is down if no process reaches it. Then searches would be wasted.
+        route->next_check = scheduler_.now() + (works ? probe_time_ / 2 : 2 * probe_time_);
+    }
+
+    awaitable<bool> find_way(std::shared_ptr<Route> route, bool was_silent) {
+        Peer relay = co_await find_relay(route);
+        if (relay.name.empty()) {
+            route->relay = {};
+            co_return false;
+        }
+        // A peer that was paused or down may have returned during the search.
+        const bool has_returned = co_await answers_directly(route->peer.address, probe_time_ / 2);
+        if (has_returned && !route->is_detour()) co_return true;
+        base::log::warning("cannot reach peer directly; using a detour",
+                           {{"peer", route->peer.name}, {"via", relay.name}});
+        route->relay = std::move(relay);
+        // Calls that wait on the silent stream fail now, so that their callers repeat them.
+        if (was_silent) direct_.disconnect(route->peer.address);
+        co_return true;
+    }
+
+    /// The process that relays a probe first; without a name if none does.
+    awaitable<Peer> find_relay(std::shared_ptr<Route> route) {
+        std::vector<Peer> relays;
+        for (const auto& other : routes_)
+            if (other.second != route && !other.second->is_detour()) relays.push_back(other.second->peer);
+        if (relays.empty()) co_return Peer();
+        if (relays.size() > relays_asked_max) {
+            const auto first = static_cast<std::ptrdiff_t>(searches_++ * relays_asked_max % relays.size());
+            std::ranges::rotate(relays, relays.begin() + first);
+            relays.resize(relays_asked_max);
+        }
+        net::Promise<Peer> found;
+        const auto unanswered = std::make_shared<std::size_t>(relays.size());
+        for (const Peer& relay : relays) {
+            auto ask = [self = shared_from_this(), route, relay, found, unanswered]() -> awaitable<void> {
+                const bool works = co_await self->answers_through(relay.address, route);
+                if (works) found.set(relay);
+                if (--*unanswered == 0) found.set(Peer());
+            };
+            net::spawn(executor_, "probe", std::move(ask));
+        }
+        co_return co_await std::move(found).wait();
+    }
+
+    awaitable<bool> answers_directly(net::Endpoint peer, base::Duration time) {
+        const auto answer =
+            co_await direct_.call(std::move(peer), probe_method, std::string(), scheduler_.now() + time);
+        co_return answer ||
+            (answer.error() != base::Errc::unreachable && !base::outcome_is_unknown(answer.error()));
+    }
+
+    /// A refusal does not count: it may be the relay's, or come from a release that accepts no envelopes.
+    awaitable<bool> answers_through(net::Endpoint relay, std::shared_ptr<Route> route) {
+        std::string probe = enclose(*route, probe_method, {});
+        const auto answer = co_await direct_.call(std::move(relay), relay_method, std::move(probe),
+                                                  scheduler_.now() + probe_time_);
+        co_return answer.has_value();
+    }
+
+    void count_detours() {
+        const auto is_detour = [](const auto& route) { return route.second->is_detour(); };
+        detours_.Set(static_cast<double>(std::ranges::count_if(routes_, is_detour)));
+    }
+
+    // ---- The relay ----
+
+    const Peer* find_peer(std::string_view name) const {
+        for (const auto& route : routes_)
+            if (route.second->peer.name == name) return &route.second->peer;
+        return nullptr;
+    }
+
+    /// Null unless the envelope goes from one peer to another.
+    const Peer* receiver_of(std::string_view bytes) const {
+        const auto envelope = decode_envelope(bytes);
+        return envelope && find_peer(envelope->from) != nullptr ? find_peer(envelope->to) : nullptr;
+    }
+
+    Answer relay_call(std::string bytes, base::TimePoint deadline) {
+        const Peer* receiver = receiver_of(bytes);
+        if (receiver == nullptr) co_return base::Errc::unreachable;
+        net::Endpoint address = receiver->address;
+        co_return co_await direct_.call(std::move(address), relayed_method, std::move(bytes), deadline);
+    }
+
+    void relay_message(std::string bytes) {
+        if (const Peer* receiver = receiver_of(bytes))
+            direct_.notify(receiver->address, relayed_method, std::move(bytes));
+    }
+
+    // ---- The receiver ----
+
+    /// The gate judges the sender, because a relay without data belongs to no shop.
+    base::result<Envelope> open(std::string_view bytes) {
+        auto envelope = decode_envelope(bytes);
+        if (!envelope || envelope->to != name_ || find_peer(envelope->from) == nullptr)
+            return base::Errc::unreachable;
+        if (const auto refusal = gate_ ? gate_->refusal(envelope->greeting, envelope->method) : std::nullopt)
+            return *refusal;
+        return envelope;
+    }
+
+    Answer receive_call(std::string bytes, base::TimePoint deadline) {
+        auto envelope = open(bytes);
+        if (!envelope) co_return envelope.error();
+        const auto handler = calls_.find(envelope->method);
+        if (handler == calls_.end()) co_return base::Errc::protocol_error;
+        co_return co_await handler->second(std::move(envelope->payload), deadline);
+    }
+
+    void receive_message(const std::string& bytes) {
+        auto envelope = open(bytes);
+        if (!envelope) return;
+        if (const auto handler = messages_.find(envelope->method); handler != messages_.end())
+            handler->second(std::move(envelope->payload));
+    }
+
+    Transport& direct_;
+    boost::asio::any_io_executor executor_;
+    base::Scheduler& scheduler_;
+    std::string name_;
+    base::Duration probe_time_;
+    prometheus::Gauge& detours_;
+    std::shared_ptr<Gate> gate_;
+    std::map<net::Endpoint, std::shared_ptr<Route>> routes_; ///< a running check shares its route
+    std::size_t searches_ = 0;
+    std::unordered_map<Method, CallHandler> calls_;
+    std::unordered_map<Method, MessageHandler> messages_;
+};
+
+} // namespace
+
+Detour& Detour::over(Transport& direct, const boost::asio::any_io_executor& executor,
+                     base::Scheduler& scheduler, base::Metrics& metrics, std::string name,
+                     base::Duration probe_time) {
+    const auto detour =
+        std::make_shared<DetourTransport>(direct, executor, scheduler, metrics, std::move(name), probe_time);
+    detour->listen();
+    return *detour;
+}
+
+} // namespace bookstore::rpc
