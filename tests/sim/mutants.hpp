@@ -89,6 +89,20 @@ inline constexpr std::array mutants{
     Mutant{"repeats-invoice-number", "shop", "a new leader gives the last invoice number again"},
     Mutant{"keeps-later-year", "shop", "invoice numbers never go back to the year of their date"},
     Mutant{"trusts-own-clock", "shop", "each process believes the clock of its host, and every stamp"},
+    Mutant{"repeats-epoch", "shop", "only a frontend's own clock tells it that its lease was interrupted"},
+    Mutant{"trusts-cached-token", "shop", "a frontend accepts a change by the staff in its cache"},
+    Mutant{"trusts-stopped-clock", "shop", "a leader confirms a token by its lease"},
+    Mutant{"takes-no-detour", "shop", "calls never go around a cut link"},
+    Mutant{"skips-probation", "shop", "a frontend that misses invalidations gets lease after lease"},
+    Mutant{"forgets-probation", "shop", "the wait of a frontend that keeps crashing does not grow"},
+    Mutant{"keeps-slow-frontend", "shop", "every write waits for a slow frontend"},
+    Mutant{"keeps-slow-leader", "shop", "a leader stays although it is too slow for a lease"},
+    Mutant{"asks-slow-replica", "shop", "a slow replica gets its share of the requests"},
+    Mutant{"pages-need-orders", "shop", "a frontend without order servers closes its public listener"},
+    Mutant{"ignores-orders-ahead", "shop", "a catalog that is behind the order group takes nothing over"},
+    Mutant{"sells-before-comparing", "shop",
+           "a new leader sells before the order group has named its cursor"},
+    Mutant{"sends-no-keep-alive", "shop", "a leader's heartbeats wait behind large entries"},
 };
 
 /// False when there is no such defect.

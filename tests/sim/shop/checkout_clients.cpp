@@ -148,6 +148,32 @@ awaitable<void> CheckoutClient::run_customer(const bool& stopped) {
     }
 }
 
+awaitable<void> CheckoutClient::run_regular(HostId frontend, const bool& stopped) {
+    constexpr std::uint64_t item = 7;
+    constexpr sim::DurationRange regular_pause{milliseconds(100), milliseconds(300)};
+    co_await restock(item, 100);
+    is_staff_ = false;
+    while (!stopped) {
+        co_await pause(regular_pause);
+        http::Request page = make_request(http::Verb::get, "/", http::Headers(1, {"book", "7"}));
+        static_cast<void>(co_await request(frontend, std::move(page), false));
+        Exchange quote = about(Kind::quote, 0);
+        quote.body["lines"] = json_lines(Lines(1, shop::Line{shop::ItemId{item}, 1}));
+        quote.body["delivery"] = "pickup";
+        quote = co_await send(std::move(quote), frontend);
+        if (quote.status != 200) continue;
+        Exchange checkout = about(Kind::checkout, 0, new_key());
+        checkout.body = std::move(quote.body);
+        checkout.body["customer"] = customer_with(checkout.key);
+        checkout.body["payment"] = "later";
+        checkout.body["expected_total"] = quote.answer.at("total");
+        checkout = co_await send(std::move(checkout), frontend);
+        if (checkout.status != 201 || !checkout.answer.contains("order")) continue;
+        const auto order = checkout.answer.at("order").to_number<std::uint64_t>();
+        co_await send(about(Kind::read_order, order, checkout.key), frontend);
+    }
+}
+
 json::object CheckoutClient::random_cart() {
     const bool shipped = one_in(context_.random, 2);
     json::object cart{{"lines", json_lines(random_lines())}, {"delivery", shipped ? "post" : "pickup"}};

@@ -17,6 +17,8 @@ public:
 
     /// Checks out again and again, without a credential, until `stopped`.
     boost::asio::awaitable<void> run_customer(const bool& stopped);
+    /// Browses, checks out and reads the order, always at `frontend`, until `stopped`.
+    boost::asio::awaitable<void> run_regular(HostId frontend, const bool& stopped);
     /// Works on reservations, orders and payments until `stopped`.
     boost::asio::awaitable<void> run_staff(const bool& stopped);
     /// Reads all orders, checkouts and payments without an order.

@@ -36,6 +36,20 @@ std::string describe(const base::result<http::Response>& response) {
            std::string(response->header("Bookstore-Order").value_or("")) + " " + response->body;
 }
 
+Visit visit_of(HostId frontend, const http::Request& request, base::TimePoint now) {
+    const bool is_get = request.verb == http::Verb::get;
+    const bool is_checkout = request.path.starts_with("/v1/checkouts");
+    const bool pays_later = request.body.find(R"("payment":"later")") != std::string::npos;
+    return {.frontend = frontend,
+            .request = std::string(to_string(request.verb)) + " " + request.path,
+            .began = now,
+            .is_plain_checkout = is_checkout && pays_later,
+            .needs_only_catalog =
+                is_get && (request.path == "/" || request.path == "/lookup" || request.path == "/search" ||
+                           request.path.starts_with("/v1/books")),
+            .may_wait = request.parameter("wait") || (is_checkout && !pays_later)};
+}
+
 std::uint64_t positive(const json::value& value) {
     return value.to_number<std::uint64_t>();
 }
@@ -127,6 +141,32 @@ awaitable<void> Client::read_everything(HostId frontend) {
     const auto orders = context_.seen.order_numbers;
     for (const auto order : orders)
         co_await look_up_order(frontend, order);
+}
+
+awaitable<void> Client::import_much() {
+    constexpr int batches = 3, books = 50;
+    constexpr std::size_t description_bytes = 9'000;
+    for (int batch = 0; batch < batches; ++batch) {
+        SentChange change{.kind = SentChange::Kind::import, .key = new_change_key()};
+        json::array rows;
+        for (int book = 0; book < books; ++book)
+            rows.push_back(json::object{{"title", "Atlas " + std::to_string(batch * books + book)},
+                                        {"publisher", change.key},
+                                        {"cost", 100},
+                                        {"description", std::string(description_bytes, 'x')}});
+        change.body["books"] = std::move(rows);
+        change.body["defaults"].emplace_object()["topic"] = "maps";
+        change.body["update"] = change.body["update_stock"] = false;
+        co_await send_change(change);
+        co_await pause({base::seconds(1), base::seconds(2)});
+    }
+}
+
+awaitable<void> Client::restock(std::uint64_t item, std::int64_t copies) {
+    SentChange change{.kind = SentChange::Kind::stock, .key = new_change_key()};
+    change.body["reason"] = "delivery for regular customers";
+    change.body["changes"].emplace_array().push_back(json::object{{"item", item}, {"delta", copies}});
+    co_await send_change(change);
 }
 
 // ---- Purchases ----
@@ -499,9 +539,17 @@ awaitable<Caller::Result> Caller::request(HostId frontend, http::Request request
     if (context_.trace)
         context_.trace(who + "-> " + std::string(to_string(sent.role)) + " " + std::to_string(frontend) +
                        ": " + what);
+    Visit visit = visit_of(frontend, request, context_.schedule.now());
     auto response = co_await fetch(context_.network, context_.self, frontend, std::move(request),
                                    context_.scenario.config.http.request_time,
                                    context_.self->loop->now() + context_.scenario.client_timeout);
+    Observations& seen = context_.seen;
+    if (frontend == seen.stopped_frontend && visit.began < seen.stopped_until && sent.verb == http::Verb::get)
+        response = base::Errc::timed_out; // the answer may be old, so no checker gets it
+    visit.took = context_.schedule.now() - visit.began;
+    visit.failed = !response || response->status == 503;
+    visit.is_plain_checkout = visit.is_plain_checkout && response && response->status == 201;
+    if (context_.scenario.lasting_fault) seen.visits.push_back(std::move(visit));
     if (context_.trace) context_.trace(who + "<- " + what + ": " + describe(response));
     succeeded_.reset();
     if (response && response->status < 300) succeeded_.emplace(frontend, std::move(sent));

@@ -80,8 +80,11 @@ public:
     boost::asio::awaitable<void> run(const bool& stopped);
     /// Reads all books, orders and entries through one frontend.
     boost::asio::awaitable<void> read_everything(HostId frontend);
+    /// Imports some batches of nearly the largest size.
+    boost::asio::awaitable<void> import_much();
 
 protected:
+    boost::asio::awaitable<void> restock(std::uint64_t item, std::int64_t copies);
     boost::asio::awaitable<void> read_books_back();
 
 private:

@@ -163,6 +163,9 @@ Process::Process(SimulationContext& context, const cluster::Config& config, cons
 roles::NodeContext Process::make_context(const HostDisk& disk) {
     // Only a group's single voter may end itself, after a disk error. fail_disk() restarts it.
     const auto end = [this, &disk](const std::string& reason) {
+        if (context_.scenario.lasting_fault == LastingFault::older_disk &&
+            reason.starts_with("its log has entries that its group has lost"))
+            return context_.on_rejoin(self_->host);
         const bool may_be_alone =
             context_.scenario.resizing || context_.scenario.recovered.contains(config_.role) ||
             (config_.role != cluster::Role::frontend && config_.of(config_.role).size() == 1);

@@ -98,6 +98,8 @@ struct SimulationContext {
     std::function<void(const net::Endpoint& from, const cluster::Heartbeat&)> on_heartbeat;
     /// Ends the simulation with an error.
     std::function<void(const std::string& reason)> fail;
+    /// The process of that host has given up its log, and exits.
+    std::function<void(HostId)> on_rejoin;
     SimStripe* stripe = nullptr; ///< null in a shop without payments
 };
 
@@ -116,6 +118,7 @@ public:
     void stop(std::function<void()> stopped);
     bool stopping() const { return stopping_; }
     bool ready() const;
+    bool shows_pages() const { return ready() || nodes_.back()->readiness().shows_pages; }
     roles::Directory& directory() { return *directory_; }
     std::string describe_readiness() const;
     std::vector<http::Route> routes();

@@ -24,23 +24,27 @@ class HostClock {
 public:
     HostClock(base::Duration offset, int drift_ppm) : monotonic_(offset, drift_ppm) {}
 
-    base::TimePoint read(base::TimePoint now) const { return monotonic_.read(now); }
+    base::TimePoint read(base::TimePoint now) const { return monotonic_.read(now - lost_); }
     /// When the monotonic clock will show `reading`.
-    base::TimePoint when(base::TimePoint reading) const { return monotonic_.when(reading); }
+    base::TimePoint when(base::TimePoint reading) const { return monotonic_.when(reading) + lost_; }
 
     base::WallTime wall(base::TimePoint now) const {
         constexpr std::int64_t start_ms = 1'769'860'800'000; // 2026-01-31T12:00:00Z
         const auto since =
-            std::chrono::duration_cast<base::milliseconds>(now.time_since_epoch() + error_ + leaps_);
+            std::chrono::duration_cast<base::milliseconds>(now.time_since_epoch() + error_ + leaps_ - lost_);
         return base::WallTime{start_ms + since.count()};
     }
     void set_wall_error(base::Duration error) { error_ = error; }
     /// Time passes for the wall clock only.
     void leap(base::Duration time) { leaps_ += time; }
+    /// Both clocks have been stopped for so long.
+    void lose(base::Duration time) { lost_ += time; }
+    /// The wall clock is right again.
+    void set_right() { error_ = lost_; }
 
 private:
     sim::Clock monotonic_;
-    base::Duration error_{}, leaps_{};
+    base::Duration error_{}, leaps_{}, lost_{};
 };
 
 /// The event loop of one process. While it is paused, events and timers wait. Destroying it destroys all

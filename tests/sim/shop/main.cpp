@@ -24,11 +24,12 @@ struct Arguments {
     bool payments = false;
     bool resizing = false;
     bool wrong_clock = false;
+    std::string_view lasting_fault{}; ///< one of shopsim::lasting_faults, or "any"
     std::string_view mutant{};
 };
 
 constexpr auto usage = "usage: shop_simulator [--seeds N] [--first S] [--seed S] [--virtual-seconds V] "
-                       "[--payments] [--resizing | --wrong-clock] [--trace]"
+                       "[--payments] [--resizing | --wrong-clock | --lasting-fault NAME|any] [--trace]"
                        " [--mutant NAME | --list-mutants]"
                        "\n";
 
@@ -54,6 +55,11 @@ std::optional<Arguments> parse(int argc, char** argv) {
             arguments.mutant = text;
             continue;
         }
+        if (option == "--lasting-fault") {
+            if (text != "any" && std::ranges::count(shopsim::lasting_faults, text) == 0) return std::nullopt;
+            arguments.lasting_fault = text;
+            continue;
+        }
         const auto value = sim::parse_number(text);
         if (!value) return std::nullopt;
         if (option == "--seeds")
@@ -70,6 +76,13 @@ std::optional<Arguments> parse(int argc, char** argv) {
     return arguments;
 }
 
+std::optional<shopsim::LastingFault> lasting_fault_of(std::string_view name, std::uint64_t seed) {
+    if (name.empty()) return std::nullopt;
+    const auto& names = shopsim::lasting_faults;
+    if (name == "any") name = names.at(seed % names.size());
+    return static_cast<shopsim::LastingFault>(std::ranges::find(names, name) - names.begin());
+}
+
 int run(const Arguments& arguments) {
     shopsim::Stats total;
     for (std::uint64_t i = 0; i < arguments.seeds; ++i) {
@@ -79,7 +92,8 @@ int run(const Arguments& arguments) {
                                .fault_time = std::chrono::seconds(arguments.virtual_seconds),
                                .payments = arguments.payments,
                                .resizing = arguments.resizing,
-                               .wrong_clock = arguments.wrong_clock};
+                               .wrong_clock = arguments.wrong_clock,
+                               .lasting_fault = lasting_fault_of(arguments.lasting_fault, seed)};
         if (arguments.trace) setup.trace = [](const std::string& line) { std::cout << line << '\n'; };
         try {
             const auto stats = shopsim::Simulation(setup).run();
@@ -91,7 +105,9 @@ int run(const Arguments& arguments) {
                       << seed << " --virtual-seconds " << arguments.virtual_seconds
                       << (arguments.payments ? " --payments" : "")
                       << (arguments.wrong_clock ? " --wrong-clock" : "")
-                      << (arguments.resizing ? " --resizing" : "") << " --trace" << std::endl;
+                      << (arguments.lasting_fault.empty() ? "" : " --lasting-fault ")
+                      << arguments.lasting_fault << (arguments.resizing ? " --resizing" : "") << " --trace"
+                      << std::endl;
             return 1;
         }
     }
@@ -108,8 +124,9 @@ int run(const Arguments& arguments) {
               << " of them after their release, " << total.stray_payments << " payments without an order, "
               << total.refunds << " refunds), " << total.resized << " with changing sizes (" << total.added
               << " processes added, " << total.retired << " retired; " << total.changed_among_faults
-              << " shops finished a change among the faults), " << total.linearized
-              << " histories linearized, " << total.undecided << " undecided, no promise broken\n";
+              << " shops finished a change among the faults), " << total.compared_medians
+              << " hosts timed beside a lasting fault, " << total.linearized << " histories linearized, "
+              << total.undecided << " undecided, no promise broken\n";
     return 0;
 }
 

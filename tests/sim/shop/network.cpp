@@ -24,11 +24,11 @@ constexpr base::Duration reconnect_max = base::milliseconds(500);
 Stream::Stream(Network& network, const std::shared_ptr<NetworkPeer>& opener, HostId to, Broken broken)
     : network_(network), hosts_{opener->host, to}, peers_{opener, {}}, broken_(std::move(broken)) {}
 
-void Stream::send(unsigned from_end, Message message) {
+void Stream::send(unsigned from_end, Message message, std::size_t bytes) {
     if (!open_[from_end]) return;
     const auto now = network_.schedule_.now();
     Direction& direction = directions_[from_end];
-    auto arrives = now + network_.delay(hosts_[from_end], hosts_[1 - from_end]);
+    auto arrives = now + network_.delay(hosts_[from_end], hosts_[1 - from_end], bytes);
     arrives = direction.last_arrival = std::max(arrives, direction.last_arrival);
     direction.in_transit.push_back({now, arrives, std::move(message)});
     if (!direction.delivering) deliver_at(from_end, arrives);
@@ -49,7 +49,9 @@ void Stream::deliver_due(unsigned from_end) {
     while (!direction.in_transit.empty()) {
         const Packet& next = direction.in_transit.front();
         if (next.arrives > now) return deliver_at(from_end, next.arrives);
-        const bool passes = network_.passes(hosts_[from_end], hosts_[to_end]);
+        const auto port = network_.closed_ports_.find({hosts_[0], hosts_[1]});
+        const bool is_closed = port != network_.closed_ports_.end();
+        const bool passes = network_.passes(hosts_[from_end], hosts_[to_end]) && (!is_closed || port->second);
         if (!passes || !network_.hosts_[hosts_[to_end]].power) {
             // The kernel stops retransmitting for a closed socket.
             if (!open_[from_end] && next.sent + network_.scenario_.dead_time <= now)
@@ -62,7 +64,7 @@ void Stream::deliver_due(unsigned from_end) {
             direction.unacknowledged = now;
         auto message = std::move(direction.in_transit.front().message);
         direction.in_transit.pop_front();
-        if (open_[to_end] && deliver(from_end, std::move(message))) continue;
+        if (open_[to_end] && !is_closed && deliver(from_end, std::move(message))) continue;
         direction.in_transit.clear();
         open_[to_end] = false;
         return close_other_end(to_end);
@@ -169,10 +171,20 @@ void Network::reset_streams_of(HostId host) {
     }
 }
 
-base::Duration Network::delay(HostId from, HostId to) {
+base::Duration Network::delay(HostId from, HostId to, std::size_t bytes) {
     const auto extra = extra_delays_.find({from, to});
-    return sim::random_duration(random_, scenario_.message_delay) +
-           (extra == extra_delays_.end() ? base::Duration{} : extra->second);
+    const auto usual = sim::random_duration(random_, scenario_.message_delay) +
+                       (extra == extra_delays_.end() ? base::Duration{} : extra->second);
+    if (!machines_.contains(from) || !machines_.contains(to) || machines_.at(from) == machines_.at(to))
+        return usual;
+    constexpr base::Duration byte_time = std::chrono::nanoseconds(800);
+    // Streams share the link, so a small message waits only for the packets in its queue.
+    constexpr std::size_t small_bytes_max = 16'384;
+    constexpr base::Duration queue_time = base::milliseconds(30);
+    const auto now = schedule_.now();
+    base::TimePoint& busy_until = sending_until_[machines_.at(from)];
+    busy_until = std::max(busy_until, now) + byte_time * static_cast<std::int64_t>(bytes);
+    return usual + (bytes > small_bytes_max ? busy_until - now : std::min(busy_until - now, queue_time));
 }
 
 // ---- Transport ----
@@ -180,81 +192,95 @@ base::Duration Network::delay(HostId from, HostId to) {
 SimTransport::SimTransport(Network& network, const HostIds& hosts, std::shared_ptr<NetworkPeer> self)
     : network_(network), hosts_(hosts), self_(std::move(self)) {}
 
-SimTransport::Link& SimTransport::link_to(const net::Endpoint& to) {
-    auto& link = links_[to];
-    if (!link) link = std::make_unique<Link>(*self_->loop, to);
+SimTransport::Link& SimTransport::link_to(const LinkId& id) {
+    auto& link = links_[id];
+    if (!link) link = std::make_unique<Link>(*self_->loop, id);
     return *link;
 }
 
+void SimTransport::disconnect(const net::Endpoint& peer) {
+    for (const bool is_urgent : {false, true})
+        if (Link& link = link_to({peer, is_urgent}); link.state == State::up) on_broken(link);
+}
+
 void SimTransport::notify(const net::Endpoint& to, rpc::Method method, std::string message) {
-    send(link_to(to),
-         [method, greeting = gate_->greeting(), message = std::move(message)](NetworkPeer& receiver) {
-             if (receiver.transport->gate_->refusal(greeting, method)) return;
-             const auto& handlers = receiver.transport->message_handlers_;
-             const auto handler = handlers.find(method);
-             if (handler != handlers.end()) handler->second(message);
-         });
+    const std::size_t bytes = message.size();
+    send(
+        link_to({to, urgent_methods_.contains(method)}),
+        [method, greeting = gate_->greeting(), message = std::move(message)](NetworkPeer& receiver) {
+            if (receiver.transport->gate_->refusal(greeting, method)) return;
+            const auto& handlers = receiver.transport->message_handlers_;
+            const auto handler = handlers.find(method);
+            if (handler != handlers.end()) handler->second(message);
+        },
+        bytes);
 }
 
 boost::asio::awaitable<base::result<std::string>>
 SimTransport::call(net::Endpoint to, rpc::Method method, std::string request, base::TimePoint deadline) {
-    Link& link = link_to(to);
+    const LinkId link_id(std::move(to), urgent_methods_.contains(method));
+    Link& link = link_to(link_id);
+    const std::size_t bytes = request.size();
     const auto id = next_call_++;
     rpc::PendingCalls::Answer answer;
     const auto time_left = std::chrono::ceil<base::milliseconds>(
         std::max(base::Duration::zero(), deadline - self_->loop->now()));
     if (link.state == State::unused) connect(link);
-    auto message = [stream = std::weak_ptr(link.stream), number = link.stream_number, peer = to, id, method,
-                    time_left, greeting = gate_->greeting(),
+    auto message = [stream = std::weak_ptr(link.stream), number = link.stream_number, peer = link_id, id,
+                    method, time_left, greeting = gate_->greeting(),
                     request = std::move(request)](NetworkPeer& receiver) {
         if (const auto alive = stream.lock())
             receiver.transport->serve(alive, number, peer, id, method, request, time_left, greeting);
     };
-    if (!send(link, std::move(message))) co_return Errc::unreachable;
+    if (!send(link, std::move(message), bytes)) co_return Errc::unreachable;
     link.pending.add(id, answer, deadline, 1);
     co_return co_await std::move(answer).wait();
 }
 
-void SimTransport::serve(std::shared_ptr<Stream> stream, std::uint64_t stream_number, net::Endpoint caller,
+void SimTransport::serve(std::shared_ptr<Stream> stream, std::uint64_t stream_number, LinkId caller,
                          std::uint64_t id, rpc::Method method, std::string request, base::Duration time_left,
                          std::uint64_t greeting) {
     const auto handler = call_handlers_.find(method);
     if (handler == call_handlers_.end()) return;
     const auto deadline = self_->loop->now() + time_left;
-    net::spawn(
-        self_->loop->executor(), "call",
-        [stream, stream_number, caller, id, deadline, request, refusal = gate_->refusal(greeting, method),
-         handle = handler->second]() -> boost::asio::awaitable<void> {
-            base::result<std::string> answer = refusal.value_or(Errc::not_ready);
-            if (!refusal) answer = co_await handle(request, deadline);
-            stream->send(1, [stream_number, caller, id, answer = std::move(answer)](NetworkPeer& peer) {
-                // The caller may have reconnected meanwhile.
-                Link& link = peer.transport->link_to(caller);
-                if (link.stream_number == stream_number) link.pending.complete(id, answer);
-            });
-        });
+    net::spawn(self_->loop->executor(), "call",
+               [stream, stream_number, caller, id, deadline, request,
+                refusal = gate_->refusal(greeting, method),
+                handle = handler->second]() -> boost::asio::awaitable<void> {
+                   base::result<std::string> answer = refusal.value_or(Errc::not_ready);
+                   if (!refusal) answer = co_await handle(request, deadline);
+                   const std::size_t bytes = answer ? answer->size() : 0;
+                   stream->send(
+                       1,
+                       [stream_number, caller, id, answer = std::move(answer)](NetworkPeer& peer) {
+                           // The caller may have reconnected meanwhile.
+                           Link& link = peer.transport->link_to(caller);
+                           if (link.stream_number == stream_number) link.pending.complete(id, answer);
+                       },
+                       bytes);
+               });
 }
 
-bool SimTransport::send(Link& link, Stream::Message message) {
+bool SimTransport::send(Link& link, Stream::Message message, std::size_t bytes) {
     if (link.state == State::unused) connect(link);
     if (link.state == State::waiting) return false;
     if (link.state == State::up)
-        link.stream->send(0, std::move(message));
+        link.stream->send(0, std::move(message), bytes);
     else
-        link.queued.push_back(std::move(message));
+        link.queued.emplace_back(std::move(message), bytes);
     return true;
 }
 
 void SimTransport::connect(Link& link) {
     link.state = State::connecting;
     const auto number = ++link.stream_number;
-    link.stream = network_.connect(self_, hosts_.at(link.peer), [this, &link, number] {
+    link.stream = network_.connect(self_, hosts_.at(link.id.first), [this, &link, number] {
         if (link.stream_number == number) on_broken(link);
     });
     link.timer = self_->loop->after(connect_timeout, [this, &link] { on_broken(link); });
     // The peer's response to the HTTP upgrade completes the connection.
     link.stream->send(0,
-                      [stream = std::weak_ptr(link.stream), peer = link.peer, number](NetworkPeer& receiver) {
+                      [stream = std::weak_ptr(link.stream), peer = link.id, number](NetworkPeer& receiver) {
                           const auto alive = stream.lock();
                           if (!alive || receiver.transport == nullptr) return;
                           alive->send(1, [peer, number](NetworkPeer& opener) {
@@ -269,9 +295,9 @@ void SimTransport::on_connected(Link& link) {
     link.state = State::up;
     link.timer.reset();
     link.retry_delay = reconnect_min;
-    for (auto& message : std::exchange(link.queued, {}))
-        link.stream->send(0, std::move(message));
-    report_state(link.peer, true);
+    for (auto& [message, bytes] : std::exchange(link.queued, {}))
+        link.stream->send(0, std::move(message), bytes);
+    report_state(link, true);
 }
 
 void SimTransport::on_broken(Link& link) {
@@ -285,12 +311,13 @@ void SimTransport::on_broken(Link& link) {
     link.retry_delay = std::clamp(link.retry_delay, reconnect_min, reconnect_max);
     link.timer = self_->loop->after(link.retry_delay, [this, &link] { connect(link); });
     link.retry_delay *= 2;
-    if (was_up) report_state(link.peer, false);
+    if (was_up) report_state(link, false);
 }
 
-void SimTransport::report_state(const net::Endpoint& peer, bool connected) {
+void SimTransport::report_state(const Link& link, bool connected) {
+    if (link.id.second) return;
     for (const auto& handler : state_handlers_)
-        handler(peer, connected);
+        handler(link.id.first, connected);
 }
 
 // ---- HTTP ----

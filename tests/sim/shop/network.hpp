@@ -61,7 +61,8 @@ public:
 
     Stream(Network& network, const std::shared_ptr<NetworkPeer>& opener, HostId to, Broken broken);
 
-    void send(unsigned from_end, Message message);
+    /// `bytes`: its size on a narrow link.
+    void send(unsigned from_end, Message message, std::size_t bytes = 0);
     /// For the opener, whose `broken` is not called.
     void close() { close_end(0, false); }
 
@@ -118,8 +119,14 @@ public:
     void cut(HostId from, HostId to) { cuts_.insert({from, to}); }
     void mend(HostId from, HostId to) { cuts_.erase({from, to}); }
     void set_extra_delay(HostId from, HostId to, base::Duration delay) { extra_delays_[{from, to}] = delay; }
+    /// A firewall refuses or drops everything on the streams that `from` opens to `to`.
+    void close_port(HostId from, HostId to, bool refuses) { closed_ports_[{from, to}] = refuses; }
+    /// The hosts of one `machine` share 10 Mbit/s for all that they send to other machines.
+    void narrow(HostId host, unsigned machine) { machines_[host] = machine; }
     void mend_all() {
         cuts_.clear();
+        closed_ports_.clear();
+        machines_.clear();
         extra_delays_.clear();
     }
     /// Breaks some of the streams of `host`.
@@ -133,7 +140,7 @@ private:
     };
 
     bool passes(HostId from, HostId to) const { return !cuts_.contains({from, to}); }
-    base::Duration delay(HostId from, HostId to);
+    base::Duration delay(HostId from, HostId to, std::size_t bytes);
 
     sim::Schedule& schedule_;
     base::Random& random_;
@@ -141,10 +148,13 @@ private:
     std::vector<Host> hosts_;
     std::set<std::pair<HostId, HostId>> cuts_;
     std::map<std::pair<HostId, HostId>, base::Duration> extra_delays_;
+    std::map<std::pair<HostId, HostId>, bool> closed_ports_;
+    std::map<HostId, unsigned> machines_;               ///< that have a narrow link
+    std::map<unsigned, base::TimePoint> sending_until_; ///< by machine
     std::vector<std::weak_ptr<Stream>> streams_;
 };
 
-/// rpc::Transport with the guarantees of rpc::TcpTransport: one stream to each peer, opened on first use and
+/// rpc::Transport with the guarantees of rpc::TcpTransport: two streams to each peer, opened on first use and
 /// again when it breaks; calls end at their deadline.
 class SimTransport final : public rpc::Transport {
 public:
@@ -159,37 +169,39 @@ public:
     }
     void on_state(StateHandler handler) override { state_handlers_.push_back(std::move(handler)); }
     void set_gate(const std::shared_ptr<rpc::Gate>& gate) override { gate_ = gate; }
+    void set_urgent(rpc::Method method) override { urgent_methods_.insert(method); }
+    void disconnect(const net::Endpoint& peer) override;
     void notify(const net::Endpoint& to, rpc::Method method, std::string message) override;
     boost::asio::awaitable<base::result<std::string>>
     call(net::Endpoint to, rpc::Method method, std::string request, base::TimePoint deadline) override;
 
 private:
     enum class State { unused, connecting, up, waiting };
-    /// The stream to one peer.
+    using LinkId = std::pair<net::Endpoint, bool>; ///< the peer, and whether the stream is the urgent one
+    /// A stream to one peer.
     struct Link {
-        Link(base::Scheduler& scheduler, net::Endpoint to) : peer(std::move(to)), pending(scheduler) {}
+        Link(base::Scheduler& scheduler, LinkId to) : id(std::move(to)), pending(scheduler) {}
 
-        net::Endpoint peer;
+        LinkId id;
         State state = State::unused;
         std::shared_ptr<Stream> stream;
-        std::uint64_t stream_number = 0;     ///< increased for each new and each broken stream
-        std::vector<Stream::Message> queued; ///< while connecting
+        std::uint64_t stream_number = 0; ///< increased for each new and each broken stream
+        std::vector<std::pair<Stream::Message, std::size_t>> queued; ///< while connecting
         rpc::PendingCalls pending;
         std::unique_ptr<base::Timer> timer; ///< connection time-out, or next attempt
         base::Duration retry_delay{};
     };
 
-    Link& link_to(const net::Endpoint& to);
+    Link& link_to(const LinkId& id);
     /// Returns false while the link waits to reconnect.
-    bool send(Link& link, Stream::Message message);
+    bool send(Link& link, Stream::Message message, std::size_t bytes);
     void connect(Link& link);
     void on_connected(Link& link);
     void on_broken(Link& link);
-    void report_state(const net::Endpoint& peer, bool connected);
+    void report_state(const Link& link, bool connected);
     /// Runs a call from `caller` and sends the result back.
-    void serve(std::shared_ptr<Stream> stream, std::uint64_t stream_number, net::Endpoint caller,
-               std::uint64_t id, rpc::Method method, std::string request, base::Duration time_left,
-               std::uint64_t greeting);
+    void serve(std::shared_ptr<Stream> stream, std::uint64_t stream_number, LinkId caller, std::uint64_t id,
+               rpc::Method method, std::string request, base::Duration time_left, std::uint64_t greeting);
 
     Network& network_;
     const HostIds& hosts_;
@@ -197,7 +209,8 @@ private:
     std::unordered_map<rpc::Method, CallHandler> call_handlers_;
     std::unordered_map<rpc::Method, MessageHandler> message_handlers_;
     std::vector<StateHandler> state_handlers_;
-    std::map<net::Endpoint, std::unique_ptr<Link>> links_;
+    std::set<rpc::Method> urgent_methods_;
+    std::map<LinkId, std::unique_ptr<Link>> links_;
     std::shared_ptr<rpc::Gate> gate_; ///< server::make_nodes() sets it
     std::uint64_t next_call_ = 1;
 };

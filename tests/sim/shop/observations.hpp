@@ -115,6 +115,18 @@ struct Exchange {
     boost::json::object answer = {};
 };
 
+/// One request to a frontend, as its client has felt it.
+struct Visit {
+    unsigned frontend = 0; ///< its HostId
+    std::string request;
+    base::TimePoint began{};
+    base::Duration took{};
+    bool failed = false;             ///< no answer, or 503
+    bool is_plain_checkout = false;  ///< it has placed an order without Stripe
+    bool needs_only_catalog = false; ///< a page, or a read of books
+    bool may_wait = false;           ///< for an entry of the journal, or for Stripe
+};
+
 struct Ledger;
 
 /// An answer about the settings or the staff.
@@ -175,6 +187,12 @@ struct Observations {
     std::uint64_t reads = 0;
     std::uint64_t corrections = 0; ///< successful corrections, stock changes and imports
     std::uint64_t unknown = 0;     ///< operations with an unknown outcome
+
+    // Shops with a lasting fault.
+    std::vector<Visit> visits;
+    /// The clocks of this frontend were stopped, so promise 4 lets it show old data until that time.
+    std::optional<unsigned> stopped_frontend;
+    base::TimePoint stopped_until{};
 
     // Shops with a checkout.
     bool has_checkout = false;

@@ -14,9 +14,7 @@ std::string first_command_of(const std::string& group, GroupFiles& files, base::
     if (group != "catalog") return {};
     shop::CatalogState catalog;
     test::MemoryState(files.state).load(catalog);
-    const std::uint64_t last = catalog.last_change();
-    const std::uint64_t microseconds = static_cast<std::uint64_t>(now) * 1'000;
-    return shop::encode(shop::CatalogCommand{shop::RenumberChanges{last, std::max(last + 1, microseconds)}});
+    return shop::encode(shop::CatalogCommand{shop::RenumberChanges::after(catalog.last_change(), now)});
 }
 
 /// Like offline::Recovery. Returns the first term of the new group.

@@ -2,6 +2,8 @@
 
 #include <boost/json/parse.hpp>
 
+#include <bookstore/net/loop.hpp>
+
 #include "sim/shop/ledger.hpp"
 
 namespace bookstore::shopsim {
@@ -70,9 +72,10 @@ awaitable<void> Owner::read_postage(HostId frontend) {
     });
 }
 
-awaitable<void> Owner::employ() {
+awaitable<void> Owner::hire() {
     namespace type = shop::entry_type;
-    const std::string name = "packer-" + std::to_string(number_) + "-" + std::to_string(++keys_);
+    const std::string name = name_ = "packer-" + std::to_string(number_) + "-" + std::to_string(++keys_);
+    token_.clear();
     http::Request next =
         make_request(http::Verb::post, "/v1/staff", {}, R"({"role":"staff","name":")" + name + R"("})");
     const OwnerAnswer invited = co_await send(next);
@@ -86,14 +89,35 @@ awaitable<void> Owner::employ() {
                         R"({"code":")" + link.substr(link.rfind('/') + 1) + R"("})");
     const OwnerAnswer signed_in = co_await send(next);
     claim(signed_in, has_staff_entry(context_.seen, name, type::staff_signed_in));
-    if (signed_in.status != 201) co_return;
-    const std::string token(signed_in.body.at("token").as_string());
-    read = [this, name, token](HostId at) { return try_token(at, name, token); };
+    if (signed_in.status == 201) token_ = signed_in.body.at("token").as_string();
+}
+
+awaitable<void> Owner::dismiss_during_pause(HostId frontend, base::TimePoint end) {
+    http::Request next = make_request(http::Verb::delete_, "/v1/staff/" + name_);
+    const OwnerAnswer left = co_await send(next);
+    if (left.status != 204 || token_.empty()) co_return;
+    Loop& loop = *context_.self->loop;
+    co_await net::sleep_until(loop, loop.now() + (end - context_.schedule.now()));
+    next = make_request(http::Verb::patch, "/v1/books/1", {}, R"({"cost":1})");
+    next.headers.emplace_back("Authorization", "Bearer " + token_);
+    const OwnerAnswer changed = co_await send(next, frontend);
+    if (changed.status == 200) context_.fail("an employee has changed a price after being removed");
+}
+
+awaitable<void> Owner::employ() {
+    namespace type = shop::entry_type;
+    co_await hire();
+    if (token_.empty()) co_return;
+    const std::string name = name_, token = token_;
+    const std::function<awaitable<void>(HostId)> read = [this, name, token](HostId at) {
+        return try_token(at, name, token);
+    };
     co_await read_back(read);
     co_await pause(owner_pause);
 
     const bool signs_out = sim::one_in(context_.random, 3);
-    next = make_request(http::Verb::delete_, signs_out ? "/v1/sign-ins/current" : "/v1/staff/" + name);
+    http::Request next =
+        make_request(http::Verb::delete_, signs_out ? "/v1/sign-ins/current" : "/v1/staff/" + name);
     if (signs_out) next.headers.emplace_back("Authorization", "Bearer " + token);
     const OwnerAnswer left = co_await send(next);
     claim(left,

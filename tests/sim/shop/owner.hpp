@@ -13,11 +13,15 @@ public:
     Owner(ClientContext& context, std::uint64_t number) : Caller(context, number) {}
 
     boost::asio::awaitable<void> run(const bool& stopped);
+    /// Invites somebody, who signs in. Does nothing more if that fails.
+    boost::asio::awaitable<void> hire();
+    /// Removes that person, who then tries a change at `frontend` when that resumes at `end`.
+    boost::asio::awaitable<void> dismiss_during_pause(HostId frontend, base::TimePoint end);
 
 private:
     boost::asio::awaitable<void> save_settings();
     boost::asio::awaitable<void> read_postage(HostId frontend);
-    /// Invites somebody, who signs in, and then signs out or is removed.
+    /// Hires somebody, who then signs out or is removed.
     boost::asio::awaitable<void> employ();
     boost::asio::awaitable<void> list_staff(HostId frontend, std::string name);
     boost::asio::awaitable<void> try_token(HostId frontend, std::string name, std::string token);
@@ -25,6 +29,8 @@ private:
     /// Repeats a change at any frontend, or reads once at `frontend`. The status is 0 without an outcome.
     boost::asio::awaitable<OwnerAnswer> send(http::Request sent, std::optional<HostId> frontend = {});
     void claim(OwnerAnswer answer, OwnerAnswer::Fits fits);
+
+    std::string name_, token_; ///< of the last person who was hired; the token is empty after a failure
 };
 
 } // namespace bookstore::shopsim

@@ -229,6 +229,24 @@ Scenario Scenario::draw(base::Random& random, bool with_payments, bool with_resi
     return s;
 }
 
+Scenario Scenario::with(LastingFault fault, base::Random& random) {
+    Scenario s;
+    s.lasting_fault = fault;
+    s.frontends = 3;
+    s.clients = 3;
+    s.readers = 1;
+    s.end_faults();
+    s.dead_time = base::seconds(3);
+    s.think_time = {milliseconds(20), milliseconds(400)};
+    s.client_timeout = base::seconds(5);
+    s.corrections_percent = 8;
+    set_checkout(s.config, random);
+    s.config.checkout.open_per_client_max = s.config.checkout.unpaid_per_client_max = 0;
+    s.payments = Payments{.customers = 3, .staff = 2, .requests_per_second = 100};
+    if (fault == LastingFault::older_disk) s.recovered = {cluster::Role::catalog};
+    return s;
+}
+
 void Scenario::end_faults() {
     message_delay = disk_delay = {microseconds(200), milliseconds(2)};
     loss = 0;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <vector>
 
 #include <bookstore/cluster/config.hpp>
@@ -33,6 +34,23 @@ enum class Fault : std::size_t {
     stripe_down,
 };
 inline constexpr std::size_t fault_count = static_cast<std::size_t>(Fault::stripe_down) + 1;
+
+/// The one fault of a shop of three hosts, which stays.
+enum class LastingFault : std::uint8_t {
+    paused_machine, ///< its clocks stop, too; it may resume
+    cut_link,       ///< between two hosts
+    closed_port,    ///< of a frontend or of a whole host, which still calls out
+    crash_loop,     ///< of a frontend or of a whole host
+    slow_machine,   ///< all its messages are late
+    slow_disk,
+    narrow_link,       ///< between all hosts, during an import
+    older_disk,        ///< a majority of the catalog lacks entries that the order group has
+    no_order_majority, ///< only pages must work
+};
+/// By LastingFault.
+inline constexpr std::array<std::string_view, 9> lasting_faults{
+    "paused-machine", "cut-link",    "closed-port", "crash-loop",       "slow-machine",
+    "slow-disk",      "narrow-link", "older-disk",  "no-order-majority"};
 
 /// Hosts begin at an earlier feature level, and are upgraded one by one.
 struct Upgrade {
@@ -85,6 +103,7 @@ struct Scenario {
     /// servers.
     bool all_routes = false;
 
+    std::optional<LastingFault> lasting_fault;
     std::optional<Upgrade> upgrade;
     std::optional<Payments> payments;
     std::optional<Resizing> resizing;
@@ -94,6 +113,8 @@ struct Scenario {
 
     /// Half of the scenarios omit a given kind of fault, so that all combinations occur.
     static Scenario draw(base::Random& random, bool with_payments, bool with_resizing);
+    /// A shop with a checkout and the default timings, and no other fault.
+    static Scenario with(LastingFault fault, base::Random& random);
     /// Ends all faults and makes network and disks fast.
     void end_faults();
 

@@ -110,6 +110,16 @@ TEST_CASE("simulated shops grow and shrink among faults", "[sim]") {
     CHECK(total.changed_among_faults > 0);
 }
 
+TEST_CASE("a fault that lasts harms no other host", "[sim]") {
+    base::log::start("shop", base::log::Level::off);
+    Stats total;
+    for (std::size_t fault = 0; fault < lasting_faults.size(); ++fault) {
+        INFO("replay: tests/sim/simulate shop --seed 1 --trace --lasting-fault " << lasting_faults.at(fault));
+        REQUIRE_NOTHROW(total += Simulation({.lasting_fault = static_cast<LastingFault>(fault)}).run());
+    }
+    CHECK(total.compared_medians > lasting_faults.size());
+}
+
 TEST_CASE("a seed always gives the same simulation", "[sim]") {
     base::log::start("shop", base::log::Level::off);
     const bool payments = GENERATE(false, true);

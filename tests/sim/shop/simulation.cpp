@@ -28,23 +28,30 @@ bool matches_pattern(std::string_view pattern, std::string_view path) {
     return pattern == path;
 }
 
+Scenario scenario_for(const Options& options, base::Random& random) {
+    if (options.lasting_fault) return Scenario::with(*options.lasting_fault, random);
+    return Scenario::draw(random, options.payments || options.wrong_clock || options.seed % 5 == 0,
+                          !options.wrong_clock && (options.resizing || options.seed % 10 == 9));
+}
+
 } // namespace
 
 Stats& Stats::operator+=(const Stats& other) {
     virtual_time += other.virtual_time;
-    for (const auto count : {&Stats::events,         &Stats::purchases,
-                             &Stats::reads,          &Stats::operations,
-                             &Stats::unknown,        &Stats::journal_reads,
-                             &Stats::corrections,    &Stats::compared_reads,
-                             &Stats::linearized,     &Stats::undecided,
-                             &Stats::upgraded,       &Stats::upgraded_among_faults,
-                             &Stats::recovered,      &Stats::gaps,
-                             &Stats::with_payments,  &Stats::checkouts,
-                             &Stats::reservations,   &Stats::paid_orders,
-                             &Stats::refunds,        &Stats::late_orders,
-                             &Stats::stray_payments, &Stats::repeated_refunds,
-                             &Stats::resized,        &Stats::added,
-                             &Stats::retired,        &Stats::changed_among_faults})
+    for (const auto count : {&Stats::events,          &Stats::purchases,
+                             &Stats::reads,           &Stats::operations,
+                             &Stats::unknown,         &Stats::journal_reads,
+                             &Stats::corrections,     &Stats::compared_reads,
+                             &Stats::linearized,      &Stats::undecided,
+                             &Stats::upgraded,        &Stats::upgraded_among_faults,
+                             &Stats::recovered,       &Stats::gaps,
+                             &Stats::with_payments,   &Stats::checkouts,
+                             &Stats::reservations,    &Stats::paid_orders,
+                             &Stats::refunds,         &Stats::late_orders,
+                             &Stats::stray_payments,  &Stats::repeated_refunds,
+                             &Stats::resized,         &Stats::added,
+                             &Stats::retired,         &Stats::changed_among_faults,
+                             &Stats::compared_medians})
         this->*count += other.*count;
     for (const auto& [route, count] : other.routes)
         routes[route] += count;
@@ -54,8 +61,7 @@ Stats& Stats::operator+=(const Stats& other) {
 Simulation::Simulation(const Options& options)
     : options_(options),
       random_(options.seed),
-      scenario_(Scenario::draw(random_, options.payments || options.wrong_clock || options.seed % 5 == 0,
-                               !options.wrong_clock && (options.resizing || options.seed % 10 == 9))),
+      scenario_(scenario_for(options, random_)),
       network_(schedule_, random_, scenario_),
       context_{
           schedule_,
@@ -64,11 +70,18 @@ Simulation::Simulation(const Options& options)
           network_,
           host_ids_,
           [this](const net::Endpoint& from, const cluster::Heartbeat& report) { on_heartbeat(from, report); },
-          [this](const std::string& reason) { fail(reason); }},
+          [this](const std::string& reason) { fail(reason); },
+          [this](HostId id) {
+              schedule_.after({}, [this, &host = *hosts_[id]] {
+                  host.crash(false);
+                  start(host);
+              });
+          }},
       replica_checker_([this](const std::string& reason) { fail(reason); }) {
     if (scenario_.resizing) options_.fault_time *= 2;
     scenario_.all_routes = scenario_.payments || options.seed % 5 == 3;
-    if (options.wrong_clock || (options.seed % 20 == 10 && !scenario_.resizing)) plan_wrong_clock();
+    const bool may_have_wrong_clock = !scenario_.resizing && !scenario_.lasting_fault;
+    if (options.wrong_clock || (options.seed % 20 == 10 && may_have_wrong_clock)) plan_wrong_clock();
     if (scenario_.payments) add_stripe();
     add_hosts();
     if (seen_.wrong_host && one_in(2)) set_wrong_clock();
@@ -121,7 +134,7 @@ void Simulation::add_clients() {
     client_context_ = std::make_unique<ClientContext>(
         ClientContext{schedule_, random_, scenario_, network_, self, frontends, seen_, trace_request,
                       [this](const std::string& reason) { fail(reason); }});
-    if (scenario_.all_routes && !scenario_.upgrade && !scenario_.resizing)
+    if (scenario_.all_routes && !scenario_.upgrade && !scenario_.resizing && !scenario_.lasting_fault)
         for (const auto& host : hosts_)
             if (host->config().role != Role::frontend)
                 client_context_->replicas[host->id()] = host->config().role;
@@ -132,15 +145,15 @@ void Simulation::add_clients() {
 Stats Simulation::run() {
     const auto begin = schedule_.now();
     open_shop();
-    open_other_shop();
-    run_with_faults();
+    if (!scenario_.lasting_fault) open_other_shop();
+    Stats stats;
+    run_with_faults(stats);
     const bool upgraded_among_faults = scenario_.upgrade && uses_todays_level();
     const bool changed_among_faults = finished_a_change();
     end_faults();
     read_everything();
     check_shop_id();
     const auto [orders, journal] = replica_checker_.check(seen_);
-    Stats stats;
     const std::uint64_t compared_reads =
         stripe_ ? check_payments(journal, stats)
                 : check_books(journal, seen_, scenario_.config.timings, nullptr, with_window_claims(journal));
@@ -198,12 +211,13 @@ void Simulation::open_shop() {
     scenario_.disk_delay = disk_delay;
 }
 
-void Simulation::run_with_faults() {
+void Simulation::run_with_faults(Stats& stats) {
     for (const auto& client : clients_)
         spawn_client([this, client = client.get()] { return client->run(clients_stopped_); });
     if (stripe_) start_checkout_clients();
     if (scenario_.all_routes) start_window_clients();
     watch_for_journal();
+    if (scenario_.lasting_fault) return run_with_lasting_fault(*scenario_.lasting_fault, stats);
     schedule_faults();
     schedule_upgrades();
     schedule_edit();
@@ -254,7 +268,7 @@ void Simulation::end_faults() {
     network_.mend_all();
     remove_foreign_disks();
     for (const auto& host : hosts_) {
-        host->clock.set_wall_error({});
+        host->clock.set_right();
         if (host->running() && (host->disk.failing() || host->process()->stopping())) host->crash(false);
         host->disk.repair();
         if (host->in_use && !host->running()) start(*host);

@@ -27,6 +27,8 @@ struct Options {
     bool resizing = false; ///< its sizes change, and faults last twice as long; otherwise every tenth seed
     bool wrong_clock =
         false; ///< it has a checkout and three hosts, one with a wrong clock; otherwise every 20th seed
+    /// It has three hosts, and one fault that stays instead of many that pass.
+    std::optional<LastingFault> lasting_fault{};
     /// Called for every fault, request and response, with the virtual time; may be empty.
     std::function<void(const std::string& line)> trace{};
 };
@@ -36,8 +38,9 @@ struct Stats {
     std::uint64_t events = 0; ///< handlers, timers and messages
     std::uint64_t purchases = 0, reads = 0, operations = 0, unknown = 0;
     std::uint64_t journal_reads = 0;
-    std::uint64_t corrections = 0;    ///< successful corrections, stock changes and imports
-    std::uint64_t compared_reads = 0; ///< reads of books that were compared with the journal
+    std::uint64_t corrections = 0;      ///< successful corrections, stock changes and imports
+    std::uint64_t compared_reads = 0;   ///< reads of books that were compared with the journal
+    std::uint64_t compared_medians = 0; ///< hosts whose checkouts were timed with and without a lasting fault
     // Numbers of shops.
     std::uint64_t linearized = 0; ///< the search found a linearization
     std::uint64_t undecided = 0;  ///< the search reached its limit
@@ -84,7 +87,7 @@ private:
 
     // The phases of run().
     void open_shop();
-    void run_with_faults();
+    void run_with_faults(Stats& stats);
     void start_window_clients();
     std::vector<Claim> with_window_claims(const CheckedJournal& journal, std::vector<Claim> claims = {});
     void watch_for_journal();
@@ -118,6 +121,24 @@ private:
     void later(base::Duration delay, std::function<void()> action);
     /// Like later(), unless the process of `host` has ended by then.
     void later_in_same_process(Host& host, base::Duration delay, std::function<void()> action);
+
+    // Shops of three hosts with one fault that stays: lasting_fault.cpp.
+    void run_with_lasting_fault(LastingFault fault, Stats& stats);
+    /// Returns the host whose own customers need not be served.
+    std::optional<unsigned> begin_lasting_fault(LastingFault fault);
+    void cut_between_leaders();
+    void close_ports(const std::vector<Host*>& closed);
+    void crash_again(Host& host, base::Duration life);
+    void pause_machine(unsigned machine);
+    void return_older_disk();
+    /// Fails unless all requests to `frontend` since `from` were answered in their usual time.
+    void require_service(LastingFault fault, const Host& frontend, base::TimePoint from);
+    Host& process_of(Role role, unsigned machine);
+    std::vector<Host*> processes_of(unsigned machine);
+    unsigned machine_of_leader(Role role);
+    /// Calls `change` for both directions of each link to `other`, or to all other hosts.
+    void for_each_link(unsigned machine, std::optional<unsigned> other,
+                       const std::function<void(HostId, HostId)>& change);
 
     // Shops of three hosts, one with a wrong clock: wrong_clock.cpp.
     void plan_wrong_clock();
@@ -217,6 +238,8 @@ private:
     std::vector<std::unique_ptr<CheckoutClient>> checkout_clients_; ///< the first two are of the staff
     std::vector<std::unique_ptr<Owner>> owners_;
     std::vector<std::unique_ptr<WindowClient>> window_clients_;
+    std::unique_ptr<Client> importer_; ///< of a shop with a lasting fault, like the next
+    std::unique_ptr<Owner> employer_;
     std::uint64_t events_ = 0;
 };
 

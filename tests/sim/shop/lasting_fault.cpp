@@ -1,0 +1,239 @@
+// Shops of three hosts in which one fault stays, while the customers of the other hosts must be served
+// (promise 12). The processes with one id share a host.
+
+#include <algorithm>
+
+#include "roles/catalog/journal_source.hpp"
+#include "sim/shop/simulation.hpp"
+
+namespace bookstore::shopsim {
+namespace {
+
+using base::milliseconds;
+using base::seconds;
+
+constexpr base::Duration healthy_time = seconds(2);
+constexpr base::Duration first_wait_max = seconds(5); ///< of promise 12
+constexpr base::Duration observed_time = seconds(4);  ///< after that wait
+
+std::string in_ms(base::Duration time) {
+    return std::to_string(time / milliseconds(1)) + " ms";
+}
+
+/// Of the checkouts at `frontend` that began between `from` and `to`. Nothing if there were too few.
+std::optional<base::Duration> median_checkout(const std::vector<Visit>& visits, HostId frontend,
+                                              base::TimePoint from, base::TimePoint to) {
+    constexpr std::size_t samples_min = 5;
+    std::vector<base::Duration> times;
+    for (const Visit& visit : visits)
+        if (visit.is_plain_checkout && visit.frontend == frontend && visit.began >= from && visit.began < to)
+            times.push_back(visit.took);
+    if (times.size() < samples_min) return std::nullopt;
+    std::ranges::sort(times);
+    return times[times.size() / 2];
+}
+
+} // namespace
+
+std::vector<Host*> Simulation::processes_of(unsigned machine) {
+    return {&process_of(Role::catalog, machine), &process_of(Role::order, machine),
+            &process_of(Role::frontend, machine)};
+}
+
+Host& Simulation::process_of(Role role, unsigned machine) {
+    return *hosts_[host_ids_.at(address_in_shop(role, machine))];
+}
+
+unsigned Simulation::machine_of_leader(Role role) {
+    return hosts_[host_ids_.at(leaders_.at(role))]->config().id;
+}
+
+void Simulation::for_each_link(unsigned machine, std::optional<unsigned> other,
+                               const std::function<void(HostId, HostId)>& change) {
+    for (const Host* here : processes_of(machine)) {
+        for (const auto& there : hosts_) {
+            const unsigned id = there->config().id;
+            if (id == machine || id != other.value_or(id)) continue;
+            change(here->id(), there->id());
+            change(there->id(), here->id());
+        }
+    }
+}
+
+void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
+    for (const HostId frontend : client_context_->frontends) {
+        auto& client = *checkout_clients_.emplace_back(
+            std::make_unique<CheckoutClient>(*client_context_, *stripe_, 200 + frontend));
+        spawn_client([this, &client, frontend] { return client.run_regular(frontend, clients_stopped_); });
+    }
+    importer_ = std::make_unique<Client>(*client_context_, 300);
+    employer_ = std::make_unique<Owner>(*client_context_, 301);
+    spawn_client([this] { return employer_->hire(); });
+    const base::TimePoint opened = schedule_.now();
+    run_for(healthy_time);
+    const base::TimePoint healthy_until = schedule_.now();
+    const std::optional<unsigned> broken = begin_lasting_fault(fault);
+    const base::TimePoint began = fault == LastingFault::older_disk ? schedule_.now() : healthy_until;
+    run_for(began + first_wait_max + observed_time - schedule_.now());
+
+    for (unsigned machine = 0; machine < 3; ++machine) {
+        if (machine == broken) continue;
+        const Host& frontend = process_of(Role::frontend, machine);
+        require_service(fault, frontend, began + first_wait_max);
+        // A narrow link makes checkouts wait behind an import.
+        if (fault == LastingFault::narrow_link) continue;
+        const auto usual = median_checkout(seen_.visits, frontend.id(), opened, healthy_until);
+        const auto now =
+            median_checkout(seen_.visits, frontend.id(), began + first_wait_max, schedule_.now());
+        if (!usual || !now) continue;
+        ++stats.compared_medians;
+        if (*now > 2 * *usual)
+            fail("a checkout at " + frontend.name() + " takes " + in_ms(*now) + " instead of " +
+                 in_ms(*usual));
+    }
+    if (fault == LastingFault::narrow_link) // slower, and nothing else
+        for (unsigned machine = 0; machine < 3; ++machine)
+            require_service(fault, process_of(Role::frontend, machine), began);
+    if (fault != LastingFault::cut_link) return;
+    clients_stopped_ = true;
+    run_until([this] { return clients_running_ == 0 && !unsettled(); }, seconds(60),
+              "mails and refunds across the cut link");
+}
+
+void Simulation::require_service(LastingFault fault, const Host& frontend, base::TimePoint from) {
+    if (!frontend.process()->shows_pages()) fail(frontend.name() + " would close its public listener");
+    // A slow disk shows only when a request has waited for it; the frontend then avoids that replica.
+    const base::Duration wait_max = fault == LastingFault::narrow_link ? first_wait_max
+                                    : fault == LastingFault::slow_disk ? scenario_.config.timings.lease
+                                                                       : scenario_.config.timings.slow();
+    for (const Visit& visit : seen_.visits) {
+        if (visit.frontend != frontend.id() || visit.began < from) continue;
+        if (fault == LastingFault::no_order_majority && !visit.needs_only_catalog) continue;
+        const std::string what = visit.request + " at " + frontend.name() + ", " + in_ms(visit.began - from) +
+                                 " after the shop should be as usual, ";
+        if (visit.failed) return fail(what + "has failed");
+        if (visit.took > wait_max && !visit.may_wait) return fail(what + "has taken " + in_ms(visit.took));
+    }
+}
+
+std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
+    const unsigned machine = one_in(4) ? static_cast<unsigned>(random_.below(3))
+                                       : machine_of_leader(one_in(3) ? Role::order : Role::catalog);
+    trace("lasting fault: " + std::string(lasting_faults.at(static_cast<std::size_t>(fault))) + " at host " +
+          std::to_string(machine));
+    std::vector<Host*> affected = processes_of(machine);
+    if (one_in(2)) affected = {&process_of(Role::frontend, machine)};
+    switch (fault) {
+    case LastingFault::paused_machine:
+        pause_machine(machine);
+        return machine;
+    case LastingFault::cut_link:
+        cut_between_leaders();
+        return std::nullopt;
+    case LastingFault::closed_port:
+        close_ports(affected);
+        return machine;
+    case LastingFault::crash_loop:
+        for (Host* host : affected)
+            crash_again(*host, sim::random_duration(random_, {milliseconds(100), milliseconds(800)}));
+        return machine;
+    case LastingFault::slow_machine: {
+        const auto delay = sim::random_duration(random_, {milliseconds(150), milliseconds(600)});
+        for_each_link(machine, {},
+                      [&](HostId from, HostId to) { network_.set_extra_delay(from, to, delay); });
+        return machine;
+    }
+    case LastingFault::slow_disk:
+        for (Host* host : processes_of(machine))
+            host->disk.slow_down(400);
+        return machine;
+    case LastingFault::narrow_link:
+        for (const auto& host : hosts_)
+            network_.narrow(host->id(), host->config().id);
+        spawn_client([this] { return importer_->import_much(); });
+        return std::nullopt;
+    case LastingFault::older_disk:
+        return_older_disk();
+        return std::nullopt;
+    case LastingFault::no_order_majority:
+        for (unsigned other = 0; other < 3; ++other)
+            if (other != machine) process_of(Role::order, other).crash(one_in(2));
+        return std::nullopt;
+    }
+    throw std::logic_error("an unknown fault");
+}
+
+void Simulation::cut_between_leaders() {
+    const unsigned one = machine_of_leader(Role::catalog);
+    unsigned other = machine_of_leader(Role::order);
+    if (other == one || one_in(4)) other = (one + 1 + static_cast<unsigned>(random_.below(2))) % 3;
+    for_each_link(one, other, [this](HostId from, HostId to) { network_.cut(from, to); });
+}
+
+/// A firewall may spare the calls from the same host, through which a detour then leads.
+void Simulation::close_ports(const std::vector<Host*>& closed) {
+    const bool refuses = one_in(2);
+    const bool spares_own_host = closed.size() > 1 || one_in(2);
+    for (const Host* to : closed)
+        for (const auto& from : hosts_)
+            if (from->config().id != to->config().id || !spares_own_host)
+                network_.close_port(from->id(), to->id(), refuses);
+}
+
+void Simulation::crash_again(Host& host, base::Duration life) {
+    trace("kill " + host.name());
+    host.crash(false);
+    later(milliseconds(100), [this, &host, life] {
+        start(host);
+        later(life, [this, &host, life] { crash_again(host, life); });
+    });
+}
+
+/// An employee is removed meanwhile, and then tries a change there. The machine's kernel is paused, too, so
+/// its links return a little after it.
+void Simulation::pause_machine(unsigned machine) {
+    const HostId frontend = process_of(Role::frontend, machine).id();
+    const base::Duration time = sim::random_duration(random_, {seconds(2), seconds(12)});
+    const base::TimePoint end = schedule_.now() + time;
+    seen_.stopped_frontend = frontend;
+    seen_.stopped_until = end + scenario_.config.timings.lease;
+    for (Host* host : processes_of(machine))
+        host->process()->loop.pause_after(0);
+    for_each_link(machine, {}, [this](HostId from, HostId to) { network_.cut(from, to); });
+    spawn_client([this, frontend, end] { return employer_->dismiss_during_pause(frontend, end); });
+    later(time, [this, machine, time] {
+        trace("resume host " + std::to_string(machine));
+        for (Host* host : processes_of(machine)) {
+            host->clock.lose(time);
+            host->process()->loop.resume(one_in(2));
+        }
+        later(milliseconds(random_.below(200)), [this] { network_.mend_all(); });
+    });
+}
+
+/// One catalog is down and falls behind. Then the leader dies, and the third returns with the disk that it
+/// had at the beginning.
+void Simulation::return_older_disk() {
+    const auto behind = static_cast<unsigned>(random_.below(3));
+    std::map<unsigned, GroupFiles> copies;
+    for (unsigned machine = 0; machine < 3; ++machine)
+        copies[machine] = process_of(Role::catalog, machine).disk.files().at("catalog");
+    process_of(Role::catalog, behind).crash(false);
+    run_for(seconds(3));
+    const unsigned leader = machine_of_leader(Role::catalog);
+    const unsigned third = 3 - behind - leader;
+    trace("kill catalog " + std::to_string(leader) + "; the disk of catalog " + std::to_string(third) +
+          " goes back in time");
+    process_of(Role::catalog, leader).crash(false);
+    Host& returned = process_of(Role::catalog, third);
+    returned.crash(true);
+    returned.disk.files().at("catalog") = copies.at(third);
+    returned.disk.cut_power();
+    // As after `recover`, the last answers may be lost: the order group did not have their entries yet.
+    seen_.catalog_recovered = schedule_.now().time_since_epoch().count();
+    replica_checker_.on_recovery(Role::catalog, roles::catalog::JournalSource::terms_skipped);
+    start(returned);
+    start(process_of(Role::catalog, behind));
+}
+
+} // namespace bookstore::shopsim
