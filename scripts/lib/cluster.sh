@@ -51,9 +51,11 @@ frontends() {
 pid_of() {
     [ -f "$run/$1/pid" ] || return 0
     pid=$(cat "$run/$1/pid")
-    # A pid is reused in time: it is ours only while it is a bookstored, and not a zombie (Z).
-    case $(cut -d' ' -f2,3 "/proc/$pid/stat" 2>/dev/null) in
-    "(bookstored) "[!ZX]) echo "$pid" ;;
+    # A pid is reused in time: it is ours only while it is a bookstored, and not a zombie (Z). A zombie still holds its
+    # lock and its port until its other threads have ended; field 20 counts the threads.
+    case $(cut -d' ' -f2,3,20 "/proc/$pid/stat" 2>/dev/null) in
+    "(bookstored) "[ZX]" "[01]) ;;
+    "(bookstored) "*) echo "$pid" ;;
     esac
 }
 

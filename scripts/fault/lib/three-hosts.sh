@@ -62,7 +62,7 @@ signal_host() {
 
 # crash_together NAME...: unlike crash, it also kills a process that has not become bookstored yet.
 crash_together() {
-    for _process; do kill -9 "$(cat "$run/$_process/pid")"; done
+    for _process; do kill -9 "$(cat "$run/$_process/pid")" || fail "$_process has ended: $(log_of "$_process" | tail -n 1)"; done
     each wait_down "$@"
 }
 
