@@ -60,6 +60,7 @@ ACCESS = {
                  'GET /v1/books/{id}': 'public',
                  'GET /v1/topics': 'public',
                  'GET /v1/shop': 'public',
+                 'GET /v1/shop/ready': 'public',
                  'PATCH /v1/books/{id}': 'administrator',
                  'POST /v1/stock-changes': 'administrator',
                  'POST /v1/book-batches': 'administrator',

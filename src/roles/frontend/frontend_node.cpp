@@ -147,6 +147,14 @@ std::vector<http::Route> FrontendNode::routes() {
          read(&parse_books)},
         {Verb::get, "/v1/books/{id}", read(&parse_book)},
         {Verb::get, "/v1/topics?limit&after", read(&parse_topics)},
+        // /readyz for the public, who must not see the reason.
+        {Verb::get, "/v1/shop/ready",
+         [this](const Request&) {
+             return readiness().ready
+                        ? http::json_response(R"({"ready":true})")
+                        : http::problem_from(base::Errc::not_ready, "The shop cannot take orders just now.");
+         },
+         Access::open, true, true},
         change_route<shop::AddBook>(Verb::post, "/v1/books", changes_),
         change_route<shop::EditBook>(Verb::patch, "/v1/books/{id}", changes_),
         change_route<shop::ChangeStock>(Verb::post, "/v1/stock-changes", changes_),

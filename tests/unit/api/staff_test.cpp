@@ -40,6 +40,7 @@ const std::map<Needs, std::vector<std::string_view>> routes_by_need{
       "GET /search",
       "GET /lookup",
       "GET /v1/shop",
+      "GET /v1/shop/ready",
       "GET /v1/books",
       "GET /v1/books/{id}",
       "GET /v1/topics",
