@@ -59,8 +59,14 @@ private:
     std::function<void(Response&)> edit_;
 };
 
+/// The key of a reservation is a secret.
+std::string_view path_for_log(std::string_view path) {
+    return path.starts_with("/v1/reservations/") ? "/v1/reservations/{key}" : path;
+}
+
 Response failed(std::string_view method, std::string_view path, std::string_view reason) {
-    base::log::error("handler failed", {{"method", method}, {"path", path}, {"reason", reason}});
+    base::log::error("handler failed",
+                     {{"method", method}, {"path", path_for_log(path)}, {"reason", reason}});
     return problem(500, "The request failed; this server's log has the reason.");
 }
 
@@ -452,8 +458,7 @@ void Router::dispatch(Request& request, Responder responder) const {
     if (is_for_staff(route) && changes(route)) {
         const auto log_change = [name = administrator(credentials_, request).value_or(""),
                                  method = to_string(request.verb), path = request.path](Response& response) {
-            std::string changed(response.header("Location").value_or(path));
-            if (changed.starts_with("/v1/reservations/")) changed = "/v1/reservations/{key}"; // a secret
+            const std::string_view changed = path_for_log(response.header("Location").value_or(path));
             base::log::info("change by an administrator", {{"administrator", name},
                                                            {"method", method},
                                                            {"path", changed},
