@@ -33,14 +33,23 @@ private:
     }
 
     ShopLink::Call<std::string> read(std::string hash, base::TimePoint deadline) {
-        const auto reached = co_await replica_.read_barrier(deadline);
-        if (!reached) co_return reached.error();
-        if (!images().contains(hash)) co_return std::string();
+        // A name always means the same bytes, so a replica without a majority can show what it has.
+        if (replica_.phase() == replication::Phase::resyncing) {
+            if (!images().contains(hash)) co_return base::Errc::not_ready;
+        } else {
+            const auto reached = co_await replica_.read_barrier(deadline);
+            if (!reached) co_return reached.error();
+            if (!images().contains(hash)) co_return std::string();
+        }
         const base::Selection selection = shop::ImageStore::select_file(hash);
         auto rows = co_await read_archive(replica_, replica_.state(), selection, deadline);
         if (!rows) co_return rows.error();
         if (rows->empty()) co_return base::Errc::not_ready; // removed meanwhile, or lost on this disk
-        co_return std::get<std::string>(std::move(rows->front().back()));
+        std::string file = std::get<std::string>(std::move(rows->front().back()));
+        // No other replica has confirmed these contents, and browsers keep an image for a year.
+        if (replica_.phase() != replication::Phase::serving && shop::image_hash(file) != hash)
+            co_return base::Errc::not_ready;
+        co_return file;
     }
 
     ShopLink::Call<ImageList> page(ListImages wanted, base::TimePoint deadline) {

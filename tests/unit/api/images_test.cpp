@@ -54,6 +54,23 @@ TEST_CASE("an image is public at every frontend, and outlasts its servers", "[ap
         reader.get("/images/" + hash).expect(404);
 }
 
+TEST_CASE("an order replica without a majority shows the images that it has", "[api][images]") {
+    Shop shop({.orders = 3});
+    const std::string path = "/" + upload(shop, jpeg(1));
+    shop.settle();
+    shop.kill("order-0");
+    shop.kill("order-1");
+    if (GENERATE(false, true))
+        for (const char* process : {"order-2", "frontend-0"}) {
+            shop.kill(process);
+            shop.start(process);
+        }
+    shop.run_for(base::seconds(10));
+    CHECK(shop.guest.get(path).expect(200).response.body == jpeg(1));
+    shop.guest.get("/images/" + shop::image_hash(jpeg(2))).expect(503);
+    shop.guest.get("/v1/shop/ready").expect(503);
+}
+
 TEST_CASE("other files, and images beyond the limits, are refused", "[api][images]") {
     Shop shop({.settings = "[frontend]\nimages-mb = 1\n[http]\nbody-bytes = 300000"});
     for (const char* file : {"", "GIF89a", "<svg/>", "RIFF1234WAVEfmt ", "RIFF", "\xff\xd8"})

@@ -19,7 +19,7 @@ using boost::asio::awaitable;
 /// purchases. A call waits only for earlier ones, which end at their deadlines.
 class ImageLane {
 public:
-    ImageLane(ShopLink& link, std::size_t width) : link_(link), free_(width) {}
+    ImageLane(ShopLink::Ask ask, std::size_t width) : ask_(std::move(ask)), free_(width) {}
 
     ShopLink::Call<std::string> ask(rpc::Method method, std::string request, base::TimePoint deadline) {
         if (free_ == 0) {
@@ -28,7 +28,7 @@ public:
         } else {
             --free_;
         }
-        auto answer = co_await link_.ask_orders(method, std::move(request), deadline);
+        auto answer = co_await ask_(method, std::move(request), deadline);
         if (waiting_.empty()) {
             ++free_;
         } else {
@@ -39,7 +39,7 @@ public:
     }
 
 private:
-    ShopLink& link_;
+    ShopLink::Ask ask_;
     std::size_t free_;
     std::deque<net::Promise<bool>> waiting_;
 };
@@ -52,6 +52,7 @@ public:
     explicit ImageRoutes(const RouteContext& context) : context_(context) {}
 
     Answer answer(Member member, http::Request request) {
+        if (member == &ImageRoutes::read && !has_order_replica()) co_return co_await read(request);
         const bool has_level =
             co_await context_.selector.wait_for_level(shop::images_level, request.deadline);
         if (!has_level) co_return context_.selector.level_refusal(shop::images_level);
@@ -68,6 +69,11 @@ private:
     /// Each replica overwrites them on its disk.
     static constexpr std::uint64_t removed_bytes_at_once = 1u << 20;
     static constexpr std::uint64_t age_seconds_max = 31'536'000;
+    static constexpr base::Duration unready_attempt_time = base::milliseconds(500);
+
+    bool has_order_replica() const { return context_.selector.up(cluster::Role::order) > 0; }
+    /// Without a majority no replica is ready, but each can send the images that it has.
+    ShopLink::Call<std::string> ask_any(rpc::Method method, std::string hash, base::TimePoint deadline);
 
     ShopLink::Call<shop::OrderOutcome> propose(shop::OrderCommand command, base::TimePoint deadline) {
         const auto outcome = co_await changes_.ask(method::change_images, shop::encode(command), deadline);
@@ -91,8 +97,27 @@ private:
 
     const RouteContext& context_;
     const NodeContext& node_ = context_.link.context();
-    ImageLane reads_{context_.link, reads_at_once}, changes_{context_.link, changes_at_once};
+    ImageLane reads_{std::bind_front(&ImageRoutes::ask_any, this), reads_at_once};
+    ImageLane changes_{context_.link.ask_orders, changes_at_once};
+    std::size_t last_sender_ = 0; ///< of the replicas that are not ready; it is asked first
 };
+
+ShopLink::Call<std::string> ImageRoutes::ask_any(rpc::Method method, std::string hash,
+                                                 base::TimePoint deadline) {
+    if (!has_order_replica() && context_.selector.any_alive(cluster::Role::order)) {
+        const std::vector<net::Endpoint> replicas = node_.directory->of(cluster::Role::order);
+        for (std::size_t asked = 0, first = last_sender_; asked < replicas.size(); ++asked) {
+            const std::size_t id = (first + asked) % replicas.size();
+            if (cluster::is_retired(replicas[id])) continue;
+            const base::TimePoint until = std::min(deadline, node_.scheduler.now() + unready_attempt_time);
+            auto file = co_await node_.transport.call(replicas[id], method, hash, until);
+            if (!file) continue;
+            last_sender_ = id;
+            co_return file;
+        }
+    }
+    co_return co_await context_.link.ask_orders(method, std::move(hash), deadline);
+}
 
 ImageRoutes::Answer ImageRoutes::read(http::Request& request) {
     const std::string& hash = request.captures.at(0);
