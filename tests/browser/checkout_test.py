@@ -142,6 +142,29 @@ class Checkout(unittest.TestCase):
         finally:
             self.shop[role, 0].signal(signal.SIGCONT)
 
+    def test_without_order_servers_the_pages_say_so_and_keep_the_form(self):
+        browser = self.browser
+        self.to_button('later')
+        self.shop.kill('order', 0)
+        try:
+            wait_until(lambda: not self.frontends[0].ready() and not self.frontends[1].ready())
+            browser.refresh()
+            browser.find('.summary .notice', 'cannot take orders just now.\nYour cart and your details are kept')
+            browser.find('.summary > button:disabled', '€33.40')
+        finally:
+            self.shop.restart('order', 0)
+        browser.find(BUTTON)
+        self.shop.kill('order', 0)
+        try:
+            browser.click(BUTTON)
+            browser.find('.summary .notice', 'cannot take orders just now.\nYour order is not confirmed yet')
+            browser.open('/#/order/1/key')
+            browser.find('.order .notice', 'cannot show orders just now')
+            browser.open('/?checkout')
+        finally:
+            self.shop.restart('order', 0)
+        self.the_order()
+
     def reload(self):
         self.browser.refresh()
 

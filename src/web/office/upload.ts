@@ -53,8 +53,8 @@ export const upload = signal<{file: File; answers: Answers; step: Step} | null>(
 
 export const file_bytes_max = Number(document.documentElement.dataset['uploadBytes']);
 
-/** The shop takes 500 books and 512 KiB; the rest is room for the defaults and the matches. */
-const batch_books_max = 500, batch_bytes_max = 480 << 10;
+/** The shop takes 500 books and 512 KiB, but a large batch holds up checkouts on a narrow link between its hosts. */
+const batch_books_max = 500, batch_bytes_max = 64 << 10;
 
 function* batches(rows: Row[]) {
     let batch: Row[] = [], bytes = 0;

@@ -10,7 +10,7 @@ import {request} from '../common/request';
 import {locale, price} from '../common/settings';
 import {about, address_fields, choices, countries_of, delivery_name, fields_of, is_optional, load_choices, mistake_in, offers_of, with_choices} from './choices';
 import {ordering, place_order, resume_checkout, unfinished} from './ordering';
-import {Bill, BindingButton, LegalLinks, TestMark, Trouble} from './parts';
+import {Bill, BindingButton, LegalLinks, StillBuying, TestMark, Trouble, useCannotSell} from './parts';
 import {PaymentOutcome, PaymentPage} from './payment';
 import {Form, attempt, cart, form, payments, set_lines} from './stored';
 import {t} from './texts';
@@ -148,7 +148,7 @@ function Unavailable({problem}: {problem: NonNullable<Answer<Quote>['refused']>}
 /** The outcome of the last press of the button. */
 function Outcome({total}: {total: number | undefined}) {
     const now = ordering.use();
-    if (now.state === 'sent' && now.attempts > 0) return <Notice kind="info">{t.still_buying}</Notice>;
+    if (now.state === 'sent' && now.attempts > 0) return <StillBuying attempts={now.attempts} />;
     if (now.state !== 'refused') return null;
     if (now.problem.type === 'urn:bookstored:key-reused') return <Notice kind="warn">{t.maybe_ordered}</Notice>;
     const reasons: Record<string, string> = {
@@ -179,6 +179,7 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
     const quote = pending?.quote ?? answer.value;
     const is_current = answer.current && !pending;
     const {paused = false} = about.use();
+    const cannot_sell = useCannotSell('') && !pending;
     // The owner may have changed the choices since this page was loaded.
     const is_refused = ordering.use().state === 'refused' || answer.refused !== undefined;
     useEffect(() => { if (is_refused) void load_choices(); }, [is_refused]);
@@ -210,10 +211,10 @@ function CheckoutForm({offered}: {offered: CheckoutChoices}) {
             <section class="card summary" aria-labelledby="summary">
                 <div class="summary-head"><h2 id="summary">{t.your_order}</h2><a href="?cart" class="small">{t.change_cart}</a></div>
                 {quote && <Bill {...quote} delivery={filled.delivery} before={lines} is_stale={!pending && !answer.current} />}
-                <Trouble shown={!pending && answer.trouble} />
+                {cannot_sell ? <Notice kind="warn"><p><strong>{t.cannot_sell}</strong></p><p>{t.order_later}</p></Notice> : <Trouble shown={!pending && answer.trouble} />}
                 {answer.refused && !pending ? <Unavailable problem={answer.refused} /> : <Outcome total={is_current ? quote?.total : undefined} />}
                 {filled.payment === 'stripe' && <TestMark />}
-                <BindingButton disabled={!is_current || paused} press={submit}>
+                <BindingButton disabled={!is_current || paused || cannot_sell} press={submit}>
                     {pending ? t.ordering : total ? (filled.payment === 'stripe' ? t.order_and_pay : t.order_pay_later)(total) : t.order_now}
                 </BindingButton>
                 <LegalLinks />

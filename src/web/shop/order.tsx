@@ -107,7 +107,7 @@ function Paper({order: {order, key}, name, close}: {order: Order; name: string; 
                 <button type="button" class="button" onClick={close}>{t.to_order}</button>
                 <button type="button" class="button main" disabled={!value} onClick={() => print()}>{t.print}</button>
             </div>
-            <Trouble shown={trouble} />
+            <Trouble shown={trouble} text={t.cannot_show_orders} />
             {refused && <Notice kind="warn">{t.try_again}</Notice>}
             {value && <Sheets page={value} />}
         </div>
@@ -154,7 +154,7 @@ export function LinkedOrderPage({number, encoded_key}: {number: number; encoded_
         <div class="narrow order">
             <p class="printed name">{name}</p>
             <Heading>{is_new ? t.thanks : t.order(number)}</Heading>
-            <Trouble shown={trouble} />
+            <Trouble shown={trouble} text={t.cannot_show_orders} />
             {order && (
                 <>
                     <div class="order-head">

@@ -1,15 +1,29 @@
 /** Parts that several pages use. */
+import {useAnswer} from '../common/answer';
 import type {Quote} from '../common/api';
 import {Cover} from '../common/cover';
 import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
+import {request} from '../common/request';
 import {Currency, prices_in, rate_text} from '../common/settings';
 import {choices, delivery_name} from './choices';
 import type {Line} from './stored';
 import {t} from './texts';
 
-export function Trouble({shown}: {shown: boolean}) {
-    return shown ? <Notice kind="warn">{t.trouble}</Notice> : null;
+export function Trouble({shown, text = t.trouble}: {shown: boolean; text?: string}) {
+    return shown ? <Notice kind="warn">{text}</Notice> : null;
+}
+
+/** Whether the shop cannot sell. Asks until it can, and again for each new `occasion`. */
+export function useCannotSell(occasion: unknown): boolean {
+    return useAnswer(String(occasion), (_, options) => request('v1/shop/ready', options)).trouble;
+}
+
+/** An attempt has failed, but it may have made the order. */
+export function StillBuying({attempts}: {attempts: number}) {
+    return useCannotSell(attempts)
+        ? <Notice kind="warn"><p><strong>{t.cannot_sell}</strong></p><p>{t.not_confirmed}</p></Notice>
+        : <Notice kind="info">{t.still_buying}</Notice>;
 }
 
 /** − 2 + */

@@ -8,7 +8,7 @@ import {Cover} from '../common/cover';
 import {full_title} from '../common/order';
 import {Heading, Notice} from '../common/parts';
 import {available, order_link} from './ordering';
-import {BindingButton, Stepper, Trouble} from './parts';
+import {BindingButton, Stepper, StillBuying, Trouble} from './parts';
 import {link} from '../common/route';
 import {request} from '../common/request';
 import {date, price} from '../common/settings';
@@ -42,7 +42,7 @@ function CartLine({line}: {line: Line}) {
 function Outcome() {
     const now = progress.use();
     const {lines} = cart.use();
-    if (now.state === 'sent' && now.attempts > 0) return <Notice kind="info">{t.still_buying}</Notice>;
+    if (now.state === 'sent' && now.attempts > 0) return <StillBuying attempts={now.attempts} />;
     if (now.state === 'repriced' && now.problem.total === total(lines))
         return <Notice kind="warn"><p><strong>{t.refused}</strong></p><p>{t.new_total(price(total(lines)), price(now.before))}</p></Notice>;
     if (now.state !== 'refused') return null;
@@ -106,7 +106,7 @@ export function OrderPage({number}: {number: number}) {
             <Heading>{is_new ? t.thanks : t.order(number)}</Heading>
             <p class="soft">{is_new && `${t.order(number)} · `}{date(known.at)}</p>
             {known.expected !== known.total && <Notice kind="warn">{t.price_changed(price(known.expected))}</Notice>}
-            <Trouble shown={trouble} />
+            <Trouble shown={trouble} text={t.cannot_show_orders} />
             <div class="card receipt">
                 <ul>
                     {order?.lines.map(line => (
