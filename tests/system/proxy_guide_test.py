@@ -1,18 +1,30 @@
 """The Caddyfile of `init --domain` and the examples of docs/operations/proxy.md, in the real proxies, without TLS."""
 import re
+import signal
 import subprocess
 import textwrap
+import threading
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from proxies_test import HAPROXY, NGINX, ProxyTest
 from support import http
-from support.shop import BIN, TIMEOUT_S, TOP, Shop, free_ports, wait_until
+from support.shop import BIN, LONG_LEASE, TIMEOUT_S, TOP, Shop, free_ports, long_test, wait_until
 
 BLOCKS = re.findall(r'(?m)(?:^    .*\n)+', (TOP / 'docs' / 'operations' / 'proxy.md').read_text())
 CHECKOUT = {'lines': [{'item': 1}], 'delivery': 'pickup', 'payment': 'later',
             'customer': {'name': 'Test', 'email': 'customer@books.example'}}
-CADDY_OPTIONS = '{{\nadmin off\nauto_https off\ndebug\nacme_ca https://127.0.0.1:1/\n}}\n'
+CADDY_OPTIONS = 'admin off\nauto_https off\nacme_ca https://127.0.0.1:1/\n'
+SECRET = 'must-be-in-no-log-0123456789'
+PRIVATE = [('POST', '/v1/checkouts', CHECKOUT, {'Idempotency-Key': SECRET}),
+           ('GET', '/v1/orders/1', None, {'Idempotency-Key': SECRET}),
+           ('GET', '/v1/shop', None, {'Authorization': f'Bearer {SECRET}'}),
+           ('GET', '/v1/shop', None, {'Cookie': f'session={SECRET}'}),
+           ('GET', '/v1/shop', None, {'Referer': f'https://books.example/?q={SECRET}'}),
+           ('GET', f'/v1/orders?email={SECRET}', None, {}),
+           ('GET', f'/?book=1&q={SECRET}', None, {}),
+           ('GET', f'/v1/reservations/{SECRET}', None, {})]
 
 
 def block_with(word: str) -> str:
@@ -20,24 +32,54 @@ def block_with(word: str) -> str:
     return textwrap.dedent(found)
 
 
+def ask_all(address: str, requests: list) -> list:
+    with ThreadPoolExecutor(len(requests)) as pool:
+        return list(pool.map(lambda request: http.request(address, *request), requests))
+
+
+class HalfBroken(BaseHTTPRequestHandler):
+    """A frontend without order servers. While its server `hangs`, it answers nothing."""
+
+    def do_GET(self) -> None:
+        self.server.paths.append(self.path)
+        if self.server.hangs:
+            self.rfile.read()
+            return
+        self.send_response(503 if self.path.startswith('/v1/') else 200)
+        self.send_header('Content-Length', '0')
+        self.end_headers()
+
+    def log_message(self, *_) -> None:
+        pass
+
+
 class Guide(ProxyTest):
     def setUp(self) -> None:
-        self.public, self.stopped = (f'127.0.0.1:{port}' for port in free_ports(2))
-        keys = block_with('[frontend]').replace('0.0.0.0:8080', self.public)
+        self.public, self.other = (f'127.0.0.1:{port}' for port in free_ports(2))
+        keys = block_with('[frontend]').replace('0.0.0.0:8080', self.public) + LONG_LEASE
         self.shop = self.enterContext(Shop(
             1, 1, 1, credentials=True, settings=f'{keys}[checkout]\npayment = later\ndelivery = pickup 0\n',
             books=[{'id': 1, 'title': 'Book', 'topic': 'all', 'cost': 100, 'stock': 100}]))
         self.shop.start()
 
     def local(self, text: str) -> str:
-        """As a template for proxy(). The frontend of shop-1 is stopped."""
-        text = re.sub(r'(shop-2|127\.0\.0\.1):8080', self.public, text).replace('shop-1:8080', self.stopped)
+        """As a template for proxy(). The frontend of shop-1 is at `other`."""
+        text = re.sub(r'(shop-2|127\.0\.0\.1):8080', self.public, text).replace('shop-1:8080', self.other)
         self.assertNotRegex(text, r'shop-\d:')
         return text.replace('{', '{{').replace('}', '}}')
 
-    def caddy(self, directives: str) -> str:
-        return str(self.proxy('caddy', ['caddy', 'run', '--adapter', 'caddyfile', '--config', '{folder}/config'],
-                              CADDY_OPTIONS + 'http://127.0.0.1:{port} {{\n' + self.local(directives) + '}}\n'))
+    def caddy(self, sites: str, options: str = '') -> str:
+        """The owner has added an access log."""
+        sites = self.local(f'{{\n{CADDY_OPTIONS}{options}}}\n{sites}')
+        sites = sites.replace('\nbooks.example {{', '\nhttp://127.0.0.1:{port} {{\nlog')
+        sites = sites.replace('http://books.example', f'http://127.0.0.1:{free_ports(1)[0]}')
+        return str(self.proxy('caddy', ['caddy', 'run', '--adapter', 'caddyfile', '--config', '{folder}/config'], sites))
+
+    def entrance(self, options: str = '') -> str:
+        subprocess.check_output([BIN / 'bookstorectl', 'init', '--domain=books.example', 'localhost'],
+                                cwd=self.shop.folder)
+        sites = (self.shop.folder / 'bookstore' / 'localhost' / 'Caddyfile').read_text()
+        return self.caddy(re.sub(r'(?s)\timport /etc/caddy.*?issuer acme.*?\n\t}\n', '', sites), options)
 
     def check_out(self, address: str) -> None:
         connection = http.Connection(address)
@@ -53,24 +95,72 @@ class Guide(ProxyTest):
         wrong = ({'Authorization': f'Bearer wrong-{n}', 'X-Forwarded-For': f'192.0.2.{n}'} for n in range(30))
         self.assertIn(429, (http.request(address, 'GET', '/v1/orders', None, headers).status for headers in wrong))
 
+    def lose_the_frontend(self, address: str, *more: tuple) -> list:
+        """Sends secrets before and after that. Returns the answers to the `more` requests afterwards."""
+        ask_all(address, PRIVATE)
+        self.shop.frontend().kill()
+        answers = ask_all(address, [*more, *PRIVATE])
+        self.assertEqual({(503, '5')}, {(answer.status, answer.headers['Retry-After']) for answer in answers})
+        for log in (*self.proxy_log.parent.glob('*log'), *(process.log for process in self.shop.processes.values())):
+            self.assertNotIn(SECRET, log.read_text())
+        return answers[:len(more)]
+
+    def assert_avoids_a_half_broken_frontend(self, start_proxy) -> None:
+        def is_served_elsewhere(path: str, status: int) -> bool:
+            before = broken.paths.count(path)
+            try:
+                statuses = {http.request(address, 'GET', path).status for _ in range(10)}
+            except OSError:     # the proxy has given up a request that was under way
+                return False
+            return statuses == {status} and broken.paths.count(path) == before
+
+        with ThreadingHTTPServer(http.split(self.other), HalfBroken) as broken:
+            broken.paths, broken.hangs = [], False
+            threading.Thread(target=broken.serve_forever, args=(0.05,), daemon=True).start()
+            try:
+                for path, status in (('/v1/orders/1', 404), ('/', 200)):
+                    address = start_proxy()
+                    broken.hangs = path == '/'
+                    wait_until(lambda: is_served_elsewhere(path, status), what=f'{path} at shop-2 alone')
+                self.assertTrue(broken.paths)
+            finally:
+                broken.shutdown()
+
+    def try_example(self, start_proxy) -> None:
+        self.assert_avoids_a_half_broken_frontend(start_proxy)
+        address = start_proxy()
+        self.assert_serves_only_the_public(address)
+        self.shop.kill('order', 0)
+        wait_until(lambda: http.request(self.public, 'GET', '/v1/shop/ready').status == 503)
+        self.assertEqual(200, http.request(address, 'GET', '/').status)
+        self.lose_the_frontend(address)
+
     def test_nginx(self) -> None:
         site = self.local(block_with('upstream shop')).replace('server {{', 'server {{ listen 127.0.0.1:{port};')
-        self.assert_serves_only_the_public(self.proxy(
-            'nginx', ['nginx', '-g', 'daemon off;', '-p', '{folder}', '-c', '{folder}/config'],
-            re.sub(r'server {{.*', site, NGINX)))
+        config = re.sub(r'server {{.*', lambda _: site.replace('/var/log/nginx', '{folder}'), NGINX)
+        self.try_example(
+            lambda: self.proxy('nginx', ['nginx', '-g', 'daemon off;', '-p', '{folder}', '-c', '{folder}/config'], config))
+        self.assertIn('GET /office 200', self.proxy_log.with_name('shop.log').read_text())
 
     def test_haproxy(self) -> None:
-        config = HAPROXY.split('\nbackend')[0] + '\n' + self.local(block_with('backend shop'))
-        self.assert_serves_only_the_public(self.proxy('haproxy', ['haproxy', '-f', '{folder}/config'], config))
+        config = HAPROXY.split('frontend web')[0] + '  log stdout format raw daemon\n' + self.local(
+            block_with('frontend shop')).replace('frontend shop', 'frontend shop\n  bind 127.0.0.1:{port}')
+        self.try_example(lambda: self.proxy('haproxy', ['haproxy', '-f', '{folder}/config'], config))
+        self.assertIn('GET /office 200', self.proxy_log.read_text())
 
     def test_caddy(self) -> None:
-        self.assert_serves_only_the_public(self.caddy(block_with('reverse_proxy')))
+        self.try_example(lambda: self.caddy(block_with('reverse_proxy')))
 
-    def test_a_checkout_waits_for_a_stopped_frontend_behind_the_caddyfile_of_init(self) -> None:
-        subprocess.check_output([BIN / 'bookstorectl', 'init', '--domain=shop.localhost', 'localhost'],
-                                cwd=self.shop.folder)
-        site = (self.shop.folder / 'bookstore' / 'localhost' / 'Caddyfile').read_text()
-        address = self.caddy(site.split('*.caddy\n')[1].removesuffix('}\n'))
+    def test_varnish_logs_no_secret(self) -> None:
+        address = self.proxy('varnishd', ['varnishd', '-F', '-n', '{folder}/varnish', '-a', '127.0.0.1:{port}',
+                                          '-b', self.public, *block_with('vsl_mask').split()])
+        ask_all(address, PRIVATE)
+        command = ['varnishlog', '-d', '-g', 'raw', '-n', self.proxy_log.with_name('varnish')]
+        wait_until(lambda: subprocess.check_output(command).count(b' ReqAcct ') > len(PRIVATE), what='the log')
+        self.assertNotIn(SECRET.encode(), subprocess.check_output(command))
+
+    def test_the_entrance_holds_requests_during_a_restart(self) -> None:
+        address = self.entrance('debug\n')
         self.check_out(address)
         self.shop.frontend().stop()
         before = self.proxy_log.read_text().count('connection refused')
@@ -81,3 +171,21 @@ class Guide(ProxyTest):
             self.shop.frontend().start()
             checkout.result(TIMEOUT_S)
         self.assert_serves_only_the_public(address)
+
+    def test_the_entrance_answers_for_a_dead_frontend_and_logs_no_secret(self) -> None:
+        address = self.entrance()
+        english, german, french, problem = self.lose_the_frontend(
+            address, *(('GET', '/?book=1', None, {'Accept-Language': tag}) for tag in ('es', 'de-AT,en', 'fr')),
+            ('GET', '/v1/books'))
+        for page, words in ((english, 'not available'), (german, 'nicht erreichbar'), (french, 'indisponible')):
+            self.assertEqual('text/html; charset=utf-8', page.headers['Content-Type'])
+            self.assertIn(words, page.text)
+        self.assertEqual(('application/problem+json', 503), (problem.headers['Content-Type'], problem.json()['status']))
+        wait_until(lambda: '"uri":"/?book=1"' in self.proxy_log.read_text(), what='a harmless request in the log')
+
+    @long_test
+    def test_the_entrance_answers_for_a_frontend_that_hangs(self) -> None:
+        address = self.entrance()
+        self.shop.frontend().signal(signal.SIGSTOP)
+        self.addCleanup(self.shop.frontend().kill)
+        self.assertEqual([503, 503], [answer.status for answer in ask_all(address, [('GET', '/'), PRIVATE[0]])])

@@ -16,9 +16,28 @@ namespace {
 
 // Caddy 2.6 closes the body of a request when a connection fails, so its second attempt ends in 502.
 // buffer_requests is no remedy: that release returns the buffer to a shared pool after the first attempt.
-constexpr std::string_view caddy_site = R"(%DOMAIN% {
+// The shop's language is a setting in the catalog, so the page for 503 uses the browser's.
+constexpr std::string_view caddy_sites = R"caddy(
+http://%DOMAIN% {
+	skip_log
+%CHALLENGES%	route {
+		redir https://%DOMAIN%{uri} 308
+	}
+}
+
+%DOMAIN% {
 	import /etc/caddy/bookstored/*.caddy
 %ISSUER%
+	# An access log has all headers and the query. It gets only requests without keys and searched words.
+	@private not {
+		method GET HEAD
+		header !Idempotency-Key
+		header !Authorization
+		not path /v1/reservations/*
+		expression [{uri}, {header.Referer}].all(url, url.matches("^[^?]*([?](book|page|topic)=[^&]*)?$"))
+	}
+	skip_log @private
+
 	# Caddy cannot repeat a request with a body, so such a request first waits for a new connection.
 	@with_body not method GET HEAD
 	forward_auth @with_body %LISTENER% {
@@ -27,14 +46,42 @@ constexpr std::string_view caddy_site = R"(%DOMAIN% {
 		header_up -Expect
 		lb_try_duration 10s
 		transport http {
+			response_header_timeout 5s
 			keepalive off
 		}
 	}
+	# A frontend that hangs still accepts connections. Only requests below /v1 may take long.
+	@page not path /v1/*
+	reverse_proxy @page %LISTENER% {
+		lb_try_duration 5s
+		transport http {
+			response_header_timeout 8s
+		}
+	}
 	reverse_proxy %LISTENER% {
-		lb_try_duration 10s
+		lb_try_duration 5s
+	}
+
+	# Caddy logs an error with all headers of its request, unless this block answers.
+	handle_errors {
+		@outage expression {err.status_code} >= 502
+		route @outage {
+			header Retry-After 5
+			header Cache-Control no-store
+			@program path /v1/* /search /lookup /buy
+			header @program Content-Type application/problem+json
+			respond @program `{"type": "about:blank", "title": "Service Unavailable", "status": 503, "detail": "The shop does not answer. Try again later. A change may have been made, so repeat one only with its Idempotency-Key."}` 503
+			map {header.Accept-Language} {language} {title} {advice} {
+				~^de de "Der Shop ist gerade nicht erreichbar." "Ihr Warenkorb bleibt erhalten. Diese Seite versucht es von selbst wieder."
+				~^fr fr "La boutique est indisponible pour le moment." "Votre panier est conservé. Cette page réessaie automatiquement."
+				default en "The shop is not available at the moment." "Your cart is kept. This page tries again by itself."
+			}
+			header Content-Type "text/html; charset=utf-8"
+			respond `<!doctype html><html lang="{language}"><meta name="viewport" content="width=device-width"><meta name="color-scheme" content="light dark"><meta http-equiv="refresh" content="10"><title>{title}</title><main style="max-width: 36rem; margin: 20vh auto 0; padding: 1rem; font: 1rem/1.5 system-ui, sans-serif"><p>%DOMAIN%</p><h1 style="font: 2rem/1.2 Georgia, serif">{title}</h1><p>{advice}</p></main></html>` 503
+		}
 	}
 }
-)";
+)caddy";
 
 constexpr std::string_view caddy_issuer = R"(
 	# Only a challenge over HTTP can be passed on to another host.
@@ -45,7 +92,7 @@ constexpr std::string_view caddy_issuer = R"(
 	}
 )";
 
-constexpr std::string_view caddy_challenges = R"(
+constexpr std::string_view caddy_ask = R"(
 # Each host gets its own certificate, but the authority's challenge may arrive at any host. Caddy answers
 # its own challenges before these rules, and asks the other hosts in turn for the rest. It asks through
 # itself, which turns a failed connection into an answer that it can skip.
@@ -74,28 +121,26 @@ constexpr std::string_view caddy_challenges = R"(
 		}
 	}
 }
+)";
 
-http://%DOMAIN% {
-	@from_authority header !Bookstore-Challenge
+constexpr std::string_view caddy_challenges = R"(	@from_authority header !Bookstore-Challenge
 	route /.well-known/acme-challenge/* {
 %PEERS%		respond 404
 	}
-	route {
-		redir https://%DOMAIN%{uri} 308
-	}
-}
 )";
 
 constexpr std::string_view keepalived_checks = R"(
-# A frontend that cannot serve closes this listener. So a host that is cut off gives the address up.
+# A frontend that cannot show pages closes this listener. So a host that is cut off gives the address up.
+# If no host can show pages, one keeps the address for Caddy's page.
 vrrp_script bookstored_ready {
-    script "/usr/bin/curl -fs -m 2 -o /dev/null http://%LISTENER%/healthz"
+    script "/bin/sh -c '/usr/bin/curl -fs -m 2 -o /dev/null http://%LISTENER%/healthz || %SCRIPT% outage %DOMAIN% %OTHERS%'"
     user nobody nogroup
     interval 2
+    timeout 5
     fall 3
 }
 
-# The next two checks only rank the hosts: one needs the address before any can get a certificate.
+# The other checks only rank the hosts: one needs the address before any can get a certificate.
 vrrp_script bookstored_proxy {
     script "/usr/bin/curl -fs -m 2 -o /dev/null --insecure --resolve %DOMAIN%:443:127.0.0.1 https://%DOMAIN%/healthz"
     user nobody nogroup
@@ -111,6 +156,16 @@ vrrp_script bookstored_certificate {
     interval 30
     fall 2
     weight 20
+}
+
+# An election in the order group must not move the address.
+vrrp_script bookstored_sells {
+    script "/usr/bin/curl -fs -m 2 -o /dev/null http://%LISTENER%/v1/shop/ready"
+    user nobody nogroup
+    interval 2
+    fall 2
+    rise 2
+    weight 10
 }
 )";
 
@@ -131,11 +186,13 @@ vrrp_instance bookstored {
 )";
 
 constexpr std::string_view keepalived_failover = R"(    unicast_peer {
-%PEERS%    }
+        %PEERS%
+    }
     track_script {
         bookstored_ready
         bookstored_proxy
         bookstored_certificate
+        bookstored_sells
     }
 )";
 
@@ -154,8 +211,9 @@ std::string caddyfile_for(const Entrance& entrance, const std::vector<std::strin
                  to_string(net::Endpoint{peers[i], 80}) + "\n";
     // Caddy signs the certificate of a name below localhost itself.
     const std::string issuer(entrance.domain.ends_with(".localhost") ? "" : caddy_issuer);
-    return with_values(std::string(caddy_site).append(peers.empty() ? "" : caddy_challenges),
+    return with_values(std::string(peers.empty() ? "" : caddy_ask).append(caddy_sites),
                        {{"ISSUER", issuer},
+                        {"CHALLENGES", std::string(peers.empty() ? "" : caddy_challenges)},
                         {"DOMAIN", entrance.domain},
                         {"LISTENER", to_string(listener)},
                         {"PEERS", lines}});
@@ -163,16 +221,19 @@ std::string caddyfile_for(const Entrance& entrance, const std::vector<std::strin
 
 std::string keepalived_for(const Entrance& entrance, const std::vector<std::string>& peers,
                            const net::Endpoint& listener) {
-    std::string lines;
+    std::vector<std::string> addresses;
+    addresses.reserve(peers.size());
     for (const std::string& peer : peers)
-        lines += "        " + (net::is_numeric({peer, 1}) ? peer : "<address of " + peer + ">") + "\n";
+        addresses.push_back(net::is_numeric({peer, 1}) ? peer : "<address of " + peer + ">");
     // From 1 to 255, and different for two shops in one /24 network.
     const unsigned router =
         std::max(1u, boost::asio::ip::make_address_v4(entrance.shared_address).to_uint() & 0xffu);
     std::string text = "# " + std::string(entrance_script) + " fills in the angle brackets on the host.\n";
     text.append(peers.empty() ? "" : keepalived_checks).append(keepalived_instance);
     return with_values(text, {{"FAILOVER", std::string(peers.empty() ? "" : keepalived_failover)},
-                              {"PEERS", lines},
+                              {"PEERS", boost::join(addresses, "\n        ")},
+                              {"OTHERS", boost::join(addresses, " ")},
+                              {"SCRIPT", std::string(entrance_script)},
                               {"NEIGHBOUR", peers.empty() ? entrance.shared_address : peers.front()},
                               {"ROUTER", std::to_string(router)},
                               {"ADDRESS", entrance.shared_address},

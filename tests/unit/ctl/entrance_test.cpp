@@ -42,7 +42,8 @@ TEST_CASE("a host's files name the other hosts, and show an edit", "[ctl][entran
     const auto files = entrance_files(shared, "b", {"a", "b", "10.0.0.3"});
     CHECK_THAT(files.at("Caddyfile"), Contains("ask 0 a:80\n") && Contains("ask 1 10.0.0.3:80\n"));
     CHECK_THAT(files.at("keepalived.conf"),
-               Contains("unicast_peer {\n        <address of a>\n        10.0.0.3\n    }"));
+               Contains("unicast_peer {\n        <address of a>\n        10.0.0.3\n    }") &&
+                   Contains("entrance outage books.example <address of a> 10.0.0.3'"));
     CHECK(parse_entrance_record(files.at("entrance.env")).shared_address == shared.shared_address);
     CHECK_THROWS_AS(parse_entrance_record(""), UsageError);
     for (const auto& file : files) {
