@@ -49,6 +49,24 @@ groups:
         for: 5m
         annotations:
           summary: "The {{ $labels.group }} group tolerates fewer failures: a replica is missing or has not joined yet. See bookstorectl status."
+      - alert: BookstoredDetour
+        expr: bookstored_detours > 0
+        for: 2m
+        annotations:
+          summary: "{{ $labels.instance }} reaches other processes only through a third one. Its log names them. Repair the network or the firewall between their hosts."
+      - alert: BookstoredFrontendOnProbation
+        # A probation may end and begin again between two scrapes.
+        expr: max(max_over_time(bookstored_frontends_on_probation[1m])) > 0
+        for: 2m
+        annotations:
+          summary: "A frontend has delayed writes, and serves no customers. The log of the catalog's leader names it. Check its host, and that the catalog servers can reach its port."
+      - alert: BookstoredCatalogWasBehind
+        # The first scrape after a start may already see the count, so increase() alone would miss it.
+        expr: >
+          increase(bookstored_catalog_behind_total[1h]) > 0 or
+          (bookstored_catalog_behind_total > 0 and on (instance) time() - process_start_time_seconds < 3600)
+        annotations:
+          summary: "The catalog had lost changes, and {{ $labels.instance }} has taken them over from the order group. Find the host whose disk went back in time, and run bookstorectl audit."
       - alert: BookstoredDiskFull
         expr: bookstored_disk_free_bytes < 2 * bookstored_disk_reserve_bytes
         for: 1m

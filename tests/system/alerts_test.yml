@@ -122,3 +122,31 @@ tests:
       - expr: count by (work) (ALERTS{alertname="BookstoredWorkStuck", alertstate="firing"})
         eval_time: 10m
         exp_samples: []
+  - interval: 15s
+    input_series:
+      - {series: 'bookstored_detours{instance="a:3211"}', values: '1x3 0x3 1x20'}
+      - {series: 'bookstored_frontends_on_probation{instance="a:3211"}', values: '1 0x7 1 0 0 1 0 0 1 0 0 1 0 0 1 0 0 1'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname=~"Bookstored(Detour|FrontendOnProbation)", alertstate="firing"})
+        eval_time: 3m       # both were short at first
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertname=~"Bookstored(Detour|FrontendOnProbation)", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="BookstoredDetour"}', value: 1}
+          - {labels: '{alertname="BookstoredFrontendOnProbation"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'bookstored_catalog_behind_total{instance="a:3211"}', values: '0x4 1x70'}
+      - {series: 'bookstored_catalog_behind_total{instance="b:3211"}', values: '_x5 1x70'}      # just started
+      - {series: 'process_start_time_seconds{instance="b:3211"}', values: '_x5 290x70'}
+      - {series: 'bookstored_catalog_behind_total{instance="c:3211"}', values: '0x75'}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BookstoredCatalogWasBehind", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{instance="a:3211"}', value: 1}
+          - {labels: '{instance="b:3211"}', value: 1}
+      - expr: count by (instance) (ALERTS{alertname="BookstoredCatalogWasBehind", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: []
