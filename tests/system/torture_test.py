@@ -16,6 +16,31 @@ from support.shop import BIN, TEST_ALL, TIMEOUT_S, TOP, Shop
 
 SVG = '{http://www.w3.org/2000/svg}'
 
+# The first argument is the name of an option of torture. Host 10.99.0.1N has the processes with the id N.
+FAULT_SCRIPT = r'''#!/bin/sh -eu
+n=${2#*0.0.1} lost=${0%/*}/lost-$n
+at() { net=$(cat "$SHOP_RUN/frontend-$n/netns") && nsenter --net="$net" "$@"; }
+now_ms() { sed 's/\.//; s/ .*/0/' /proc/uptime; }
+case $1 in
+pause-machine) kill -STOP $(cat "$SHOP_RUN"/*-$n/pid) && sleep 0.1 && now_ms >"$lost.since" ;;
+resume-machine) ms=$(($(cat "$lost") + $(now_ms) - $(cat "$lost.since") - 10)) && echo $ms 1<>"$lost" && kill -CONT $(cat "$SHOP_RUN"/*-$n/pid) ;;
+cut-link) at nft "table ip link { chain in { type filter hook input priority 0; ip saddr $3 drop; }; \
+    chain out { type filter hook output priority 0; ip daddr $3 drop; }; }" ;;
+mend-link) at nft delete table ip link ;;
+close-port) at nft "table ip port$3 { chain in { type filter hook input priority 0; ip saddr != 10.99.0.1 tcp dport $3 reject with tcp reset; }; }" ;;
+open-port) at nft delete table ip "port$3" ;;
+save-disk) cd "$SHOP_RUN/$3" && rm -rf saved && cp -a data saved ;;
+restore-disk) cd "$SHOP_RUN/$3" && rm -r data && mv saved data ;;
+esac
+'''
+# Stands in for bookstored, whose second argument is --id=N.
+WITH_STOPPED_CLOCK = r'''#!/bin/sh
+here=${0%/*}
+export ASAN_OPTIONS="${ASAN_OPTIONS:-}:verify_asan_link_order=0"
+case ${2:-} in --id=*) export LD_LIBRARY_PATH="$here" LD_PRELOAD=stopped_clock.so STOPPED_CLOCK="$here/lost-${2#--id=}" ;; esac
+exec "$here/real/bookstored" "$@"
+'''
+
 
 def bookstorectl(*arguments, environment=None, seconds=4 * TIMEOUT_S):
     return subprocess.run([str(BIN / 'bookstorectl'), *map(str, arguments)], capture_output=True, text=True, timeout=seconds,
@@ -50,6 +75,39 @@ class Torture(unittest.TestCase):
                 xml.etree.ElementTree.parse(report)
             finally:
                 subprocess.run([str(scripts / 'run-local'), '--stop'], env={**os.environ, **environment}, timeout=2 * TIMEOUT_S)
+
+    def test_three_hosts_with_partial_faults_are_clean(self):
+        """With TEST_ALL it runs until each kind has happened, and otherwise until three have."""
+        if not shutil.which('nft') or subprocess.run(['unshare', '--net', 'true']).returncode != 0:
+            self.skipTest('needs nft, and root for network namespaces')
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix='bookstored-test-')))
+        subprocess.run(['cc', '-shared', '-fPIC', '-o', folder / 'stopped_clock.so', TOP / 'tests/support/stopped_clock.c'], check=True)
+        for name, text in {'fault': FAULT_SCRIPT, 'bookstored': WITH_STOPPED_CLOCK, **{f'lost-{n}': '0\n' for n in range(3)}}.items():
+            (folder / name).write_text(text)
+            (folder / name).chmod(0o700)
+        for name, real in (('real', BIN), ('bookstorectl', BIN / 'bookstorectl')):
+            (folder / name).symlink_to(real)
+        pairs = {'pause-machine resume-machine': '', 'cut-link mend-link': '{peer-host}', 'close-port open-port': '{port}', 'save-disk restore-disk': '{name}'}
+        options = [f'--{name}-command="$SHOP_BIN/fault" {name} {{host}} {rest}' for pair, rest in pairs.items() for name in pair.split()]
+        options += ['--kill-command="$SHOP_TOP/scripts/kill-replica" {role} {id} -9', '--start-command="$SHOP_TOP/scripts/restart-replica" {role} {id}']
+        inside = 'echo $$; exec "$SHOP_BIN/bookstorectl" --config="$SHOP_RUN/cluster.conf" torture "$@"'
+        lib = TOP / 'scripts/fault/lib'
+        torture = subprocess.Popen([lib / 'hosts-here', lib / 'three-hosts.conf', 'sh', '-c', inside, 'sh', *options, '--crash-loops', '--seed=1',
+                                    '--seconds=300', '--clients=4', '--checkouts=1', '--fault-interval=1', f'--wait={TIMEOUT_S}'],
+                                   stdout=subprocess.PIPE, text=True, env={**os.environ, 'SHOP_BIN': str(folder)})
+        pid, said, kinds = int(torture.stdout.readline()), '', 5 if TEST_ALL else 3
+
+        def seen():
+            return len(set(re.findall('pause-machine|cut-link|close-port|crash-loop|older-disk', said)))
+        for line in torture.stdout:     # a line a second
+            said += line
+            if seen() >= kinds:
+                os.kill(pid, signal.SIGINT)
+                break
+        said += torture.communicate(timeout=4 * TIMEOUT_S)[0]
+        self.assertEqual(0, torture.returncode, said)
+        self.assertIn('torture: clean', said)
+        self.assertGreaterEqual(seen(), kinds, said)
 
     def test_without_hooks_it_loads_and_checks_and_touches_no_book_of_the_shop(self):
         with Shop(catalogs=1, orders=1, frontends=1) as shop:

@@ -37,11 +37,11 @@ struct TorturePlan {
     FaultPlan faults;
 };
 
-std::string parse_shell_command(const Options& options, std::string_view name) {
+std::string parse_shell_command(const Options& options, std::string_view name, bool has_peer = false) {
     std::string command = options.setting(name).value_or("");
     if (options.has(name) && command.empty())
         throw UsageError("--" + std::string(name) + "=: allowed is a shell command");
-    check_placeholders(name, command);
+    check_placeholders(name, command, has_peer);
     return command;
 }
 
@@ -50,6 +50,33 @@ void require_both(const Options& options, std::string_view one, std::string_view
     const auto& [given, missing] = options.has(one) ? std::pair(one, other) : std::pair(other, one);
     throw UsageError("--" + std::string(given) + ": --" + std::string(missing) +
                      " is missing, which undoes it");
+}
+
+FaultPlan parse_faults(const Options& options) {
+    FaultPlan faults;
+    const auto parse_kind = [&](FaultKind kind, std::string_view cause, std::string_view undo) {
+        const bool has_peer = kind == FaultKind::cut_link;
+        FaultCommands commands{kind, parse_shell_command(options, cause, has_peer),
+                               parse_shell_command(options, undo, has_peer)};
+        require_both(options, cause, undo);
+        if (options.has(cause)) faults.kinds.push_back(std::move(commands));
+    };
+    parse_kind(FaultKind::kill, "kill-command", "start-command");
+    parse_kind(FaultKind::pause, "pause-command", "continue-command");
+    parse_kind(FaultKind::pause_machine, "pause-machine-command", "resume-machine-command");
+    parse_kind(FaultKind::cut_link, "cut-link-command", "mend-link-command");
+    parse_kind(FaultKind::close_port, "close-port-command", "open-port-command");
+    if (options.has("crash-loops")) parse_kind(FaultKind::crash_loop, "kill-command", "start-command");
+    faults.save_disk = parse_shell_command(options, "save-disk-command");
+    faults.restore_disk = parse_shell_command(options, "restore-disk-command");
+    if (faults.save_disk.empty() != faults.restore_disk.empty())
+        throw UsageError("--save-disk-command and --restore-disk-command: allowed is both or none");
+    faults.interval = options.duration("fault-interval", faults.interval);
+    faults.all_at_once = options.has("all-at-once");
+    for (const std::string option : {"all-at-once", "crash-loops", "save-disk-command"})
+        if (options.has(option) && !faults.kills())
+            throw UsageError("--" + option + ": needs --kill-command and --start-command");
+    return faults;
 }
 
 /// `seed`: unless --seed is given.
@@ -65,18 +92,8 @@ TorturePlan parse_plan(const Options& options, std::uint64_t seed) {
     const auto default_seed = static_cast<std::int64_t>(seed % 1'000'000);
     plan.seed = static_cast<std::uint64_t>(options.number("seed", default_seed, 0, any));
 
-    FaultPlan& faults = plan.faults;
-    faults.kill = parse_shell_command(options, "kill-command");
-    faults.start = parse_shell_command(options, "start-command");
-    faults.pause = parse_shell_command(options, "pause-command");
-    faults.resume = parse_shell_command(options, "continue-command");
-    require_both(options, "kill-command", "start-command");
-    require_both(options, "pause-command", "continue-command");
-    faults.interval = options.duration("fault-interval", faults.interval);
-    faults.all_at_once = options.has("all-at-once");
-    faults.seed = plan.seed;
-    if (faults.all_at_once && !faults.kills())
-        throw UsageError("--all-at-once: needs --kill-command and --start-command");
+    plan.faults = parse_faults(options);
+    plan.faults.seed = plan.seed;
     return plan;
 }
 
@@ -450,6 +467,15 @@ constexpr CommandOption torture_options[] = {
     {"start-command", "COMMAND", "Starts it again."},
     {"pause-command", "COMMAND", "Pauses a process, e.g. with -s STOP."},
     {"continue-command", "COMMAND", "Lets it continue."},
+    {"pause-machine-command", "COMMAND", "Pauses a machine, so that its clocks stop."},
+    {"resume-machine-command", "COMMAND", "Lets it continue."},
+    {"cut-link-command", "COMMAND", "Drops everything between {host} and {peer-host}."},
+    {"mend-link-command", "COMMAND", "Undoes that."},
+    {"close-port-command", "COMMAND", "Refuses calls to a process, which still calls out."},
+    {"open-port-command", "COMMAND", "Undoes that."},
+    {"save-disk-command", "COMMAND", "Copies the data of a killed replica."},
+    {"restore-disk-command", "COMMAND", "Puts that copy back, some faults later."},
+    {"crash-loops", "", "Sometimes kills a process soon after each start."},
     {"all-at-once", "", "Sometimes kills every process at the same time."},
     {"fault-interval", "SECONDS", "Mean time between two faults of one group: 2."},
     {"history", "FILE", "Writes what clients saw, for check-history."},
@@ -467,7 +493,7 @@ extern const Command torture_command{
     .summary = "Checks a shop's promises under load and faults.",
     .details =
         "Clients buy, read and change books of their own, on the topic \"torture\", through all frontends,\n"
-        "and record what they see. Meanwhile the given shell commands kill or pause processes at random;\n"
+        "and record what they see. Meanwhile the given shell commands cause faults at random;\n"
         "{role} {id} {name} {host} {port} {address} are filled in. Each fault is undone soon. A group never\n"
         "loses more than a minority at a time, unless --all-at-once is given. Without commands there are no\n"
         "faults. Then it shows the effect of each fault on the clients, audits the shop, and checks that an\n"

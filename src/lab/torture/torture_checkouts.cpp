@@ -149,6 +149,8 @@ public:
         const base::TimePoint began = load_.context.scheduler.now();
         for (;;) {
             const Attempt attempt = co_await load_.send(frontend_++, rng_, request);
+            // A customer compares a stock with one value, so an answer that may be old is of no use.
+            if (attempt.oldest_allowed < attempt.call && request.target.starts_with("/v1/books/")) continue;
             if (attempt.outcome == AttemptOutcome::answered) co_return body_of(request, attempt.response);
             if (attempt.outcome == AttemptOutcome::unknown) ++unknown_outcomes_;
             load_.recorder.checkouts.failed.add(load_.recorder.now());

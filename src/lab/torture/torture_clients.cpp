@@ -56,6 +56,12 @@ void Recorder::add_wrong(std::string what) {
     if (++wrong_count_ <= kept_max) wrong_.push_back(std::move(what));
 }
 
+Instant Recorder::oldest_allowed(const net::Endpoint& frontend, Instant call) const {
+    for (const StoppedClocks& stop : stopped_clocks)
+        if (stop.frontend == frontend && call < stop.until) return std::min(call, stop.paused);
+    return call;
+}
+
 // Answers as operations of a history. These functions throw CommandFailed for an answer that no shop should
 // give.
 
@@ -163,6 +169,7 @@ awaitable<Attempt> Load::send(std::size_t frontend, base::Random& rng, http::Cli
     Attempt attempt;
     attempt.call = recorder.now();
     auto answer = co_await context.http.send(endpoint, std::move(request), deadline);
+    attempt.oldest_allowed = recorder.oldest_allowed(endpoint, attempt.call);
     attempt.outcome = classify(answer, Repeat::if_refused);
     if (answer) attempt.response = std::move(*answer);
     co_return attempt;
@@ -244,7 +251,7 @@ awaitable<void> Client::look_up() {
     const Attempt attempt = co_await get(path + std::to_string(item));
     if (attempt.outcome != AttemptOutcome::answered) co_return;
     try {
-        load_.recorder.add(number_, attempt.call, to_lookup(attempt.response, item));
+        load_.recorder.add(number_, attempt.oldest_allowed, to_lookup(attempt.response, item));
     } catch (const CommandFailed& e) {
         record_wrong("a lookup of book " + std::to_string(item), e);
     }
@@ -261,7 +268,7 @@ awaitable<void> Client::search() {
             if (!std::ranges::binary_search(load_.items, item)) continue; // of another run
             verify::Read read = to_read(attempt.response, item);
             read.shown = state_of(book);
-            load_.recorder.add(number_, attempt.call, std::move(read));
+            load_.recorder.add(number_, attempt.oldest_allowed, std::move(read));
         }
     } catch (const CommandFailed& e) {
         record_wrong("a search", e);

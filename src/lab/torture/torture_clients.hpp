@@ -2,7 +2,9 @@
 /// \file
 /// The clients of `torture`, and the record of everything that they asked and saw.
 #include <cstdint>
+#include <deque>
 #include <exception>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,6 +39,15 @@ struct Calls {
     Timeline failed;   ///< no answer, or none that tells the outcome
 };
 
+/// The exception to linearizable reads: after its clocks were stopped, a frontend may show books as they were
+/// when the pause began.
+struct StoppedClocks {
+    net::Endpoint frontend;
+    Instant paused = 0;
+    Instant until =
+        std::numeric_limits<Instant>::max(); ///< its next contact with the leader, or its lease's end
+};
+
 /// The history for the checker, and figures for people. Loop thread only.
 class Recorder {
 public:
@@ -57,6 +68,10 @@ public:
     /// An answer that no shop should give. Keeps the first twenty.
     void add_wrong(std::string what);
 
+    /// For a read of books that `frontend` has just answered: the earliest time whose data it may show. That
+    /// is `call`, unless `stopped_clocks` has an exception.
+    Instant oldest_allowed(const net::Endpoint& frontend, Instant call) const;
+
     bool full() const { return history_.size() >= operations_max; }
     verify::History take_history() { return std::move(history_); }
     const std::vector<std::string>& wrong() const { return wrong_; }
@@ -67,6 +82,7 @@ public:
     std::size_t changes = 0;
     std::size_t sold_out = 0; ///< of the answered buys
     Instant began = 0, ended = 0;
+    std::deque<StoppedClocks> stopped_clocks; ///< each is added just before its machine resumes
 
 private:
     base::Scheduler& scheduler_;
@@ -79,6 +95,7 @@ struct Attempt {
     AttemptOutcome outcome = AttemptOutcome::unknown;
     http::Response response;
     Instant call = 0;
+    Instant oldest_allowed = 0; ///< see Recorder; the history has it as the call of a read of books
 };
 
 /// State that all clients share. Outlives them. Loop thread only.

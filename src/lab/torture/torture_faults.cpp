@@ -28,6 +28,11 @@ namespace {
 // Shell commands
 
 constexpr std::array<std::string_view, 6> placeholders{"role", "id", "host", "port", "address", "name"};
+constexpr std::string_view peer_prefix = "peer-";
+
+std::string_view without_peer(std::string_view word) {
+    return word.starts_with(peer_prefix) ? word.substr(peer_prefix.size()) : word;
+}
 
 std::string value_of(std::string_view placeholder, const Target& target) {
     if (placeholder == "role") return target.role;
@@ -43,7 +48,7 @@ std::string_view word_in_braces(std::string_view command, std::size_t at) {
     const std::size_t end = command.find('}', at);
     if (end == std::string_view::npos || (at > 0 && command[at - 1] == '$')) return {};
     const std::string_view word = command.substr(at + 1, end - at - 1);
-    const bool letters = std::ranges::all_of(word, [](char c) { return c >= 'a' && c <= 'z'; });
+    const bool letters = std::ranges::all_of(without_peer(word), [](char c) { return c >= 'a' && c <= 'z'; });
     return letters ? word : std::string_view{};
 }
 
@@ -92,16 +97,18 @@ std::string describe_exit(int status) {
 
 } // namespace
 
-void check_placeholders(std::string_view option, const std::string& command) {
+void check_placeholders(std::string_view option, const std::string& command, bool has_peer) {
     for (std::size_t at = command.find('{'); at != std::string::npos; at = command.find('{', at + 1)) {
         const std::string_view word = word_in_braces(command, at);
-        if (word.empty() || std::ranges::find(placeholders, word) != placeholders.end()) continue;
+        if (word.empty() || std::ranges::count(placeholders, has_peer ? without_peer(word) : word) > 0)
+            continue;
         throw UsageError("--" + std::string(option) + ": {" + std::string(word) +
-                         "} is no placeholder; allowed are {role} {id} {host} {port} {address} {name}");
+                         "} is no placeholder; allowed are {role} {id} {host} {port} {address} {name}" +
+                         (has_peer ? ", also as {peer-host} and so on" : ""));
     }
 }
 
-std::string fill_in(const std::string& command, const Target& target) {
+std::string fill_in(const std::string& command, const Target& target, const Target& peer) {
     std::string filled;
     for (std::size_t at = 0; at < command.size(); ++at) {
         const std::string_view word = command[at] == '{' ? word_in_braces(command, at) : std::string_view{};
@@ -109,7 +116,7 @@ std::string fill_in(const std::string& command, const Target& target) {
             filled += command[at];
             continue;
         }
-        const std::string value = value_of(word, target);
+        const std::string value = value_of(without_peer(word), word.starts_with(peer_prefix) ? peer : target);
         if (!is_safe_in_shell(value))
             throw CommandFailed("the shop says that the " + std::string(word) + " of a process is '" +
                                 printable(value) + "', which is not safe in a shell command");
@@ -162,23 +169,57 @@ bool can_serve_without(const std::set<ProcessId>& down, const GroupSizes& sizes)
 
 namespace {
 
-constexpr base::Duration poll_interval = base::milliseconds(50);
+constexpr base::Duration poll_interval = base::milliseconds(50), recovery_max = base::seconds(60);
+
+/// `status`: a frontend's /v1/status.
+base::Duration lease_left(const http::Response& status) {
+    return base::milliseconds(with_json(status, [](const boost::json::value& page) {
+        return page.at("lease").at("remaining_ms").to_number<std::int64_t>();
+    }));
+}
 
 /// Between `from` and `to` thousandths of `unit`.
 base::Duration draw(base::Random& rng, base::Duration unit, std::int64_t from, std::int64_t to) {
     return unit * (from + static_cast<std::int64_t>(rng.below(static_cast<std::uint64_t>(to - from)))) / 1000;
 }
 
+/// Pauses are shorter or longer than a lease and an election. The other partial faults last until the shop
+/// has had to work around them.
+base::Duration draw_time(base::Random& rng, FaultKind kind) {
+    constexpr base::Duration unit = base::seconds(1);
+    if (kind == FaultKind::kill) return draw(rng, unit, 0, 1500);
+    if (kind != FaultKind::pause && kind != FaultKind::pause_machine) return draw(rng, unit, 1300, 6000);
+    return rng.below(2) == 0 ? draw(rng, unit, 20, 800) : draw(rng, unit, 1300, 3000);
+}
+
+std::string name_of(FaultKind kind) {
+    constexpr std::array names{"kill", "pause", "pause-machine", "cut-link", "close-port", "crash-loop"};
+    return names.at(static_cast<std::size_t>(kind));
+}
+
 } // namespace
 
+std::set<ProcessId> hit_by(const FaultCommands& fault, const Target& target, const Target& peer,
+                           const std::vector<Target>& all) {
+    using enum FaultKind;
+    std::set<ProcessId> hit{{target.role, target.id}};
+    if (fault.kind == kill || fault.kind == pause || fault.kind == crash_loop) return hit;
+    for (const Target& other : all)
+        if (fill_in(fault.cause, other, peer) == fill_in(fault.cause, target, peer))
+            hit.emplace(other.role, other.id);
+    return hit;
+}
+
 FaultInjector::FaultInjector(Context& context, const FaultPlan& plan, std::vector<Target> targets,
-                             const Recorder& recorder)
+                             Recorder& recorder)
     : context_(context), plan_(plan), targets_(std::move(targets)), recorder_(recorder) {
     const auto count = [&](std::string_view role) { return static_cast<unsigned>(targets_of(role).size()); };
     sizes_ = {count("catalog"), count("order"), count("frontend")};
+    std::string commands = plan.save_disk + " " + plan.restore_disk;
+    for (const FaultCommands& kind : plan.kinds)
+        commands += " " + kind.cause + " " + kind.undo;
     for (const Target& target : targets_)
-        for (const auto* command : {&plan.kill, &plan.start, &plan.pause, &plan.resume})
-            static_cast<void>(fill_in(*command, target));
+        static_cast<void>(fill_in(commands, target, target));
 }
 
 void FaultInjector::start(TaskGroup& tasks) {
@@ -194,29 +235,36 @@ void FaultInjector::start(TaskGroup& tasks) {
             tasks.start(task);
         }
     }
-    if (!plan_.all_at_once) return;
-    const auto task = [this, rng = make_rng()] { return disturb_everything(rng); };
-    tasks.start(task);
+    const auto everything = [this, rng = make_rng()] { return disturb_everything(rng); };
+    if (plan_.all_at_once) tasks.start(everything);
+    const auto disks = [this, rng = make_rng()] { return disturb_disks(rng); };
+    if (!plan_.save_disk.empty()) tasks.start(disks);
 }
 
 awaitable<void> FaultInjector::disturb_group(std::string role, base::Random rng) {
     const std::vector<Target> candidates = targets_of(role);
     while (!stopped_ && !candidates.empty()) {
         co_await pause_unless_stopped(draw(rng, plan_.interval, 200, 1800));
-        const bool kills = plan_.kills() && (!plan_.pauses() || rng.below(2) == 0);
+        Draw drawn;
+        drawn.commands = &plan_.kinds[plan_.kinds.size() == 1 ? 0 : rng.below(plan_.kinds.size())];
         const bool prefers_leader = rng.below(5) < 2;
-        Target target = candidates[rng.below(candidates.size())];
-        // Pauses are shorter or longer than a lease and an election.
-        const base::Duration time = kills               ? draw(rng, base::seconds(1), 0, 1500)
-                                    : rng.below(2) == 0 ? draw(rng, base::seconds(1), 20, 800)
-                                                        : draw(rng, base::seconds(1), 1300, 3000);
+        drawn.target = candidates[rng.below(candidates.size())];
+        drawn.time = draw_time(rng, drawn.commands->kind);
+        const bool cuts = drawn.commands->kind == FaultKind::cut_link;
+        if (cuts) drawn.peer = co_await draw_replica(rng);
         const std::string leader = co_await find_leader(role);
         if (prefers_leader)
             for (const Target& one : candidates)
-                if (one.name() == leader) target = one;
-        if (stopped_ || !may_disturb(target)) continue;
-        const bool leads = target.name() == leader;
-        co_await inject(std::move(target), kills, time, leads);
+                if (one.name() == leader) drawn.target = one;
+        drawn.leader = drawn.target.name() == leader;
+        const std::set<ProcessId> hit = hit_by(*drawn.commands, drawn.target, drawn.peer, targets_);
+        if (stopped_ || !may_disturb(hit)) continue;
+        if (cuts && (link_is_cut_ || hit.contains({drawn.peer.role, drawn.peer.id}))) continue;
+        down_.insert(hit.begin(), hit.end());
+        if (cuts) link_is_cut_ = true;
+        co_await inject(std::move(drawn));
+        if (cuts) link_is_cut_ = false;
+        std::erase_if(down_, [&](const ProcessId& id) { return hit.contains(id); });
     }
 }
 
@@ -224,22 +272,113 @@ awaitable<void> FaultInjector::disturb_everything(base::Random rng) {
     constexpr int intervals = 8;
     while (!stopped_) {
         co_await pause_unless_stopped(draw(rng, plan_.interval * intervals, 200, 1800));
-        kill_all_pending_ = true;
-        while (!stopped_ && !down_.empty())
-            co_await context_.pause(poll_interval);
+        co_await wait_until_alone();
         if (!stopped_) co_await kill_all(draw(rng, base::seconds(1), 0, 500));
-        kill_all_pending_ = false;
+        alone_ = false;
     }
 }
 
-awaitable<void> FaultInjector::inject(Target target, bool kills, base::Duration time, bool leader) {
-    const ProcessId id{target.role, target.id};
-    down_.insert(id);
-    const std::size_t fault = begin_fault(kills ? "kill" : "pause", target.name(), leader);
-    co_await run(kills ? plan_.kill : plan_.pause, target);
-    co_await context_.pause(time);
-    co_await undo(target, kills);
-    down_.erase(id);
+/// Saves the disk of a replica, and puts it back after some other faults. That replica has forgotten what it
+/// acknowledged, and still votes. So the loss of its disk must be the only fault until it has caught up.
+awaitable<void> FaultInjector::disturb_disks(base::Random rng) {
+    constexpr int intervals = 2;
+    Target target;
+    for (bool restores = false; !stopped_; restores = !restores) {
+        co_await pause_unless_stopped(draw(rng, plan_.interval * intervals, 200, 1800));
+        if (!restores) target = co_await draw_replica(rng);
+        co_await wait_until_alone();
+        const std::set<ProcessId> hit{{target.role, target.id}};
+        if (!stopped_ && can_serve_without(hit, sizes_)) co_await restart_with_disk(target, restores);
+        alone_ = false;
+    }
+}
+
+/// A leader more often than another replica, because most calls go there.
+awaitable<Target> FaultInjector::draw_replica(base::Random& rng) {
+    const std::string role = rng.below(2) == 0 ? "catalog" : "order";
+    const std::vector<Target> replicas = targets_of(role);
+    const Target& any = replicas.at(rng.below(replicas.size()));
+    if (rng.below(2) == 0) co_return any;
+    const std::string name = co_await find_leader(role);
+    const auto leader = std::ranges::find(replicas, name, &Target::name);
+    co_return leader == replicas.end() ? any : *leader;
+}
+
+awaitable<void> FaultInjector::inject(Draw drawn) {
+    const FaultCommands& commands = *drawn.commands;
+    const std::string peer = commands.kind == FaultKind::cut_link ? "/" + drawn.peer.name() : "";
+    const std::size_t fault = begin_fault(name_of(commands.kind), drawn.target.name() + peer, drawn.leader);
+    co_await run(commands.cause, drawn.target, drawn.peer);
+    if (commands.kind == FaultKind::crash_loop)
+        co_await crash_again_and_again(drawn.target, drawn.time);
+    else
+        co_await context_.pause(drawn.time);
+    if (commands.kind == FaultKind::pause_machine)
+        co_await resume_machine(drawn, faults_[fault].began);
+    else
+        co_await undo(commands, drawn.target, drawn.peer);
+    const std::set<ProcessId> hit = hit_by(commands, drawn.target, drawn.peer, targets_);
+    for (const Target& target : targets_)
+        if (hit.contains({target.role, target.id})) co_await wait_until_ready(target);
+    faults_[fault].recovered = recorder_.now();
+}
+
+/// The process is dead before and after. Each life is long enough to get a lease or to answer a leader.
+awaitable<void> FaultInjector::crash_again_and_again(Target target, base::Duration time) {
+    constexpr base::Duration life = base::milliseconds(400);
+    const base::TimePoint end = context_.scheduler.now() + time;
+    while (context_.scheduler.now() < end && failure_.empty()) {
+        co_await run(plan_.kill().undo, target);
+        co_await context_.pause(life);
+        co_await run(plan_.kill().cause, target);
+    }
+}
+
+awaitable<void> FaultInjector::resume_machine(Draw drawn, Instant paused) {
+    const std::set<ProcessId> hit = hit_by(*drawn.commands, drawn.target, drawn.peer, targets_);
+    std::vector<StoppedClocks*> stops;
+    for (const Target& target : targets_of("frontend"))
+        if (hit.contains({target.role, target.id}))
+            stops.push_back(&recorder_.stopped_clocks.emplace_back(StoppedClocks{target.endpoint, paused}));
+    co_await undo(*drawn.commands, drawn.target, drawn.peer);
+    const Instant resumed = recorder_.now();
+    for (StoppedClocks* stop : stops)
+        co_await await_contact(*stop, resumed);
+}
+
+/// Ends the exception for a frontend as soon as it has a lease for which it has asked after `resumed`. Each
+/// earlier lease ends within one lease time, and so does the exception.
+awaitable<void> FaultInjector::await_contact(StoppedClocks& stop, Instant resumed) {
+    constexpr base::Duration interval = base::milliseconds(5);
+    const base::Duration lease = context_.options.shop.timings.lease;
+    const base::TimePoint end = base::TimePoint(base::Duration(resumed)) + lease;
+    stop.until = end.time_since_epoch().count();
+    while (context_.scheduler.now() < end) {
+        const base::TimePoint asked = context_.scheduler.now();
+        auto request = request_to(http::Verb::get, "/v1/status");
+        const auto answer = co_await context_.http.send(stop.frontend, std::move(request), end);
+        if (answer && answer->status == 200 && asked + lease_left(*answer) > end) break;
+        co_await context_.pause(interval);
+    }
+    stop.until = std::min(stop.until, recorder_.now());
+}
+
+/// Kills the replica, saves or restores its disk, and starts it when the others have a leader. That leader
+/// has every committed entry, also those that the older disk lacks.
+awaitable<void> FaultInjector::restart_with_disk(Target target, bool restores) {
+    std::string leader = co_await find_leader(target.role);
+    const std::size_t fault =
+        begin_fault(restores ? "older-disk" : "kill", target.name(), leader == target.name());
+    co_await run(plan_.kill().cause, target);
+    const base::TimePoint end = context_.scheduler.now() + recovery_max;
+    while (restores && (leader.empty() || leader == target.name()) && failure_.empty()) {
+        if (context_.scheduler.now() > end)
+            fail("the group has no leader a minute after " + target.name() + " was killed");
+        co_await context_.pause(poll_interval);
+        leader = co_await find_leader(target.role);
+    }
+    if (failure_.empty()) co_await run(restores ? plan_.restore_disk : plan_.save_disk, target);
+    co_await start_again(target);
     faults_[fault].recovered = recorder_.now();
 }
 
@@ -250,13 +389,13 @@ awaitable<void> FaultInjector::kill_all(base::Duration time) {
     const auto executor = co_await boost::asio::this_coro::executor;
     TaskGroup kills(executor), starts(executor);
     for (const Target& target : targets_) {
-        const auto task = [this, target]() -> awaitable<void> { co_await run(plan_.kill, target); };
+        const auto task = [this, target]() -> awaitable<void> { co_await run(plan_.kill().cause, target); };
         kills.start(task);
     }
     co_await kills.wait();
     co_await context_.pause(time);
     for (const Target& target : targets_) {
-        const auto task = [this, target] { return undo(target, true); };
+        const auto task = [this, target] { return start_again(target); };
         starts.start(task);
     }
     co_await starts.wait();
@@ -264,15 +403,30 @@ awaitable<void> FaultInjector::kill_all(base::Duration time) {
     faults_[fault].recovered = recorder_.now();
 }
 
-/// Starts or resumes the process, up to three times, and waits until it is ready.
-awaitable<void> FaultInjector::undo(Target target, bool killed) {
+awaitable<void> FaultInjector::wait_until_alone() {
+    while (alone_)
+        co_await context_.pause(poll_interval);
+    alone_ = true;
+    while (!stopped_ && !down_.empty())
+        co_await context_.pause(poll_interval);
+}
+
+/// Tries up to three times.
+awaitable<void> FaultInjector::undo(const FaultCommands& commands, Target target, Target peer) {
     constexpr int attempts = 3;
-    constexpr base::Duration recovery_max = base::seconds(60);
     for (int i = 0; i < attempts; ++i) {
         if (i > 0) co_await context_.pause(base::seconds(1));
-        const bool done = co_await run(killed ? plan_.start : plan_.resume, target);
+        const bool done = co_await run(commands.undo, target, peer);
         if (done) break;
     }
+}
+
+awaitable<void> FaultInjector::start_again(Target target) {
+    co_await undo(plan_.kill(), target, target);
+    co_await wait_until_ready(target);
+}
+
+awaitable<void> FaultInjector::wait_until_ready(Target target) {
     const base::TimePoint end = context_.scheduler.now() + recovery_max;
     while (context_.scheduler.now() < end) {
         auto request = request_to(http::Verb::get, "/readyz");
@@ -284,8 +438,8 @@ awaitable<void> FaultInjector::undo(Target target, bool killed) {
     fail(target.name() + " is not ready a minute after it was started or resumed");
 }
 
-awaitable<bool> FaultInjector::run(const std::string& command, Target target) {
-    const std::string filled = fill_in(command, target);
+awaitable<bool> FaultInjector::run(const std::string& command, Target target, Target peer) {
+    const std::string filled = fill_in(command, target, peer);
     const std::string failure = co_await run_shell(filled, context_.scheduler, base::seconds(60));
     if (!failure.empty()) fail("`" + filled + "` " + failure);
     co_return failure.empty();
@@ -319,10 +473,11 @@ std::vector<Target> FaultInjector::targets_of(std::string_view role) const {
     return all;
 }
 
-bool FaultInjector::may_disturb(const Target& target) const {
+bool FaultInjector::may_disturb(const std::set<ProcessId>& hit) const {
     auto down = down_;
-    const bool is_up = down.emplace(target.role, target.id).second;
-    return !kill_all_pending_ && is_up && can_serve_without(down, sizes_);
+    down.insert(hit.begin(), hit.end());
+    const bool all_are_up = down.size() == down_.size() + hit.size();
+    return !alone_ && all_are_up && can_serve_without(down, sizes_);
 }
 
 std::size_t FaultInjector::begin_fault(std::string kind, std::string process, bool leader) {

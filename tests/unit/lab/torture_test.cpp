@@ -61,6 +61,36 @@ TEST_CASE("placeholders are filled in, and other braces are the shell's", "[ctl]
     CHECK(fill_in("{name} {address} {port}", target) == "catalog-2 db2.example:3211 3211");
     CHECK(fill_in("a ${HOME} { b; } {1..3}", target) == "a ${HOME} { b; } {1..3}");
     CHECK_THROWS_AS(check_placeholders("kill-command", "kill {hots}"), UsageError);
+    CHECK(fill_in("{host} {peer-host} {peer-name}", target, {"order", 0, {"db0", 1}}) ==
+          "db2.example db0 order-0");
+    CHECK_THROWS_AS(check_placeholders("kill-command", "kill {peer-host}"), UsageError);
+    CHECK_THROWS_AS(check_placeholders("cut-link-command", "cut {peer-hots}", true), UsageError);
+}
+
+TEST_CASE("a command for a host hits all of its processes", "[ctl][torture]") {
+    const std::vector<Target> all{
+        {"catalog", 0, {"a", 1}}, {"frontend", 0, {"a", 2}}, {"catalog", 1, {"b", 1}}};
+    const auto hit = [&](FaultKind kind, const char* command) {
+        return hit_by({kind, command, ""}, all[0], all[2], all);
+    };
+    const Down host{{"catalog", 0}, {"frontend", 0}}, process{{"catalog", 0}};
+    CHECK(hit(FaultKind::pause_machine, "suspend {host}") == host);
+    CHECK(hit(FaultKind::cut_link, "cut {host} {peer-host}") == host);
+    CHECK(hit(FaultKind::close_port, "close {host} {port}") == process);
+    CHECK(hit(FaultKind::pause, "true") == process);
+}
+
+TEST_CASE("only a resumed frontend may show old books, and only until its next contact", "[ctl][torture]") {
+    boost::asio::io_context loop{1};
+    const auto scheduler = net::make_loop_scheduler(loop);
+    Recorder recorder(*scheduler);
+    const net::Endpoint resumed{"a", 1}, other{"b", 1};
+    recorder.stopped_clocks = {{resumed, 100, 200}, {resumed, 300}};
+    CHECK(recorder.oldest_allowed(resumed, 90) == 90);
+    CHECK(recorder.oldest_allowed(resumed, 199) == 100);
+    CHECK(recorder.oldest_allowed(other, 199) == 199);
+    CHECK(recorder.oldest_allowed(resumed, 200) == 200);
+    CHECK(recorder.oldest_allowed(resumed, 900) == 300);
 }
 
 TEST_CASE("values that a shell could interpret are not filled in", "[ctl][torture]") {
@@ -99,6 +129,11 @@ TEST_CASE("torture refuses invalid options", "[ctl][torture]") {
     CHECK(usage({"--continue-command=true"}).find("--pause-command is missing") != std::string::npos);
     CHECK(usage({"--kill-command=", "--start-command=x"}).find("--kill-command") != std::string::npos);
     CHECK(usage({"--all-at-once"}).find("--all-at-once") != std::string::npos);
+    CHECK(usage({"--crash-loops"}).find("--crash-loops: needs --kill-command") != std::string::npos);
+    CHECK(usage({"--cut-link-command=x"}).find("--mend-link-command is missing") != std::string::npos);
+    CHECK(usage({"--save-disk-command=x"}).find("both or none") != std::string::npos);
+    CHECK(usage({"--save-disk-command=x", "--restore-disk-command=x"}).find("needs --kill-command") !=
+          std::string::npos);
     CHECK(usage({"--clients=0"}).find("--clients") != std::string::npos);
     CHECK(usage({"--history=/nonexistent/h"}).find("--history=/nonexistent/h") != std::string::npos);
 }
