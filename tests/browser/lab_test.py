@@ -30,6 +30,12 @@ const clientX = document.querySelector('.groups').getBoundingClientRect().left -
 for (let clientY = top; clientY < bottom; clientY += 50) stage.dispatchEvent(new PointerEvent('pointerdown', {clientX, clientY}));
 return document.querySelector('.step')?.textContent;
 """
+# Whether the stage has a pixel in this colour of lab.css.
+HAS_COLOUR = """
+const canvas = document.querySelector('.stage canvas'), colour = getComputedStyle(canvas).getPropertyValue(arguments[0]);
+const pixel = new Uint32Array(new Uint8Array([...colour.match(/\\w\\w/g).map(part => parseInt(part, 16)), 255]).buffer)[0];
+return !canvas.hidden && new Uint32Array(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.buffer).includes(pixel);
+"""
 
 
 class Lab(unittest.TestCase):
@@ -67,6 +73,22 @@ class Lab(unittest.TestCase):
             self.assertEqual((bought, 0), (sold, lost))
             self.assertEqual([], browser.errors())
             demo.end()
+
+    def test_a_link_is_cut_and_its_detour_is_drawn(self):
+        with Demo('--customers=1', layout='1+1+1') as demo, LabBrowser(demo) as browser:
+            browser.open()
+            demo.wait_sales(1)
+            browser.click('.actions .button', 'Cut a link')
+            browser.click('.process', 'frontend-0')
+            browser.click('.process', 'catalog-0')
+            browser.click('.actions .button', 'Cut')
+            browser.find('.sentence', 'frontend-0 reaches catalog-0 only through order-0.')
+            browser.find('.events', 'frontend-0 reaches catalog-0 through order-0')
+            wait_until(lambda: browser.run(HAS_COLOUR, '--detour') and browser.run(HAS_COLOUR, '--bad'), what='the detour and the cut')
+            browser.click('.actions .button', 'Heal the network')
+            browser.find('.sentence.good', 'All is well')
+            wait_until(lambda: not browser.run(HAS_COLOUR, '--detour'), what='the end of the detour')
+            self.assertEqual([], browser.errors())
 
     def test_time_stops_and_goes_back_and_a_request_is_followed(self):
         with Demo(layout='1+1+1', env=environment('[cache]\nlease-ms = 8000')) as demo, LabBrowser(demo) as browser:

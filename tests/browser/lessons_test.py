@@ -1,4 +1,4 @@
-"""The lab's five lessons and a change of members, in one lab. LAB_PICTURES=FOLDER keeps a picture of each step."""
+"""The lab's six lessons and a change of members, in one lab. LAB_PICTURES=FOLDER keeps a picture of each step."""
 import os
 import re
 import unittest
@@ -156,6 +156,22 @@ class Lessons(unittest.TestCase):
         self.assertIn(alone['log'][-1].replace('open', 'conflict'), replicas[leader]['log'])
         self.step('Heal the network')
         self.assert_all_agree(9)
+        self.end(9)
+
+    def test_4_one_cut_link(self):
+        self.begin('One cut link', 'wait a moment')
+        leader = self.demo.leader('catalog')
+        self.step('Cut the link')
+        self.browser.find('.step', f'frontend-0 to {leader}: May I go on answering from my cache? (The message is lost.)')
+        via = re.search(r'and finds (\w+-\d)', self.step('Wait for another way'))[1]
+        self.browser.find('.step', f'{via} to frontend-0: {leader} says: Use your cache')
+        self.assertIn('passes that message on', self.step('Buy at that frontend'))
+        hops = (rf'^{leader} to \S+: drop book 2, for frontend-0', f' to frontend-0: drop book 2, from {leader}',
+                f' to {leader}: dropped, from frontend-0', 'frontend-0 to customers: sold')
+        way = [self.places(row)[0] for row in hops]
+        self.assertEqual(sorted(way), way)
+        self.step('Heal the network')
+        self.browser.find('.sentence.good', f'{leader} leads the catalog')
         self.end(9)
 
     def test_5_a_lost_answer(self):

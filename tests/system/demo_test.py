@@ -193,6 +193,22 @@ class DemoTest(unittest.TestCase):
             demo.wait_sales(5)
             demo.end()
 
+    def test_the_shop_sells_across_a_cut_link(self):
+        with Demo('--customers=2', layout='1+1+1') as demo:
+            demo.wait_sales(1)
+            self.assertEqual('order-0 lost its link to catalog-0', demo.do('cut order-leader catalog-leader'))
+            self.assertIn('cut already', demo.refusal('cut catalog-0 order-0'))
+            self.assertIn('two different processes', demo.refusal('cut catalog-0 catalog-leader'))
+            self.assertIn('mend its link: heal', demo.refusal('resume order-0'))
+            demo.wait(lambda p, _: p['order-0'].get('cut') == [2], 'the cut in the timeline')
+            demo.wait_sales(5)
+            messages = [m for moment in demo.all_moments() for m in moment['messages']]
+            self.assertEqual({(1, 2)}, {tuple(sorted(m[1:3])) for m in messages if m[5] == -1})
+            hops = {(m[1], m[2]) for m in messages if m[6:] and m[6].get('is') == 'buy' and m[6].get('detour') == ['order-0', 'catalog-0']}
+            self.assertEqual({(1, 0), (0, 2)}, hops)
+            self.assertEqual('order-0 has its link to catalog-0 again', demo.do('heal'))
+            self.assertIn('\norder-0 reaches catalog-0 through frontend-0\n', demo.end())
+
     def test_replicas_are_added_and_retired(self):
         def voters(processes):
             return sorted(name for name, p in processes.items() if p['running'] and p.get('catalog', {}).get('voter'))

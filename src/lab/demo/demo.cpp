@@ -264,6 +264,9 @@ private:
                    text.starts_with("elected leader") && customers_.is_open()) {
             print(name + " now leads the " + std::string(line.field("group")) + " group, in term " +
                   std::string(line.field("term")));
+        } else if (text.starts_with("cannot reach peer directly")) {
+            print(name + " reaches " + printable(line.field("peer")) + " through " +
+                  printable(line.field("via")));
         }
     }
 
@@ -330,6 +333,8 @@ private:
         if (view.standing != ProcessView::Standing::member)
             out["standing"] = standings.at(static_cast<std::size_t>(view.standing));
         if (network.is_split_off(process)) out["split_off"] = true;
+        if (const auto cut = network.cut_from(process); !cut.empty())
+            out["cut"] = json::array(cut.begin(), cut.end());
         if (view.wiped) out["wiped"] = true;
         if (view.role == cluster::Role::frontend) {
             out["lease_ms"] =
@@ -530,7 +535,8 @@ extern const Command demo_command{
         "  resume NAME       undoes pause, disconnect and slow\n"
         "  wipe NAME         kills it and empties its disk\n"
         "  split NAME...     separates these processes from all others\n"
-        "  heal              ends the split\n"
+        "  cut NAME NAME     drops all messages between these two\n"
+        "  heal              ends the split, and mends all cut links\n"
         "  add GROUP         starts a new replica of catalog or order, up to 7\n"
         "  retire NAME       takes a replica out of its group for good\n"
         "NAME is a process, e.g. catalog-1, or the leader of a group: catalog-leader, order-leader.\n"

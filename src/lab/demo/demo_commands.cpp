@@ -40,6 +40,7 @@ std::span<const Commands::Form> Commands::forms() {
         {"wipe", 1, 1, "and a process: wipe catalog-1", &Commands::wipe},
         {"split", 1, Network::customers, "and one side's processes: split catalog-1 order-0",
          &Commands::split},
+        {"cut", 2, 2, "and two processes: cut frontend-0 catalog-leader", &Commands::cut},
         {"heal", 0, 0, "alone", &Commands::heal},
         {"add", 1, 1, "and a group: add catalog, add order", &Commands::add},
         {"retire", 1, 1, "and a replica: retire catalog-1", &Commands::retire},
@@ -65,12 +66,13 @@ std::string Commands::execute(std::span<const std::string> words) {
     const Words rest = words.subspan(1);
     if (rest.size() < form->words_min || rest.size() > form->words_max)
         throw UsageError("allowed is " + words[0] + " " + std::string(form->example));
+    done_.clear();
     (this->*form->run)(rest);
     return done_;
 }
 
 void Commands::report(std::optional<std::size_t> process, std::string_view level, const std::string& text) {
-    done_ = (process ? name_of(*process) : "customers") + " " + text;
+    done_ += (done_.empty() ? "" : "; ") + (process ? name_of(*process) : "customers") + " " + text;
     watcher_(process, level, text);
 }
 
@@ -174,10 +176,13 @@ bool Commands::is_disturbed(std::size_t process) const {
 void Commands::resume(Words words) {
     const std::size_t process = find_broken(words[0], [this](std::size_t one) { return is_disturbed(one); });
     if (!is_disturbed(process)) {
-        const std::string remedy = !cluster_.processes()[process].stays()
-                                       ? "; start it: restart " + name_of(process)
-                                   : cluster_.network().is_split() ? "; end the split: heal"
-                                                                   : "";
+        std::string remedy;
+        if (!cluster_.processes()[process].stays())
+            remedy = "; start it: restart " + name_of(process);
+        else if (cluster_.network().is_split())
+            remedy = "; end the split: heal";
+        else if (!cluster_.network().cut_from(process).empty())
+            remedy = "; mend its link: heal";
         throw UsageError(name_of(process) + " is not paused, disconnected or slow" + remedy);
     }
     cluster_.pause(process, false);
@@ -235,9 +240,24 @@ void Commands::split_off(const std::vector<std::size_t>& side) {
     report(side.front(), "action", text);
 }
 
+void Commands::cut(Words words) {
+    const std::size_t one = find(words[0]), other = find(words[1]);
+    if (one == other)
+        throw UsageError("both names mean " + name_of(one) + "; a link is between two different processes");
+    if (std::ranges::count(cluster_.network().cut_from(one), other) > 0)
+        throw UsageError("the link between " + name_of(one) + " and " + name_of(other) + " is cut already");
+    cluster_.network().cut(one, other);
+    report(one, "action", "lost its link to " + name_of(other));
+}
+
 void Commands::heal(Words /*words*/) {
     Network& network = cluster_.network();
-    if (!network.is_split()) throw UsageError("the network is not split");
+    const std::vector<Network::Link> mended = network.mend_links();
+    if (mended.empty() && !network.is_split())
+        throw UsageError("the network is not split, and no link is cut");
+    for (const auto& [one, other] : mended)
+        report(one, "repair", "has its link to " + name_of(other) + " again");
+    if (!network.is_split()) return;
     std::size_t first = 0;
     while (!network.is_split_off(first))
         ++first;

@@ -45,6 +45,7 @@ private:
     void resume(Words words);
     void wipe(Words words);
     void split(Words words);
+    void cut(Words words);
     void heal(Words words);
     void add(Words words);
     void retire(Words words);
@@ -77,7 +78,7 @@ private:
     SingleRequests& requests_;
     Watcher watcher_;
     std::map<std::string, std::vector<std::size_t>> hit_; ///< by the name in the command; the latest first
-    std::string done_;                                    ///< the latest report
+    std::string done_;                                    ///< the reports of the latest command
 };
 
 } // namespace bookstore::ctl::demo

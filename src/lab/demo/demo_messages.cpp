@@ -4,10 +4,13 @@
 #include <cstring>
 #include <variant>
 
+#include <boost/json/array.hpp>
+
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/consensus/message.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/replication/protocol.hpp>
+#include <bookstore/rpc/detour.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
 #include "lab/demo/demo_contents.hpp"
@@ -57,6 +60,7 @@ MessageKind kind_of(const rpc::Frame& frame) {
         if (*of_group == GroupMethod::snapshot) return MessageKind::replication;
         return MessageKind::other;
     }
+    if (method == rpc::probe_method) return MessageKind::health;
     namespace between_roles = roles::method;
     if (method == between_roles::purchase) return MessageKind::purchase;
     if (method == between_roles::query || method == between_roles::find_order) return MessageKind::read;
@@ -80,6 +84,21 @@ bool is_message(const boost::json::object& contents, std::string_view name) {
 Recognized answer_with(MessageKind kind, boost::json::object contents) {
     const MessagePart part = is_message(contents, "refused") ? refusal : answer;
     return {kind, part, std::move(contents)};
+}
+
+/// `method` and `kind`: of the call.
+Recognized recognize_answer(const rpc::Frame& frame, rpc::Method method, MessageKind kind) {
+    if (frame.error != 0) {
+        const std::string reason = make_error_code(static_cast<base::Errc>(frame.error)).message();
+        return {kind, refusal, {{"is", "refused"}, {"reason", reason}}};
+    }
+    return kind == MessageKind::other ? recognize_polled(method, frame.payload)
+                                      : answer_with(kind, answer_contents(method, frame.payload));
+}
+
+Recognized on_detour(Recognized message, const std::string& from, const std::string& to) {
+    if (!from.empty()) message.contents["detour"] = boost::json::array{from, to};
+    return message;
 }
 
 } // namespace
@@ -135,31 +154,41 @@ void MessageReader::read_frames(bool from_client, std::string_view bytes) {
 }
 
 Recognized MessageReader::recognize(const rpc::Frame& frame) {
-    constexpr std::size_t calls_max = 4'096; // an answer may never come
     if (frame.kind == rpc::FrameKind::answer) {
-        const auto call = calls_.extract(frame.id);
-        const auto [method, kind] = call.empty() ? Call{} : call.mapped();
-        if (frame.error != 0) {
-            const std::string reason = make_error_code(static_cast<base::Errc>(frame.error)).message();
-            return {kind, refusal, {{"is", "refused"}, {"reason", reason}}};
-        }
-        return kind == MessageKind::other ? recognize_polled(method, frame.payload)
-                                          : answer_with(kind, answer_contents(method, frame.payload));
+        const auto found = calls_.extract(frame.id);
+        const Call call = found.empty() ? Call{} : found.mapped();
+        return on_detour(recognize_answer(frame, call.method, call.kind), call.ends.to, call.ends.from);
     }
-    const auto method = static_cast<std::uint16_t>(frame.method);
-    if (frame.kind == rpc::FrameKind::message && group_method(method) == GroupMethod::raft)
-        return recognize_raft(method < roles::order_group_methods ? "catalog" : "order", frame.payload);
+    if (frame.method != rpc::relay_method && frame.method != rpc::relayed_method)
+        return recognize_request(frame, {});
+    const auto envelope = rpc::decode_envelope(frame.payload);
+    if (!envelope) return {MessageKind::other, request};
+    rpc::Frame carried = frame;
+    carried.method = envelope->method;
+    carried.payload = envelope->payload;
+    // The search for a third process sends probes, which are no detour in use.
+    const Ends ends = carried.method == rpc::probe_method ? Ends{} : Ends{envelope->from, envelope->to};
+    return on_detour(recognize_request(carried, ends), ends.from, ends.to);
+}
+
+Recognized MessageReader::recognize_request(const rpc::Frame& frame, const Ends& ends) {
+    constexpr std::size_t calls_max = 4'096; // an answer may never come
+    const auto of_group = group_method(static_cast<std::uint16_t>(frame.method));
+    if (of_group == GroupMethod::raft || of_group == GroupMethod::keep_alive)
+        return recognize_raft(frame, ends);
     boost::json::object contents = call_contents(frame.method, frame.payload);
     const MessageKind kind = is_message(contents, "buy") ? MessageKind::purchase : kind_of(frame);
     if (frame.kind == rpc::FrameKind::call) {
         if (calls_.size() >= calls_max) calls_.clear();
-        calls_.emplace(frame.id, Call{frame.method, kind});
+        calls_.emplace(frame.id, Call{frame.method, kind, ends});
     }
     return {kind, request, std::move(contents)};
 }
 
-Recognized MessageReader::recognize_raft(std::string_view group, std::string_view payload) {
-    base::ByteReader in(payload);
+Recognized MessageReader::recognize_raft(const rpc::Frame& frame, const Ends& ends) {
+    const auto method = static_cast<std::uint16_t>(frame.method);
+    const std::string group = method < roles::order_group_methods ? "catalog" : "order";
+    base::ByteReader in(frame.payload);
     in.varint(); // the group's generation
     const auto message = consensus::decode_message(in.raw(in.remaining()));
     if (!message) return {MessageKind::other, request};
@@ -171,9 +200,12 @@ Recognized MessageReader::recognize_raft(std::string_view group, std::string_vie
                           request);
     if (const auto* reply = std::get_if<consensus::AppendReply>(&message->body)) {
         if (!reply->success) return recognized(MessageKind::replication, refusal);
+        if (group_method(method) == GroupMethod::keep_alive)
+            return recognized(MessageKind::heartbeat, answer);
         // A follower acknowledges new entries and heartbeats in the same way.
-        const bool more = number(reply->match) > acknowledged_;
-        acknowledged_ = std::max(acknowledged_, number(reply->match));
+        std::uint64_t& acknowledged = acknowledged_[group + ends.from + ends.to];
+        const bool more = number(reply->match) > acknowledged;
+        acknowledged = std::max(acknowledged, number(reply->match));
         return recognized(more ? MessageKind::replication : MessageKind::heartbeat, answer);
     }
     if (const auto* vote = std::get_if<consensus::VoteReply>(&message->body))

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 
@@ -21,7 +22,7 @@ enum class MessageKind : std::uint8_t {
     read,         ///< books, orders and the journal
     lease,        ///< of a frontend's cache
     invalidation, ///< of cached answers
-    health,       ///< checks by frontends
+    health,       ///< checks by frontends, and probes of links
     other,
 };
 /// By MessageKind.
@@ -34,7 +35,9 @@ enum class MessagePart : std::uint8_t { request, answer, refusal };
 struct Recognized {
     MessageKind kind = MessageKind::other;
     MessagePart part = MessagePart::request;
-    boost::json::object contents{}; ///< see demo_contents.hpp
+    /// See demo_contents.hpp. A message on a detour has the kind and contents of the message that it carries,
+    /// and the member "detour": the names of its first sender and its last receiver.
+    boost::json::object contents{};
 };
 
 /// Reads along on one connection, which may begin as HTTP and continue with the frames of rpc::TcpTransport.
@@ -50,16 +53,22 @@ public:
 
 private:
     enum class Protocol : std::uint8_t { http, upgrading, frames, unknown };
+    /// The first sender and the last receiver of a message on a detour; empty for a direct message.
+    struct Ends {
+        std::string from, to;
+    };
     struct Call {
         rpc::Method method{};
         MessageKind kind = MessageKind::other;
+        Ends ends;
     };
 
     void read_request(std::string_view bytes);
     void read_response(std::string_view bytes);
     void read_frames(bool from_client, std::string_view bytes);
     Recognized recognize(const rpc::Frame& frame);
-    Recognized recognize_raft(std::string_view group, std::string_view payload);
+    Recognized recognize_request(const rpc::Frame& frame, const Ends& ends);
+    Recognized recognize_raft(const rpc::Frame& frame, const Ends& ends);
 
     Sink sink_;
     Protocol protocol_ = Protocol::http;
@@ -67,7 +76,8 @@ private:
     MessageKind requested_ = MessageKind::other;    ///< by the last HTTP request
     std::array<rpc::FrameReader, 2> frames_;        ///< by direction: from the server, from the client
     std::unordered_map<std::uint64_t, Call> calls_; ///< without an answer yet, by id
-    std::uint64_t acknowledged_ = 0; ///< highest log index that a follower has acknowledged here
+    /// The highest log index that a follower has acknowledged here, by group and ends.
+    std::unordered_map<std::string, std::uint64_t> acknowledged_;
 };
 
 } // namespace bookstore::ctl::demo

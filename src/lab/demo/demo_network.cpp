@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <list>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -58,7 +59,8 @@ struct Network::State : std::enable_shared_from_this<State> {
     }
     bool passes(const Stream& stream) const {
         const Process &from = processes[stream.from], &to = processes[stream.to];
-        return from.connected && to.connected && (stream.from == customers || from.split_off == to.split_off);
+        return from.connected && to.connected && !cuts.contains(std::minmax(stream.from, stream.to)) &&
+               (stream.from == customers || from.split_off == to.split_off);
     }
     base::Duration delay(const Stream& stream) const {
         return processes[stream.from].delay + processes[stream.to].delay;
@@ -83,6 +85,13 @@ struct Network::State : std::enable_shared_from_this<State> {
                     stream->close();
     }
 
+    void reset(Link link) {
+        for (const auto& weak : streams)
+            if (const auto stream = weak.lock())
+                if (stream->lost_something && Link(std::minmax(stream->from, stream->to)) == link)
+                    stream->close();
+    }
+
     void reset_split_off() {
         for (std::size_t process = 0; process < count; ++process)
             if (processes[process].split_off) reset(process);
@@ -103,6 +112,7 @@ struct Network::State : std::enable_shared_from_this<State> {
     Watcher watcher;
     Trap trap;
     std::unique_ptr<base::Timer> split_timeout;
+    std::map<Link, std::unique_ptr<base::Timer>> cuts; ///< with the timeout of their connections
     std::list<std::weak_ptr<Stream>> streams;
 };
 
@@ -186,6 +196,7 @@ Network::~Network() {
     state_->watcher = [](const SeenMessage&) {};
     state_->trap = nullptr;
     state_->split_timeout.reset();
+    state_->cuts.clear();
 }
 
 void Network::add() {
@@ -242,6 +253,28 @@ bool Network::is_split_off(std::size_t process) const {
 
 bool Network::is_split() const {
     return std::ranges::any_of(state_->processes, &State::Process::split_off);
+}
+
+void Network::cut(std::size_t one, std::size_t other) {
+    const Link link = std::minmax(one, other);
+    state_->cuts[link] = state_->scheduler.after(rpc::Limits().dead_time,
+                                                 [state = state_.get(), link] { state->reset(link); });
+}
+
+std::vector<std::size_t> Network::cut_from(std::size_t process) const {
+    std::vector<std::size_t> others;
+    for (std::size_t other = 0; other < state_->count; ++other)
+        if (state_->cuts.contains(std::minmax(process, other))) others.push_back(other);
+    return others;
+}
+
+std::vector<Network::Link> Network::mend_links() {
+    std::vector<Link> mended;
+    for (const auto& [link, timeout] : std::exchange(state_->cuts, {})) {
+        state_->reset(link);
+        mended.push_back(link);
+    }
+    return mended;
 }
 
 void Network::set_trap(Trap trap) {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -35,6 +36,7 @@ public:
     using Watcher = std::function<void(const SeenMessage&)>;
     /// Returns true for the message that it catches. It may change the network.
     using Trap = std::function<bool(const SeenMessage&)>;
+    using Link = std::pair<std::size_t, std::size_t>; ///< the lower number first
 
     static constexpr std::size_t customers = 21; ///< their number, above those of all processes
 
@@ -65,6 +67,13 @@ public:
     void split(const std::vector<std::size_t>& side);
     bool is_split_off(std::size_t process) const;
     bool is_split() const;
+
+    /// The same for everything between these two processes, in both directions.
+    void cut(std::size_t one, std::size_t other);
+    /// The processes to which the link of `process` is cut.
+    std::vector<std::size_t> cut_from(std::size_t process) const;
+    /// Ends all cuts. Returns the two processes of each.
+    std::vector<Link> mend_links();
 
     /// The first message that `trap` catches is lost. Its connection ends, unless the trap has cut it off.
     /// Replaces the trap before; empty: none.

@@ -1,26 +1,31 @@
-/** The messages on the stage: dots that move between the cards, and an arrow for a chosen one. */
+/** The messages on the stage: dots that move between the cards, and an arrow for a chosen one. Below them, cut links and detours. */
 import {describeMessage, looks} from './messages';
 import {hasSender, type Player} from './player';
-import type {Message} from './recording';
+import type {Detour, Message} from './recording';
+import {cutsOf} from './situation';
 
 export interface Point {x: number; y: number}
 export interface Dot extends Point {message: Message}
 interface Way {from: Point; bend: Point; to: Point}
+/** Where a way meets a card, as a share of its height, and how far the way bends. */
+interface Lane {height: number; curve: number}
 
+// A cut link bends less, so that it does not hide its detour.
+const lanes = {request: {height: 0.42, curve: 1}, answer: {height: 0.58, curve: 1}, detour: {height: 0.5, curve: 1}, cut: {height: 0.5, curve: 0.5}};
 const travel_ms = 450; ///< time for a message to cross the screen
 const refusal = 2;     ///< a part of Message
 
 /** Messages leave and reach a card at the edge that faces the other one. Replicas are in one column, and use their left edges. */
-function wayOf(stage: HTMLElement, boxes: Map<string, DOMRect>, [, sender, receiver, , part, , contents]: Message): Way | undefined {
-    const box = (process: number) => boxes.get(`${process} ${contents?.group}`) ?? boxes.get(`${process}`);
+function wayOf(stage: HTMLElement, boxes: Map<string, DOMRect>, sender: number, receiver: number, {height, curve}: Lane, group?: string): Way | undefined {
+    const box = (process: number) => boxes.get(`${process} ${group}`) ?? boxes.get(`${process}`);
     const one = box(sender), other = box(receiver), origin = stage.getBoundingClientRect();
     if (!one || !other) return undefined;
     const edge = (own: DOMRect, far: DOMRect) => ({
         x: (far.left > own.right ? own.right : own.left) - origin.left,
-        y: own.top + own.height * (part === 0 ? 0.42 : 0.58) - origin.top,
+        y: own.top + own.height * height - origin.top,
     });
     const from = edge(one, other), to = edge(other, one);
-    const bulge = Math.abs(from.x - to.x) < 1 ? Math.min(origin.width * 0.07 + Math.abs(from.y - to.y) * 0.55, origin.width * 0.22) : 0;
+    const bulge = Math.abs(from.x - to.x) < 1 ? Math.min(origin.width * 0.07 + Math.abs(from.y - to.y) * 0.55, origin.width * 0.22) * curve : 0;
     return {from, to, bend: {x: (from.x + to.x) / 2 - bulge, y: (from.y + to.y) / 2}};
 }
 
@@ -82,6 +87,23 @@ function drawLabel(pen: CanvasRenderingContext2D, way: Way, label: string, lost:
     lines.forEach((text, place) => pen.fillText(text, centre, top + 0.25 * rem + (place + 0.5) * line_height));
 }
 
+/** A dashed line with a gap, and a cross in the gap. */
+function drawCut(pen: CanvasRenderingContext2D, way: Way, rem: number) {
+    const middle = along(way, 0.5), outside = ({x, y}: Point) => Math.hypot(x - middle.x, y - middle.y) > 0.9 * rem;
+    pen.lineWidth = 0.16 * rem;
+    pen.setLineDash([0.3 * rem, 0.4 * rem]);
+    for (const end of [0, 1]) line(pen, stretch(way, end, 0.5, 40).filter(outside));
+    pen.setLineDash([]);
+    pen.lineWidth = 0.26 * rem;
+    cross(pen, middle, 0.42 * rem);
+}
+
+/** Each hop once, whatever its direction. */
+function hopsOf(detours: Detour[]): [number, number][] {
+    const hops = detours.flatMap(([from, via, to]) => [from, to].map((end): [number, number] => [Math.min(end, via), Math.max(end, via)]));
+    return [...new Map(hops.map(hop => [hop.join(), hop])).values()];
+}
+
 /** A request is a disc, an answer a ring, a refusal a red ring with a bar. A lost message ends halfway, as a cross. */
 function drawDot(pen: CanvasRenderingContext2D, way: Way, [, , , , part, delay_ms]: Message, share: number, size: number): Point {
     const gone = delay_ms < 0 && share > 0.5, place = along(way, gone ? 0.5 : share);
@@ -116,7 +138,8 @@ function travelling(player: Player, time_ms: number, shown: (message: Message) =
 export function drawMessages(stage: HTMLElement, canvas: HTMLCanvasElement, player: Player, shown: (message: Message) => boolean): Dot[] {
     const step = player.step.value, time_ms = travel_ms * player.speed.value;
     const messages = step || player.bare ? [] : travelling(player, time_ms, shown);
-    const empty = !step && messages.length === 0;
+    const cuts = cutsOf(player.moment.value?.processes ?? []), hops = hopsOf(player.recording.detours(player.now_ms * 1000));
+    const empty = !step && messages.length + cuts.length + hops.length === 0;
     if (empty && canvas.hidden) return [];
     canvas.hidden = empty;
     const pen = canvas.getContext('2d')!, style = getComputedStyle(canvas), rem = parseFloat(style.fontSize);
@@ -124,20 +147,29 @@ export function drawMessages(stage: HTMLElement, canvas: HTMLCanvasElement, play
     if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, {width, height});
     pen.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
     pen.clearRect(0, 0, width, height);
-    pen.lineCap = 'round';
     const boxes = new Map<string, DOMRect>();
     for (const card of stage.querySelectorAll<HTMLElement>('[data-port]')) {
         const port = card.dataset.port!, process = port.split(' ')[0]!;
         boxes.set(port, card.getBoundingClientRect());
         if (!boxes.has(process)) boxes.set(process, boxes.get(port)!);
     }
-    const colours = new Map([...looks.map(look => look.kind), 'bad'].map(name => [name, style.getPropertyValue(`--${name}`)]));
+    const colours = new Map([...looks.map(look => look.kind), 'bad', 'detour'].map(name => [name, style.getPropertyValue(`--${name}`)]));
     const prepare = (message: Message) => {
         pen.globalAlpha = 1;
         pen.strokeStyle = pen.fillStyle = colours.get(message[4] === refusal ? 'bad' : player.recording.kind(message)) ?? style.color;
-        return wayOf(stage, boxes, message);
+        const [, from, to, , part, , contents] = message, cut = player.moment.value?.processes[from]?.cut?.includes(to);
+        return wayOf(stage, boxes, from, to, cut ? lanes.cut : part === 0 ? lanes.request : lanes.answer, contents?.group);
     };
+    const waysOf = (links: (readonly [number, number])[], lane: Lane) => links.flatMap(([one, other]) => wayOf(stage, boxes, one, other, lane) ?? []);
 
+    pen.globalAlpha = 1;
+    pen.strokeStyle = colours.get('detour')!;
+    pen.lineWidth = 0.6 * rem;
+    pen.lineCap = 'butt';
+    for (const way of waysOf(hops, lanes.detour)) line(pen, stretch(way, 0, 1, 40));
+    pen.lineCap = 'round';
+    pen.strokeStyle = colours.get('bad')!;
+    for (const way of waysOf(cuts, lanes.cut)) drawCut(pen, way, rem);
     if (step) {
         const way = prepare(step);
         if (way) drawArrow(pen, way, step[5] < 0, rem);

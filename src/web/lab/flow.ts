@@ -46,16 +46,17 @@ function messageRows(recording: Recording, began_us: number, ended_us: number): 
     const rows: Row[] = [], asked = new Map<string, Row>();
     for (const message of recording.between('messages', began_us, ended_us + late_us)) {
         const [at_us, from, to, , part, , contents] = message, kind = recording.kind(message);
-        const request = asked.get(`${kind} ${to} ${from}`);
+        const [sender, receiver] = contents?.detour ?? [recording.name(from), recording.name(to)];
+        const request = asked.get(`${kind} ${receiver} ${sender}`);
         let phase: string | undefined;
         if (part === 0 && at_us <= ended_us) phase = phaseOfRequest(recording, message);
-        else if (part === 0 || !request || !contents || contents.pre) continue;
+        else if (part === 0 || !request || !contents?.is || contents.pre) continue;
         else if (request.phase === 'log') phase = contents.is === 'stored' && contents.index! >= request.message![6]!.last! ? 'majority' : undefined;
         else phase = request.phase === 'request' && (part === 1 || to === recording.customers) ? 'answer' : request.phase;
         if (!phase) continue;
         const row = {at_us, from, to, phase, kind, message, times: 1, ...describeMessage(recording, message)};
-        if (part === 0) asked.set(`${kind} ${from} ${to}`, row);
-        else asked.delete(`${kind} ${to} ${from}`);
+        if (part === 0) asked.set(`${kind} ${sender} ${receiver}`, row);
+        else if (receiver === recording.name(to)) asked.delete(`${kind} ${receiver} ${sender}`);
         rows.push(row);
     }
     return rows;

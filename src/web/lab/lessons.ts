@@ -2,7 +2,7 @@
 import type {Control, Ended} from './control';
 import {flowOf, rowsOf, type Flow, type Row} from './flow';
 import {exists, withRole, type Message, type Moment, type Process} from './recording';
-import {count, isActive, isDisturbed, milliseconds, preciseMilliseconds, standingOf} from './situation';
+import {count, isActive, isDisturbed, milliseconds, needsHealing, preciseMilliseconds, standingOf} from './situation';
 
 export const glossary = {
     cache: 'a frontend’s memory of recent answers',
@@ -12,6 +12,7 @@ export const glossary = {
     majority: 'more than half of the servers, so only one side can have it',
     committed: 'stored by a majority, and therefore final',
     term: 'the number of a leader’s time in office; each election raises it',
+    detour: 'the way through a third process, which passes messages on',
     key: 'a name that the customer makes up for one purchase',
 };
 
@@ -37,6 +38,7 @@ const rowsIn = (lab: Control, request: Ended) => rowsOf(lab.recording, request.b
 const took = (rows: Row[], lab: Control) => preciseMilliseconds((answerIn(rows, lab).at_us - rows[0]!.at_us) / 1000);
 const answerIn = (rows: Row[], lab: Control) => rows.filter(row => row.to === lab.recording.customers).at(-1) ?? rows.at(-1)!;
 const toldIn = (rows: Row[], lab: Control) => answerIn(rows, lab).message![6]!;
+const detoursAt = (lab: Control, moment: Moment) => lab.recording.detours(moment.time_ms * 1000);
 
 /** Until the catalog servers that the leader reaches have the same log, and agree on a stock of at most `stock_max`. */
 function settled(lab: Control, stock_max: number) {
@@ -53,13 +55,13 @@ function settled(lab: Control, stock_max: number) {
 export async function prepare(lab: Control) {
     await lab.until(moment => moment.purchases.checked);
     if (!lab.now.resting) await lab.command('stop customers');
-    if (lab.now.processes.some(process => process.split_off)) await lab.command('heal');
+    if (needsHealing(lab.now.processes)) await lab.command('heal');
     for (const process of lab.now.processes.filter(exists)) {
         if (isDisturbed(process)) await lab.command(`resume ${process.name}`);
         if (!process.running) await lab.command(`restart ${process.name}`);
     }
     const serves = (process: Process) => process.ready && !process.standing && (process.catalog?.voter ?? true);
-    await lab.until(moment => moment.processes.filter(exists).every(serves) && moment.purchases.waiting_ms === 0);
+    await lab.until(moment => moment.processes.filter(exists).every(serves) && moment.purchases.waiting_ms === 0 && detoursAt(lab, moment).length === 0);
     await lab.send(`stock ${copies}`);
     await lab.until(moment => leaderOf(moment)?.stock === copies);
     await settled(lab, copies);
@@ -142,6 +144,28 @@ async function* splitLeader(lab: Control): AsyncGenerator<Outcome, void> {
     yield {at_us: all.at_us, words: ['term'], text: `${old} learns of the higher term, and replaces its entry ${index} by the leader’s. One copy was sold: all three have ${all.stock} in stock.`};
 }
 
+async function* cutLink(lab: Control): AsyncGenerator<Outcome, void> {
+    const {recording} = lab, leader = (await settled(lab, copies)).leader.name, frontend = 'frontend-0';
+    const cut_us = await lab.command(`cut ${frontend} ${leader}`);
+    const leaseMessage = (wanted: (message: Message) => boolean) => lab.until(moment =>
+        recording.between('messages', cut_us, moment.time_ms * 1000).find(message => recording.kind(message) === 'lease' && wanted(message)));
+    yield {message: await leaseMessage(([, from, , , , delay_ms]) => delay_ms < 0 && recording.name(from) === frontend), words: ['lease'],
+        text: `${frontend} asks the leader for a new lease, and the request is lost. To ${frontend}, ${leader} looks dead. But all others hear ${leader}, so no election will help.`};
+    const granted = await leaseMessage(([, , to, , , , contents]) => contents?.is === 'lease' && Boolean(contents.detour) && recording.name(to) === frontend);
+    yield {message: granted, words: ['detour'],
+        text: `${frontend} looks for a process that still reaches ${leader}, and finds ${recording.name(granted[1])}. ${milliseconds((granted[0] - cut_us) / 1000)} after the cut, it gets its lease on this detour.`};
+    await lab.until(moment => named(moment, 'frontend')[0]!.ready);
+    const sale = rowsIn(lab, await lab.send(`buy ${frontend}`));
+    await settled(lab, copies - 1);
+    const passed = sale.find(({phase, to, message}) => phase === 'invalidation' && message![6]!.detour && recording.name(to) === frontend);
+    yield {flow: flowOf(recording, sale.filter(row => row.kind !== 'replication'), ['invalidation']), words: ['cache'],
+        text: `${frontend} sells a copy in ${took(sale, lab)}. The leader must first tell it to drop the book from its cache (shaded). ${passed
+            ? `${recording.name(passed.from)} passes that message on, and the answer back.` : 'That message was lost, so the leader waited until the lease had run out.'}`};
+    await lab.command('heal');
+    const direct = await lab.until(moment => detoursAt(lab, moment).length === 0 && moment);
+    yield {at_us: direct.time_ms * 1000, text: 'Both have kept trying the link. It works again, so they leave the detour.'};
+}
+
 async function* lostAnswer(lab: Control): AsyncGenerator<Outcome, void> {
     const frontends = named(lab.now, 'frontend').map(process => process.name);
     const attempt = async (words: string, phase: string) => rowsIn(lab, await lab.send(words))
@@ -183,6 +207,12 @@ export const lessons: Lesson[] = [
         question: 'The network splits in the middle of a purchase, and the leader is alone on its side. Which side sells the book?',
         choices: ['Both', 'The leader’s', 'The other one'], right: 2, needs: {catalog: 3},
         steps: ['Buy, and split the network', 'Wait for the other side', 'Heal the network'], run: splitLeader,
+    },
+    {
+        title: 'One cut link',
+        question: 'Only the link between one frontend and the catalog’s leader is cut. What happens to the customers of that frontend?',
+        choices: ['They cannot buy until it is mended', 'They wait a moment, and then buy', 'They wait for a new leader'], right: 1,
+        steps: ['Cut the link', 'Wait for another way', 'Buy at that frontend', 'Heal the network'], run: cutLink,
     },
     {
         title: 'A lost answer',

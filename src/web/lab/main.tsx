@@ -39,14 +39,14 @@ function Caption({player, hidden, toggle}: {player: Player; hidden: Set<string>;
                 onClick={() => toggle(kind)}>{name}</button>)}
         </div>
         <p>
-            <i class="request" />request <i class="answer" />answer <i class="refusal" />refusal <i class="lost" />lost
+            <i class="request" />request <i class="answer" />answer <i class="refusal" />refusal <i class="lost" />lost <i class="detour" />detour
             <i class="committed" />committed <i class="open" />not committed <i class="timer" />election timer
         </p>
     </div>;
 }
 
 const tabs = ['Break', 'Members', 'Follow', 'Lessons'] as const;
-const nobody: Choosing = {chosen: [], several: false};
+const nobody: Choosing = {chosen: []};
 
 function Lab({player}: {player: Player}) {
     const {recording} = player, {cluster} = recording;
@@ -57,7 +57,7 @@ function Lab({player}: {player: Player}) {
     // Reads without contents are those of the check behind the counts.
     const shown = useMemo(() => (message: Message) => {
         const kind = recording.kind(message);
-        return !hidden.has(kind) && looks.some(look => look.kind === kind) && (kind !== 'read' || Boolean(message[6]) || !cluster.book);
+        return !hidden.has(kind) && looks.some(look => look.kind === kind) && (kind !== 'read' || Boolean(message[6]?.is) || !cluster.book);
     }, [hidden]);
 
     useEffect(() => {
@@ -94,7 +94,7 @@ function Lab({player}: {player: Player}) {
         player.live();
         command(`${resting ? 'start' : 'stop'} customers`).catch(() => undefined); // a second click asks for what is so already
     };
-    const {tone, text} = sentenceOf(moment), process = moment.processes[choosing.chosen[0] ?? -1];
+    const {tone, text} = sentenceOf(moment, recording.detours(moment.time_ms * 1000)), process = moment.processes[choosing.chosen[0] ?? -1];
     const beliefs = process && <section class="faults"><h2>{process.name}</h2><Beliefs moment={moment} process={process} /></section>;
     return <div class="lab">
         <header>

@@ -92,5 +92,7 @@ export function describeMessage(recording: Recording, message: Message): {label:
     const plain = looks.find(look => look.kind === recording.kind(message))?.parts[part] ?? '';
     const [label, text] = (contents && wordsOf(recording, message, contents as Required<Contents>)) ?? [plain, plain];
     const fate = delay_ms < 0 ? ' (The message is lost.)' : delay_ms > 0 ? ` (It arrives ${milliseconds(delay_ms)} later.)` : '';
-    return {label: delay_ms < 0 ? `${label} (lost)` : label, contents: text + fate};
+    const [from, to] = contents?.detour ?? [], begins = from === recording.name(message[1]);
+    const [hop, way] = !from ? ['', ''] : begins ? [`, for ${to}`, `Pass this on to ${to}: `] : [`, from ${from}`, `${from} says: `];
+    return {label: label + hop + (delay_ms < 0 ? ' (lost)' : ''), contents: way + text + fate};
 }

@@ -4,7 +4,7 @@ import {Control, command, failureText, type Ended} from './control';
 import {flowOf, rowsOf} from './flow';
 import type {Player} from './player';
 import {groups, roleOf, withRole, type Group, type Happening, type Moment, type Process} from './recording';
-import {count, groupNames, isDisturbed, listed, majorityOf, membersOf, milliseconds, standingOf} from './situation';
+import {count, groupNames, isDisturbed, listed, majorityOf, membersOf, milliseconds, needsHealing, standingOf} from './situation';
 import {timerLeft_ms, titles} from './stage';
 
 /** The beliefs of a process, in words. */
@@ -49,19 +49,22 @@ function useCommand(player: Player): [refused: string, send: (words: string) => 
 
 export interface Choosing {
     chosen: number[];
-    several: boolean; ///< one side of a split
+    several?: 'split' | 'cut'; ///< the command for which somebody chooses several processes
 }
 
 export function Faults({player, moment, choosing: {chosen, several}, setChoosing}: {player: Player; moment: Moment; choosing: Choosing; setChoosing: (choosing: Choosing) => void}) {
     const [refused, send] = useCommand(player);
     const now = player.recording.latest.use()!, process = now.processes[chosen[0] ?? -1], shown = moment.processes[chosen[0] ?? -1];
-    const nothing = {chosen: [], several: false}, alert = refused && <p role="alert">{refused}</p>;
+    const nothing = {chosen: []}, alert = refused && <p role="alert">{refused}</p>;
     if (several) {
-        const side = chosen.map(number => player.recording.name(number));
+        const names = chosen.map(number => player.recording.name(number));
+        const {prompt, label, complete} = several === 'split'
+            ? {prompt: names.length === 0 ? 'Choose the processes of one side.' : `One side: ${listed(names)}.`, label: 'Split', complete: names.length > 0}
+            : {prompt: names.length === 2 ? `The link between ${listed(names)}.` : 'Choose two processes: the ends of the link.', label: 'Cut', complete: names.length === 2};
         return <section class="faults">
-            <p>{side.length === 0 ? 'Choose the processes of one side.' : `One side: ${listed(side)}.`}</p>
+            <p>{prompt}</p>
             <div class="actions">
-                <button type="button" class="button fault" disabled={side.length === 0} onClick={() => { send(`split ${side.join(' ')}`); setChoosing(nothing); }}>Split</button>
+                <button type="button" class="button fault" disabled={!complete} onClick={() => { send(`${several} ${names.join(' ')}`); setChoosing(nothing); }}>{label}</button>
                 <button type="button" class="button" onClick={() => setChoosing(nothing)}>Cancel</button>
             </div>
         </section>;
@@ -72,9 +75,10 @@ export function Faults({player, moment, choosing: {chosen, several}, setChoosing
             {process && actions.filter(({useful}) => useful(process)).map(({word, label, repairs}) =>
                 <button type="button" key={word} class={`button ${!repairs ? 'fault' : word === 'resume' || !process.running ? 'main' : ''}`}
                     onClick={() => send(`${word} ${process.name}`)}>{label}</button>)}
-            {now.processes.some(one => one.split_off)
-                ? <button type="button" class="button main" onClick={() => send('heal')}>Heal the network</button>
-                : <button type="button" class="button fault" onClick={() => setChoosing({chosen, several: true})}>Split the network…</button>}
+            <button type="button" class="button fault" onClick={() => setChoosing({chosen, several: 'cut'})}>Cut a link…</button>
+            {!now.processes.some(one => one.split_off)
+                && <button type="button" class="button fault" onClick={() => setChoosing({chosen, several: 'split'})}>Split the network…</button>}
+            {needsHealing(now.processes) && <button type="button" class="button main" onClick={() => send('heal')}>Heal the network</button>}
         </div>
         {alert}
     </section>;
@@ -162,6 +166,9 @@ function plainText({level, text}: Happening): string | undefined {
     if (level === 'result' || level === 'error' || commandLevels.includes(level)) return text;
     const elected = /^elected leader group=\w+ term=(\d+)/.exec(text);
     if (elected) return `was elected leader for term ${elected[1]}`;
+    const [, peer, via] = / peer=(\S+)(?: via=(\S+))?/.exec(text) ?? [];
+    if (text.startsWith('cannot reach peer directly')) return `reaches ${peer} through ${via}`;
+    if (text.startsWith('peer is reachable directly')) return `reaches ${peer} directly again`;
     return text.startsWith('lease lost') ? 'lost its lease' : text.startsWith('installed a snapshot') ? 'got a copy of all data' : memberText(text);
 }
 

@@ -36,6 +36,7 @@ export interface Process {
     paused: boolean;
     connected: boolean;
     split_off?: boolean;
+    cut?: number[]; ///< the processes to which its link is cut
     delay_ms: number;
     wiped?: boolean;
     ready: boolean;
@@ -63,7 +64,8 @@ export interface Happening {
 
 /** src/lab/demo/demo_contents.cpp says which message has which members. */
 export interface Contents {
-    is: string;
+    is?: string;
+    detour?: [from: string, to: string]; ///< the message is one of two hops between these processes
     group?: Group;
     term?: number;
     key?: string;
@@ -117,6 +119,9 @@ export interface Moment {
     request?: SingleRequest; ///< the latest
 }
 
+/** Messages between two processes pass through a third. */
+export type Detour = [from: number, via: number, to: number];
+
 export const roleOf = (process: Process) => process.name.split('-')[0]!;
 
 /** A retired process keeps its number, but is no part of the cluster. */
@@ -169,8 +174,8 @@ export class Recording {
         if (!before || !next) return before;
         const commanded = next.events.some(({at_us, level}) => at_us <= time_us && ['action', 'repair'].includes(level));
         const processes = before.processes.map((process, number) => {
-            const {running, paused, connected, split_off, delay_ms} = commanded ? next.processes[number]! : process;
-            return {...process, running, paused, connected, split_off, delay_ms};
+            const {running, paused, connected, split_off, cut, delay_ms} = commanded ? next.processes[number]! : process;
+            return {...process, running, paused, connected, split_off, cut, delay_ms};
         });
         for (const [at_us, number, part, members] of [...next.changes, ...this.moment(index + 2)?.changes ?? []]) {
             const process = processes[number];
@@ -185,6 +190,19 @@ export class Recording {
         for (let index = this.index(from_us / 1000); index <= this.index(to_us / 1000) + 2; ++index)
             for (const one of this.moment(index)?.[part] ?? []) if (one[0] >= from_us && one[0] <= to_us) found.push(one);
         return found.sort((one, other) => one[0] - other[0]) as Moment[Part];
+    }
+
+    /** The detours that messages have taken to their end just before this time, unless a direct one has followed. */
+    detours(time_us: number): Detour[] {
+        const recent_us = 1_500_000, found = new Map<string, Detour>();
+        const names = this.latest.value?.processes.map(process => process.name) ?? [];
+        for (const [, sender, to, , , delay_ms, contents] of this.between('messages', time_us - recent_us, time_us)) {
+            if (delay_ms < 0) continue;
+            const from = contents?.detour ? names.indexOf(contents.detour[0]) : sender;
+            if (!contents?.detour) found.delete(`${from} ${to}`);
+            else if (from !== sender) found.set(`${from} ${to}`, [from, sender, to]);
+        }
+        return [...found.values()];
     }
 
     /** Reads new moments for ever. */

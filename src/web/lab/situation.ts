@@ -1,5 +1,5 @@
 /** The meaning of a moment: who leads, who has a majority, and one sentence about all of it. */
-import {exists, groups, roleOf, withRole, type Group, type Moment, type Process} from './recording';
+import {exists, groups, roleOf, withRole, type Detour, type Group, type Moment, type Process} from './recording';
 
 const whole = new Intl.NumberFormat('en', {maximumFractionDigits: 0});
 const tenths = new Intl.NumberFormat('en', {minimumFractionDigits: 1, maximumFractionDigits: 1});
@@ -14,6 +14,17 @@ export const majorityOf = (voters: number) => Math.floor(voters / 2) + 1;
 
 export const isActive = (process: Process) => process.running && !process.paused;
 export const isDisturbed = (process: Process) => process.paused || !process.connected || process.delay_ms > 0;
+export const needsHealing = (processes: Process[]) => processes.some(process => process.split_off || process.cut);
+
+/** Each cut link once, as the numbers of its ends. */
+export const cutsOf = (processes: Process[]) => processes.flatMap((process, one) =>
+    (process.cut ?? []).filter(other => other > one && exists(process) && exists(processes[other]!)).map(other => [one, other] as const));
+
+/** Directly, or on a detour through one other process. */
+function reaches(processes: Process[], one: Process, other: Process): boolean {
+    const linked = (from: Process, to: Process) => from.connected && to.connected && from.split_off === to.split_off && !from.cut?.includes(processes.indexOf(to));
+    return linked(one, other) || processes.some(via => isActive(via) && linked(one, via) && linked(via, other));
+}
 
 /** The servers of a group, and the frontend that is its tie-breaker. */
 export const membersOf = (processes: Process[], group: Group) => [
@@ -42,7 +53,7 @@ export function standingOf(processes: Process[], group: Group): Standing {
     const best = members.flatMap(process => process[group] ?? []).sort((one, other) => other.commit - one.commit || other.last - one.last)[0];
     const voters = best?.voters || members.length;
     const working = members.filter(process => isActive(process) && (process[group]?.voter ?? !best));
-    const sides = [false, true].map(side => working.filter(process => process.connected && Boolean(process.split_off) === side));
+    const sides = working.map(one => working.filter(other => reaches(processes, one, other)));
     const together = [...sides, working.slice(0, 1)].sort((one, other) => other.length - one.length)[0]!;
     const majority = together.length >= majorityOf(voters);
     const term = Math.max(...together.map(process => process[group]?.term ?? ledTerm(process, group) ?? 0));
@@ -74,8 +85,8 @@ function obstacle(processes: Process[], catalog: Standing, orders: Standing): Se
     const stop = (why: string): Sentence => ({tone: 'bad', text: `${why} Nothing can be sold.`});
     if (!catalog.majority) return stop(`The catalog has no majority: ${catalog.together.length} of ${catalog.voters}.`);
     if (!orders.majority) return stop(`The order servers have no majority: ${orders.together.length} of ${orders.voters}.`);
-    const near = (process: Process) => process.connected && process.split_off === catalog.together[0]!.split_off;
-    if (!near(catalog.together[0]!) || !orders.together.some(near)) return stop('The order servers cannot reach the catalog.');
+    const near = (process: Process) => reaches(processes, process, catalog.leader ?? catalog.together[0]!);
+    if (!orders.together.some(near)) return stop('The order servers cannot reach the catalog.');
     if (!processes.some(process => roleOf(process) === 'frontend' && isActive(process) && near(process)))
         return stop('No frontend reaches the catalog.');
     if (!catalog.leader && catalog.believer)
@@ -96,15 +107,24 @@ function memberChange({processes}: Moment, group: Group): string | undefined {
     return `${process.name} ${what}. A majority is ${majorityOf(voters)} of ${voters}.`;
 }
 
-export function sentenceOf(moment: Moment): Sentence {
-    const {purchases: {checked, waiting_ms}, resting, request} = moment, processes = moment.processes.filter(exists);
+/** "frontend-0 reaches catalog-1 only through order-2". Each direction has its own detour; this names the first. */
+function cutLinks(processes: Process[], detours: Detour[]): string {
+    const cuts = cutsOf(processes), name = (number: number) => processes[number]!.name;
+    if (cuts.length !== 1) return cuts.length === 0 ? '' : `${cuts.length} links are cut`;
+    const [one, other] = cuts[0]!, detour = (start: number, end: number) => detours.find(([from, , to]) => from === start && to === end);
+    const [from, via, to] = (detour(one, other) ?? detour(other, one) ?? []).map(name);
+    return via ? `${from} reaches ${to} only through ${via}` : `The link between ${name(one)} and ${name(other)} is cut`;
+}
+
+export function sentenceOf(moment: Moment, detours: Detour[]): Sentence {
+    const {purchases: {checked, waiting_ms}, processes, resting, request} = moment;
     if (!checked) return {tone: 'warn', text: 'The shop opens.'};
     if (checked.lost > 0) return {tone: 'bad', text: `The shop has lost ${count(checked.lost)} confirmed purchases.`};
     if (checked.extra > 0) return {tone: 'bad', text: `${count(checked.extra)} copies were sold twice.`};
     const catalog = standingOf(processes, 'catalog'), orders = standingOf(processes, 'order');
     const stopped = obstacle(processes, catalog, orders);
     if (stopped) return stopped;
-    const broken = faults(processes), leader = catalog.leader!.name, noticeable_ms = 500;
+    const broken = faults(processes.filter(exists)) || cutLinks(processes, detours), leader = catalog.leader!.name, noticeable_ms = 500;
     const waits = waiting_ms > noticeable_ms ? `A customer has waited for ${milliseconds(waiting_ms)}.` : '';
     if (catalog.believer)
         return {tone: 'warn', text: `${leader} leads a majority. ${catalog.believer.name} still believes that it leads, but can sell nothing.`};
@@ -117,7 +137,7 @@ export function sentenceOf(moment: Moment): Sentence {
     }
     const change = memberChange(moment, 'catalog') ?? memberChange(moment, 'order');
     if (change) return {tone: 'warn', text: change};
-    const behind = processes.filter(process => !process.ready).map(process => process.name);
+    const behind = processes.filter(process => exists(process) && !process.ready).map(process => process.name);
     if (behind.length > 0) return {tone: 'warn', text: `${listed(behind.slice(0, 3))} ${behind.length > 1 ? 'catch' : 'catches'} up. ${waits || 'The shop sells.'}`};
     if (waits) return {tone: 'warn', text: waits};
     if (resting && request?.kind === 'buy' && request.status === 0)

@@ -12,6 +12,7 @@
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/replication/protocol.hpp>
+#include <bookstore/rpc/detour.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
 #include "lab/demo/demo_cluster.hpp"
@@ -68,13 +69,16 @@ std::string frame(rpc::FrameKind kind, rpc::Method method, std::uint64_t id, std
     return bytes;
 }
 
-std::string raft(decltype(consensus::Message::body) body) {
+std::string raft(decltype(consensus::Message::body) body,
+                 replication::GroupMethod method = replication::GroupMethod::raft) {
     consensus::Message message;
     message.body = std::move(body);
     base::ByteWriter out;
     out.varint(0);
     consensus::encode(message, out);
-    return frame(rpc::FrameKind::message, rpc::Method{roles::catalog_group_methods}, 0, out.view());
+    return frame(rpc::FrameKind::message,
+                 static_cast<rpc::Method>(roles::catalog_group_methods + static_cast<int>(method)), 0,
+                 out.view());
 }
 
 TEST_CASE("a poll of the journal is shown only when it brings entries") {
@@ -137,10 +141,37 @@ TEST_CASE("messages are recognised on a stream between processes") {
     stored.match = consensus::LogIndex{3};
     seen.reader.read(true, raft(stored) + raft(stored));
     CHECK(seen.take() == ">replication >heartbeat ");
+    stored.match = consensus::LogIndex{4};
+    seen.reader.read(true, raft(stored, replication::GroupMethod::keep_alive));
+    CHECK(seen.take() == ">heartbeat ");
 
     seen.reader.read(true, std::string(64, 'x')); // unreadable: the reader gives up
     seen.reader.read(true, call);
     CHECK(seen.take().empty());
+}
+
+TEST_CASE("a message on a detour is shown as what it carries, and a probe as a check") {
+    using boost::json::parse;
+    Seen seen;
+    seen.reader.read(true, "GET / HTTP/1.1\r\nUpgrade: " + std::string(rpc::upgrade_protocol) + "\r\n\r\n");
+    seen.reader.read(false, "HTTP/1.1 101 Switching Protocols\r\n\r\n");
+    const auto call = [&](rpc::Method hop, rpc::Method method) {
+        const rpc::Envelope envelope{"frontend-0", "catalog-1", method, 0, ""};
+        seen.reader.read(true, frame(rpc::FrameKind::call, hop, 1, rpc::encode(envelope)));
+    };
+    for (const rpc::Method hop : {rpc::relay_method, rpc::relayed_method}) {
+        call(hop, roles::method::invalidate);
+        seen.reader.read(false, frame(rpc::FrameKind::answer, {}, 1));
+        CHECK(seen.contents == parse(R"({"is": "invalidated", "detour": ["catalog-1", "frontend-0"]})"));
+        CHECK(seen.take() == ">invalidation <invalidation ");
+    }
+    call(rpc::relay_method, rpc::probe_method);
+    CHECK(seen.contents == parse("{}"));
+    seen.reader.read(true, frame(rpc::FrameKind::call, rpc::probe_method, 2));
+    call(rpc::relay_method, roles::method::lease);
+    CHECK(seen.contents == parse(R"({"is": "ask-lease", "detour": ["frontend-0", "catalog-1"]})"));
+    seen.reader.read(true, frame(rpc::FrameKind::call, rpc::relay_method, 3, "no envelope"));
+    CHECK(seen.take() == ">health >health >lease >other ");
 }
 
 TEST_CASE("a purchase shows its contents, but not its whole key") {
