@@ -150,7 +150,7 @@ awaitable<void> CheckoutClient::run_customer(const bool& stopped) {
 
 awaitable<void> CheckoutClient::run_regular(HostId frontend, const bool& stopped) {
     constexpr std::uint64_t item = 7;
-    constexpr sim::DurationRange regular_pause{milliseconds(100), milliseconds(300)};
+    constexpr sim::DurationRange regular_pause{milliseconds(60), milliseconds(140)};
     co_await restock(item, 100);
     is_staff_ = false;
     while (!stopped) {

@@ -144,22 +144,35 @@ awaitable<void> Client::read_everything(HostId frontend) {
 }
 
 awaitable<void> Client::import_much() {
-    constexpr int batches = 3, books = 50;
-    constexpr std::size_t description_bytes = 9'000;
+    constexpr int batches = 40;
+    constexpr std::size_t description_bytes = 19'000;
     for (int batch = 0; batch < batches; ++batch) {
         SentChange change{.kind = SentChange::Kind::import, .key = new_change_key()};
         json::array rows;
-        for (int book = 0; book < books; ++book)
-            rows.push_back(json::object{{"title", "Atlas " + std::to_string(batch * books + book)},
+        for (int book = batch == 0 ? 0 : 20; book < 24; ++book) // other clients correct the first few
+            rows.push_back(json::object{{"title", "Atlas " + std::to_string(book)},
+                                        {"authors", json::array(1, "Mercator")},
                                         {"publisher", change.key},
                                         {"cost", 100},
-                                        {"description", std::string(description_bytes, 'x')}});
+                                        {"description", std::string(description_bytes, 'x') + change.key}});
         change.body["books"] = std::move(rows);
         change.body["defaults"].emplace_object()["topic"] = "maps";
-        change.body["update"] = change.body["update_stock"] = false;
+        change.body["update"] = true;
+        change.body["update_stock"] = false;
         co_await send_change(change);
-        co_await pause({base::seconds(1), base::seconds(2)});
+        if (batch == 0) co_await pause({base::milliseconds(300), base::milliseconds(400)});
     }
+}
+
+awaitable<void> Client::change_during_pause(HostId frontend) {
+    constexpr std::uint64_t item = 6;
+    co_await look_up(frontend, item);
+    co_await pause({base::milliseconds(10), base::milliseconds(20)});
+    co_await restock(item, 1);
+    Loop& loop = *context_.self->loop;
+    co_await net::sleep_until(loop, loop.now() + (context_.seen.stopped_until - context_.schedule.now()));
+    for (int reads = 0; reads < 4; ++reads) // by both routes
+        co_await look_up(frontend, item);
 }
 
 awaitable<void> Client::restock(std::uint64_t item, std::int64_t copies) {
@@ -528,6 +541,9 @@ awaitable<std::uint64_t> Client::read_journal(HostId frontend, JournalRead wante
 // ---- Requests ----
 
 awaitable<Caller::Result> Caller::request(HostId frontend, http::Request request, bool as_staff) {
+    Loop& loop = *context_.self->loop;
+    if (const auto quiet = context_.seen.quiet_until - context_.schedule.now(); quiet > base::Duration{})
+        co_await net::sleep_until(loop, loop.now() + quiet);
     const auto& staff = context_.scenario.config.credentials.administrators;
     if (as_staff && !staff.empty())
         request.headers.emplace_back("Authorization", "Bearer " + staff.front().token);
@@ -542,9 +558,10 @@ awaitable<Caller::Result> Caller::request(HostId frontend, http::Request request
     Visit visit = visit_of(frontend, request, context_.schedule.now());
     auto response = co_await fetch(context_.network, context_.self, frontend, std::move(request),
                                    context_.scenario.config.http.request_time,
-                                   context_.self->loop->now() + context_.scenario.client_timeout);
+                                   loop.now() + context_.scenario.client_timeout);
     Observations& seen = context_.seen;
-    if (frontend == seen.stopped_frontend && visit.began < seen.stopped_until && sent.verb == http::Verb::get)
+    const bool has_changed = sent.verb != http::Verb::get && response && response->status < 300;
+    if (frontend == seen.stopped_frontend && visit.began < seen.stopped_until && !has_changed)
         response = base::Errc::timed_out; // the answer may be old, so no checker gets it
     visit.took = context_.schedule.now() - visit.began;
     visit.failed = !response || response->status == 503;
@@ -571,7 +588,8 @@ awaitable<void> Caller::read_back(std::function<awaitable<void>(HostId)> read) {
 
 awaitable<void> Caller::pause(sim::DurationRange duration) {
     Loop& loop = *context_.self->loop;
-    const auto end = loop.now() + sim::random_duration(context_.random, duration);
+    const auto end =
+        loop.now() + sim::random_duration(context_.random, duration) * context_.scenario.pause_factor;
     co_await net::sleep_until(loop, end);
 }
 

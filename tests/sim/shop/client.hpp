@@ -80,8 +80,10 @@ public:
     boost::asio::awaitable<void> run(const bool& stopped);
     /// Reads all books, orders and entries through one frontend.
     boost::asio::awaitable<void> read_everything(HostId frontend);
-    /// Imports some batches of nearly the largest size.
+    /// Imports one batch of nearly the largest size, and then 3 MB as `bookstorectl` does.
     boost::asio::awaitable<void> import_much();
+    /// Lets `frontend` cache a book, changes the book during its pause, and reads it there afterwards.
+    boost::asio::awaitable<void> change_during_pause(HostId frontend);
 
 protected:
     boost::asio::awaitable<void> restock(std::uint64_t item, std::int64_t copies);

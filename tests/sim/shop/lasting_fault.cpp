@@ -14,19 +14,22 @@ using base::seconds;
 
 constexpr base::Duration healthy_time = seconds(2);
 constexpr base::Duration first_wait_max = seconds(5); ///< of promise 12
-constexpr base::Duration observed_time = seconds(4);  ///< after that wait
+constexpr base::Duration observed_time = seconds(3);  ///< after that wait
 
 std::string in_ms(base::Duration time) {
     return std::to_string(time / milliseconds(1)) + " ms";
 }
 
-/// Of the checkouts at `frontend` that began between `from` and `to`. Nothing if there were too few.
-std::optional<base::Duration> median_checkout(const std::vector<Visit>& visits, HostId frontend,
-                                              base::TimePoint from, base::TimePoint to) {
-    constexpr std::size_t samples_min = 5;
+/// Of the checkouts at `frontend`, or at any, that began between `from` and `to`. Nothing if there were too
+/// few.
+std::optional<base::Duration> median_checkout(const std::vector<Visit>& visits,
+                                              std::optional<HostId> frontend, base::TimePoint from,
+                                              base::TimePoint to) {
+    constexpr std::size_t samples_min = 4;
     std::vector<base::Duration> times;
     for (const Visit& visit : visits)
-        if (visit.is_plain_checkout && visit.frontend == frontend && visit.began >= from && visit.began < to)
+        if (visit.is_plain_checkout && visit.frontend == frontend.value_or(visit.frontend) &&
+            visit.began >= from && visit.began < to)
             times.push_back(visit.took);
     if (times.size() < samples_min) return std::nullopt;
     std::ranges::sort(times);
@@ -66,7 +69,7 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
             std::make_unique<CheckoutClient>(*client_context_, *stripe_, 200 + frontend));
         spawn_client([this, &client, frontend] { return client.run_regular(frontend, clients_stopped_); });
     }
-    importer_ = std::make_unique<Client>(*client_context_, 300);
+    clerk_ = std::make_unique<Client>(*client_context_, 300);
     employer_ = std::make_unique<Owner>(*client_context_, 301);
     spawn_client([this] { return employer_->hire(); });
     const base::TimePoint opened = schedule_.now();
@@ -82,7 +85,7 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
         require_service(fault, frontend, began + first_wait_max);
         // A narrow link makes checkouts wait behind an import.
         if (fault == LastingFault::narrow_link) continue;
-        const auto usual = median_checkout(seen_.visits, frontend.id(), opened, healthy_until);
+        const auto usual = median_checkout(seen_.visits, std::nullopt, opened, healthy_until);
         const auto now =
             median_checkout(seen_.visits, frontend.id(), began + first_wait_max, schedule_.now());
         if (!usual || !now) continue;
@@ -96,8 +99,8 @@ void Simulation::run_with_lasting_fault(LastingFault fault, Stats& stats) {
             require_service(fault, process_of(Role::frontend, machine), began);
     if (fault != LastingFault::cut_link) return;
     clients_stopped_ = true;
-    run_until([this] { return clients_running_ == 0 && !unsettled(); }, seconds(60),
-              "mails and refunds across the cut link");
+    run_until([this] { return clients_running_ == 0; }, first_wait_max + observed_time, "the last responses");
+    wait_until_settled(); // mails and refunds cross the cut link, too
 }
 
 void Simulation::require_service(LastingFault fault, const Host& frontend, base::TimePoint from) {
@@ -145,12 +148,12 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
     }
     case LastingFault::slow_disk:
         for (Host* host : processes_of(machine))
-            host->disk.slow_down(400);
+            host->disk.slow_down(2'000);
         return machine;
     case LastingFault::narrow_link:
         for (const auto& host : hosts_)
             network_.narrow(host->id(), host->config().id);
-        spawn_client([this] { return importer_->import_much(); });
+        spawn_client([this] { return clerk_->import_much(); });
         return std::nullopt;
     case LastingFault::older_disk:
         return_older_disk();
@@ -193,10 +196,15 @@ void Simulation::crash_again(Host& host, base::Duration life) {
 /// its links return a little after it.
 void Simulation::pause_machine(unsigned machine) {
     const HostId frontend = process_of(Role::frontend, machine).id();
-    const base::Duration time = sim::random_duration(random_, {seconds(2), seconds(12)});
+    spawn_client([this, frontend] { return clerk_->change_during_pause(frontend); });
+    run_for(milliseconds(20));
+    const base::Duration time = one_in(4) ? first_wait_max + 2 * observed_time
+                                          : sim::random_duration(random_, {seconds(2), seconds(6)});
     const base::TimePoint end = schedule_.now() + time;
     seen_.stopped_frontend = frontend;
     seen_.stopped_until = end + scenario_.config.timings.lease;
+    // Then the lease expires without a missed invalidation, and no probation tells the frontend of it.
+    if (one_in(2)) seen_.quiet_until = schedule_.now() + scenario_.config.timings.lease * 3 / 2;
     for (Host* host : processes_of(machine))
         host->process()->loop.pause_after(0);
     for_each_link(machine, {}, [this](HostId from, HostId to) { network_.cut(from, to); });

@@ -193,6 +193,7 @@ struct Observations {
     /// The clocks of this frontend were stopped, so promise 4 lets it show old data until that time.
     std::optional<unsigned> stopped_frontend;
     base::TimePoint stopped_until{};
+    base::TimePoint quiet_until{}; ///< clients hold their requests back
 
     // Shops with a checkout.
     bool has_checkout = false;
@@ -202,6 +203,7 @@ struct Observations {
     bool short_keys = false;         ///< see Payments
     bool day_passed = false;         ///< see Payments
     bool clocks_jump = false;
+    bool days_to_pay = false;           ///< by the configuration file
     std::optional<unsigned> wrong_host; ///< only the processes with this id have a wrong clock
     bool deadlines_pause = false;       ///< after a long stop or shop.restored
     base::WallTime calm_since{};        ///< all processes are ready after the faults

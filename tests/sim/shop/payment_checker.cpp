@@ -271,7 +271,7 @@ std::optional<std::string> find_unsettled(const Ledger& ledger, const SimStripe&
     const base::WallTime horizon = shop::later_by(now, 30);
     const auto is_due = [&](const Entry& made) {
         const bool has_days = made.type == shop::entry_type::order_placed &&
-                              made.checkout->settings.version != shop::EntryNumber{};
+                              (seen.days_to_pay || made.checkout->settings.version != shop::EntryNumber{});
         return !(seen.clocks_jump || has_days) || *made.expires_at < horizon;
     };
     for (const auto& [id, hold] : ledger.holds)

@@ -24,6 +24,7 @@ void Simulation::add_stripe() {
     seen_.has_checkout = true;
     seen_.short_keys = scenario_.payments->short_keys;
     seen_.clocks_jump = scenario_.every(Fault::clock_jump) != base::Duration{};
+    seen_.days_to_pay = scenario_.config.checkout.unpaid_time >= std::chrono::days(1);
     seen_.has_quota = scenario_.config.checkout.open_per_client_max > 0;
 }
 
@@ -91,7 +92,8 @@ void Simulation::wait_until_settled() {
         if (problem && schedule_.now() >= end)
             throw sim::Failure("a minute after the faults, " + *problem + describe());
         converged = !problem;
-        converged ? wait_until_converged() : run_for(base::milliseconds(250));
+        converged ? wait_until_converged()
+                  : run_for(base::milliseconds(scenario_.lasting_fault ? 1'000 : 250));
     }
 }
 
@@ -116,6 +118,7 @@ void Simulation::fail_and_repeat_refunds() {
 
 void Simulation::settle_payments() {
     wait_until_settled();
+    if (scenario_.lasting_fault) return; // the rest has nothing to do with that fault
     fail_and_repeat_refunds();
     if (!one_in(2)) return;
     trace("Stripe repeats its events");

@@ -237,12 +237,14 @@ Scenario Scenario::with(LastingFault fault, base::Random& random) {
     s.readers = 1;
     s.end_faults();
     s.dead_time = base::seconds(3);
-    s.think_time = {milliseconds(20), milliseconds(400)};
+    s.think_time = {milliseconds(20), milliseconds(300)};
+    s.pause_factor = 5;
     s.client_timeout = base::seconds(5);
     s.corrections_percent = 8;
     set_checkout(s.config, random);
     s.config.checkout.open_per_client_max = s.config.checkout.unpaid_per_client_max = 0;
-    s.payments = Payments{.customers = 3, .staff = 2, .requests_per_second = 100};
+    s.config.checkout.unpaid_time = std::chrono::days(14);
+    s.payments = Payments{.customers = 2, .staff = 2, .requests_per_second = 100};
     if (fault == LastingFault::older_disk) s.recovered = {cluster::Role::catalog};
     return s;
 }

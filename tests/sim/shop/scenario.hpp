@@ -96,6 +96,7 @@ struct Scenario {
     sim::Interval& every(Fault fault) { return every_[static_cast<std::size_t>(fault)]; }
 
     sim::DurationRange think_time{};  ///< of a client between two operations
+    int pause_factor = 1;             ///< for all pauses of clients: checkers take long for a long history
     base::Duration client_timeout{};  ///< for one response
     unsigned corrections_percent = 0; ///< of operations: corrections, stock changes and imports
     unsigned attempts_max = 4;        ///< per purchase or change

@@ -238,7 +238,7 @@ private:
     std::vector<std::unique_ptr<CheckoutClient>> checkout_clients_; ///< the first two are of the staff
     std::vector<std::unique_ptr<Owner>> owners_;
     std::vector<std::unique_ptr<WindowClient>> window_clients_;
-    std::unique_ptr<Client> importer_; ///< of a shop with a lasting fault, like the next
+    std::unique_ptr<Client> clerk_; ///< of a shop with a lasting fault, like the next
     std::unique_ptr<Owner> employer_;
     std::uint64_t events_ = 0;
 };
