@@ -20,6 +20,69 @@ TEST_CASE("a leader with a lease answers reads at once", "[read][lease]") {
     CHECK(group.wire.empty());
 }
 
+TEST_CASE("a read may ask the majority in spite of the lease", "[read][lease]") {
+    const int voters = GENERATE(1, 3);
+    Group group(voters);
+    group.elect(1);
+    REQUIRE(group.raft(1).lease_until() > group.now);
+    group.step(1, ReadRequested{7, true});
+    CHECK(group.read_result(1, 7).has_value() == (voters == 1));
+    group.deliver();
+    CHECK(group.read_result(1, 7).value().ok);
+}
+
+TEST_CASE("keep-alives that overtake large entries keep the lease, and cause no repetition",
+          "[read][lease]") {
+    Group group(3);
+    group.elect(1);
+    const auto index = group.propose(1);
+    const Filter is_fast = [](const Message& message) { return message.is_urgent || message.to == id(1); };
+    for (int heartbeats = 0; heartbeats < 40; ++heartbeats) {
+        group.advance_clock(heartbeat_interval);
+        for (const int node : {1, 2, 3})
+            group.tick(node);
+        group.deliver_only(is_fast);
+        group.deliver_only(is_fast);
+        REQUIRE(group.raft(1).lease_until() > group.now);
+    }
+    const auto has_entries = [](const AppendRequest& request) { return !request.entries.empty(); };
+    CHECK(std::ranges::count_if(group.on_wire<AppendRequest>(1, 2), has_entries) == 1);
+    group.deliver();
+    CHECK(group.commit(1) == index);
+}
+
+TEST_CASE("a leader steps down when its majority has become too slow for a lease", "[read][lease]") {
+    Group group(3);
+    group.elect(1);
+    group.advance(heartbeat_interval);
+    const auto began = group.now;
+    // The followers hear each heartbeat at once. Their answers take T.
+    const Filter is_due = [&](const Message& message) {
+        const auto* reply = std::get_if<AppendReply>(&message.body);
+        return reply == nullptr || reply->request_sent_at + election_timeout <= group.now;
+    };
+    while (group.leads(1) && group.now < began + 10 * election_timeout) {
+        group.advance_clock(heartbeat_interval);
+        group.tick(1);
+        group.deliver_only(is_due);
+    }
+    CHECK(group.now > began + 4 * election_timeout);
+    CHECK(group.now < began + 6 * election_timeout);
+    REQUIRE(group.run_until([&] { return group.leader() != 0; }, 10 * election_timeout));
+    CHECK(group.leader() != 1);
+}
+
+TEST_CASE("a leader may skip terms, and is elected again at once", "[read][lease]") {
+    Group group(3);
+    group.elect(1);
+    const auto before = number(group.raft(1).term());
+    group.step(2, TermsSkipped{500});
+    group.step(1, TermsSkipped{1'000});
+    group.deliver();
+    CHECK(group.leads(1));
+    CHECK(number(group.raft(2).term()) == before + 1'001);
+}
+
 TEST_CASE("without a lease a round of heartbeats confirms a read", "[read]") {
     Group group(3);
     group.elect(1);

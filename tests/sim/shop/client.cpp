@@ -165,7 +165,7 @@ awaitable<void> Client::import_much() {
 }
 
 awaitable<void> Client::change_during_pause(HostId frontend) {
-    constexpr std::uint64_t item = 6;
+    constexpr std::uint64_t item = 5;
     co_await look_up(frontend, item);
     co_await pause({base::milliseconds(10), base::milliseconds(20)});
     co_await restock(item, 1);
@@ -560,7 +560,8 @@ awaitable<Caller::Result> Caller::request(HostId frontend, http::Request request
                                    context_.scenario.config.http.request_time,
                                    loop.now() + context_.scenario.client_timeout);
     Observations& seen = context_.seen;
-    const bool has_changed = sent.verb != http::Verb::get && response && response->status < 300;
+    const bool reads = sent.verb == http::Verb::get || sent.path == "/v1/quotes";
+    const bool has_changed = !reads && response && response->status < 300;
     if (frontend == seen.stopped_frontend && visit.began < seen.stopped_until && !has_changed)
         response = base::Errc::timed_out; // the answer may be old, so no checker gets it
     visit.took = context_.schedule.now() - visit.began;

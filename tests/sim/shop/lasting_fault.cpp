@@ -204,13 +204,15 @@ void Simulation::pause_machine(unsigned machine) {
     seen_.stopped_frontend = frontend;
     seen_.stopped_until = end + scenario_.config.timings.lease;
     // Then the lease expires without a missed invalidation, and no probation tells the frontend of it.
-    if (one_in(2)) seen_.quiet_until = schedule_.now() + scenario_.config.timings.lease * 3 / 2;
+    const bool is_quiet = one_in(2);
+    if (is_quiet) seen_.quiet_until = schedule_.now() + scenario_.config.timings.lease * 3 / 2;
     for (Host* host : processes_of(machine))
         host->process()->loop.pause_after(0);
     for_each_link(machine, {}, [this](HostId from, HostId to) { network_.cut(from, to); });
     spawn_client([this, frontend, end] { return employer_->dismiss_during_pause(frontend, end); });
-    later(time, [this, machine, time] {
+    later(time, [this, machine, time, is_quiet] {
         trace("resume host " + std::to_string(machine));
+        if (is_quiet) seen_.quiet_until = seen_.stopped_until; // further writes would refresh the cache
         for (Host* host : processes_of(machine)) {
             host->clock.lose(time);
             host->process()->loop.resume(one_in(2));

@@ -44,4 +44,30 @@ TEST_CASE("a new frontend behind a firewall names the group that it cannot reach
         CHECK_THAT(shop.staff.get(target).response.body, !Catch::Contains("upgrade"));
 }
 
+TEST_CASE("a read waits for a catalog that is starting when the other one dies", "[api][reach]") {
+    Shop shop({.catalogs = 2, .orders = 2});
+    shop.kill("catalog-1");
+    shop.settle();
+    shop.kill("catalog-0");
+    const Pending book = shop.guest.begin("GET", "/v1/books/5");
+    shop.run_for(base::milliseconds(300));
+    shop.start("catalog-1");
+    shop.wait(book).expect(200);
+}
+
+TEST_CASE("a new leader without order servers changes books, but sells nothing", "[api][reach]") {
+    Shop shop({.settings = pay_later});
+    const std::string reservation = R"({"lines": [{"item": 1}], "expires_in": 600})";
+    shop.kill("order-0");
+    shop.staff.post("/v1/reservations", reservation).expect(201);
+    shop.kill("catalog-0");
+    shop.start("catalog-0");
+    shop.run_for(base::seconds(3));
+    shop.staff.patch("/v1/books/1", R"({"cost": 990})").expect(200);
+    shop.guest.in_public().get("/?book=1").expect(200);
+    shop.staff.post("/v1/reservations", reservation).expect(503);
+    shop.restart("order-0");
+    shop.staff.post("/v1/reservations", reservation).expect(201);
+}
+
 } // namespace bookstore::api::reach_test

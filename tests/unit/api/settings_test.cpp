@@ -183,7 +183,7 @@ TEST_CASE("a frontend that is cut off shows no old price", "[api][settings]") {
     Shop shop({.frontends = 2, .settings = pay_later});
     const Client stranger = shop.guest.at("frontend-1");
     stranger.get("/v1/shop").expect(200);
-    shop.cut("frontend-1", "catalog-0");
+    shop.cut_off("frontend-1");
     save(shop, post_with("{}"));
     stranger.get("/v1/shop").expect(503);
     quote(stranger).expect(503);

@@ -337,6 +337,11 @@ void Shop::cut(const std::string& process, const std::string& other) {
     impl_->world.network.cut(b, a);
 }
 
+void Shop::cut_off(const std::string& process) {
+    for (const auto& other : impl_->hosts)
+        if (other.first != process) cut(process, other.first);
+}
+
 void Shop::restart(const std::string& process) {
     kill(process);
     impl_->start(impl_->hosts.at(process));

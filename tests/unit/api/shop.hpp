@@ -70,8 +70,10 @@ public:
     void start(const std::string& process);
     /// Delays all messages between `process` and the others.
     void set_round_trip(const std::string& process, base::Duration time);
-    /// Drops all messages between two processes.
+    /// Drops all messages between two processes. They soon find a detour, if there is one.
     void cut(const std::string& process, const std::string& other);
+    /// The same between `process` and all others.
+    void cut_off(const std::string& process);
     /// Replaces ShopOptions::settings for processes that start from now on.
     void configure(const std::string& settings);
 

@@ -47,7 +47,7 @@ TEST_CASE("a cached page shows each change at every frontend", "[api][pages]") {
         CHECK_THAT(page(reader, step.target), Contains(step.shown));
     }
     page(reader, "/?book=1");
-    shop.cut("frontend-1", "catalog-0");
+    shop.cut_off("frontend-1");
     shop.staff.patch("/v1/books/1", R"({"cost": 6})").expect(200);
     CHECK_THAT(reader.get("/?book=1").expect(503).response.body, Contains("0221 555"));
     reader.get("/?cart").expect(200);

@@ -240,7 +240,7 @@ TEST_CASE("a frontend that is cut off never admits a removed employee", "[api][s
     const Client packer = device_of(shop, "packer");
     const std::string unused = invite(shop, "packer");
     packer.at("frontend-1").get("/v1/sign-ins/current").expect(200);
-    shop.cut("frontend-1", "catalog-0");
+    shop.cut_off("frontend-1");
     shop.staff.new_key().repeating().remove("/v1/staff/packer").expect(204);
     packer.at("frontend-1").get("/v1/sign-ins/current").expect(503);
     shop.staff.at("frontend-1").get("/v1/sign-ins/current").expect(200);

@@ -269,6 +269,110 @@ TEST_CASE_METHOD(Fixture, "acknowledgements of another term, index or session co
     CHECK_FALSE(table.may_propose(at(1'200)));
 }
 
+TEST_CASE_METHOD(Fixture, "a frontend whose clock was stopped learns from the epoch that its lease had ended",
+                 "[cluster][lease]") {
+    ClientLease lease;
+    CHECK(lease.granted(*table.ask(f0, 0, 1, at(0), for_ever), at(0), at(1)));
+    table.ask(f1, 0, 1, at(100), for_ever);
+    CHECK_FALSE(lease.granted(*table.ask(f0, 5, 1, at(250), for_ever), at(250), at(251)));
+    table.ask(f0, 5, 1, at(2'500), for_ever); // after a pause of two seconds; this grant is lost
+    CHECK(lease.granted(*table.ask(f0, 5, 1, at(2'750), for_ever), at(750), at(751)));
+}
+
+TEST_CASE("a frontend that has forgotten its terms takes the grant of an earlier one", "[cluster][lease]") {
+    ClientLease lease;
+    lease.granted(grant_of(6), at(0), at(10));
+    lease.forget_terms();
+    CHECK(lease.known_term() == 0);
+    CHECK(lease.granted(grant_of(5), at(2'000), at(2'010)));
+}
+
+/// Three frontends, which are slow beyond 250 ms. Each call continues at `now`.
+struct ThreeFrontends {
+    ThreeFrontends() { table.lead(5, at(-2'000)); }
+
+    bool gets_lease(FrontendSession who) { return table.ask(who, 0, index, at(now), for_ever).has_value(); }
+    /// A batch, which the frontends confirm after these times; nothing: never.
+    void write(std::array<std::optional<int>, 3> took_ms) {
+        for (const FrontendSession who : all)
+            gets_lease(who);
+        table.begin(++index, at(now));
+        for (const FrontendSession who : all)
+            if (const auto ms = took_ms.at(who.frontend)) table.acknowledge(who, 5, index, milliseconds(*ms));
+        while (!table.may_propose(at(now)))
+            now += 10;
+        table.end();
+    }
+    /// The time until `who` gets a lease, if it answers every probe and the others renew theirs.
+    int probation_ms(FrontendSession who) {
+        for (const int began = now;; now += 10) {
+            gets_lease(all[1]);
+            table.probed(who, milliseconds(1), at(now));
+            if (gets_lease(who)) return now - began;
+        }
+    }
+
+    static constexpr std::array<FrontendSession, 3> all{f0, f1, FrontendSession{2, 300}};
+    LeaseTable table{3, milliseconds(1'000), milliseconds(30), milliseconds(250)};
+    int now = 0;
+    std::uint64_t index = 1;
+};
+
+TEST_CASE_METHOD(ThreeFrontends,
+                 "a frontend that has missed an invalidation gets no lease until it is reached",
+                 "[cluster][lease]") {
+    write({std::nullopt, 1, 1});
+    CHECK(now == 1'030);
+    CHECK_FALSE(gets_lease(f0));
+    CHECK_FALSE(gets_lease(f0_again));
+    table.probed(f0, std::nullopt, at(now));
+    write({std::nullopt, 1, 1});
+    CHECK(now == 1'030);
+    CHECK(probation_ms(f0) == 0);
+}
+
+TEST_CASE_METHOD(ThreeFrontends, "probation doubles up to a limit, and starts anew after a quiet time",
+                 "[cluster][lease]") {
+    for (const int leases : {0, 1, 2, 4, 8, Probation::wait_leases_max, Probation::wait_leases_max}) {
+        write({std::nullopt, 1, 1});
+        CHECK(probation_ms(f0) == leases * 1'000);
+    }
+    now += Probation::memory_leases * 1'000;
+    write({std::nullopt, 1, 1});
+    CHECK(probation_ms(f0) == 0);
+}
+
+TEST_CASE_METHOD(ThreeFrontends, "a repeated probation needs one run of the process, unless no other serves",
+                 "[cluster][lease]") {
+    write({std::nullopt, 1, 1});
+    probation_ms(f0);
+    write({std::nullopt, 1, 1});
+    for (std::uint64_t session = 1; session < 10; ++session, now += 400) {
+        gets_lease(f1);
+        table.probed({0, session}, milliseconds(1), at(now));
+        CHECK(table.on_probation(0));
+    }
+    now += 1'000;
+    table.probed(f0_again, milliseconds(1), at(now));
+    CHECK(gets_lease(f0_again));
+}
+
+TEST_CASE_METHOD(ThreeFrontends, "only the one slow frontend among fast ones is put on probation",
+                 "[cluster][lease]") {
+    for (unsigned batch = 0; batch < 2 * LeaseTable::slow_batches_max; ++batch)
+        write({400, batch % 2 == 0 ? 300 : 200, 1});
+    CHECK(gets_lease(f0));
+    write({1, 1, 1});
+    for (unsigned batch = 0; batch < LeaseTable::slow_batches_max; ++batch) {
+        CHECK(gets_lease(f0));
+        write({400, 1, 1});
+    }
+    table.probed(f0, milliseconds(400), at(now));
+    CHECK_FALSE(gets_lease(f0));
+    table.probed(f0, milliseconds(200), at(now));
+    CHECK(gets_lease(f0));
+}
+
 TEST_CASE_METHOD(Fixture, "a new term starts without registrations", "[cluster][lease]") {
     outwait_predecessors();
     table.ask(f0, 0, 1, at(1'100), for_ever);

@@ -47,6 +47,32 @@ TEST_CASE("a call is answered by the handler of its method", "[rpc]") {
     fixture.run(scenario);
 }
 
+TEST_CASE("urgent methods take a second stream, and disconnect() ends the calls on both", "[rpc]") {
+    LoopFixture fixture;
+    Process here(fixture);
+    Process there(fixture);
+    here.transport.set_urgent(never);
+    std::vector<Process::Answer> answers;
+    const auto scenario = [&]() -> awaitable<void> {
+        call_many(fixture, here, there.where, never, 1, answers);
+        const auto answer =
+            co_await here.transport.call(there.where, echo, "a", fixture.in(base::seconds(15)));
+        CHECK(answer.has_value());
+        const auto is_waiting = [&] { return there.waiting == 1; };
+        CHECK_AWAITED(co_await fixture.eventually(is_waiting));
+        CHECK(fixture.metric("bookstored_peer_streams") == 4);
+        CHECK(here.states == std::vector{true});
+
+        here.transport.disconnect(there.where);
+        const auto is_connected_again = [&] { return answers.size() == 1 && here.states.size() == 3; };
+        CHECK_AWAITED(co_await fixture.eventually(is_connected_again));
+        CHECK(answers.at(0).error() == Errc::connection_lost);
+        CHECK(here.states == std::vector{true, false, true});
+        there.release.open();
+    };
+    fixture.run(scenario);
+}
+
 TEST_CASE("a process may call itself", "[rpc]") {
     LoopFixture fixture;
     Process here(fixture);

@@ -97,11 +97,12 @@ TEST_CASE("an unknown outcome is not hidden by a later refusal", "[frontend][ord
     CHECK(response.body.find("could not be established") != std::string::npos);
 }
 
-TEST_CASE("when no order replica is up the answer is 503 at once", "[frontend][order]") {
+TEST_CASE("when no order replica has been up for the time of a request the answer is 503 at once",
+          "[frontend][order]") {
     const auto shop = Shop::open();
     for (unsigned id = 0; id < 2; ++id)
         shop->reports.at(shop->at(Role::order, id)) = Errc::unreachable;
-    shop->scheduler.run_for(milliseconds(1'100));
+    shop->scheduler.run_for(milliseconds(1'100) + shop->config.http.request_time);
     const auto started = shop->scheduler.now();
     CHECK(shop->get("/buy?item=2").status == 503);
     CHECK(shop->get("/v1/orders/1").status == 503);

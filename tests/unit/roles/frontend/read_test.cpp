@@ -196,11 +196,12 @@ TEST_CASE("a refused connection marks the replica as down", "[frontend][read]") 
     CHECK(shop->get("/crashed?id=1").body == "False");
 }
 
-TEST_CASE("when no catalog is up the answer is 503 at once", "[frontend][read]") {
+TEST_CASE("when no catalog has been up for the time of a request the answer is 503 at once",
+          "[frontend][read]") {
     const auto shop = Shop::open();
     for (unsigned id = 0; id < 3; ++id)
         shop->reports.at(shop->at(Role::catalog, id)) = Errc::unreachable;
-    shop->scheduler.run_for(milliseconds(1'100));
+    shop->scheduler.run_for(milliseconds(1'100) + shop->config.http.request_time);
     const auto started = shop->scheduler.now();
     const auto response = shop->get("/lookup?item=3");
     CHECK(response.status == 503);

@@ -1,0 +1,163 @@
+#include <deque>
+
+#include <catch2/catch.hpp>
+
+#include <bookstore/rpc/detour.hpp>
+
+#include "support/virtual_network.hpp"
+
+namespace detour_test {
+namespace {
+
+using namespace bookstore;
+using base::Errc;
+using base::seconds;
+using Answer = base::result<std::string>;
+
+constexpr rpc::Method echo_method{1};
+
+struct ShopOf final : rpc::Gate {
+    explicit ShopOf(std::uint64_t shop) : id(shop) {}
+    std::uint64_t greeting() const override { return id; }
+    std::optional<Errc> refusal(std::uint64_t theirs, rpc::Method method) override {
+        if (method == echo_method && theirs != id) return Errc::unauthorized;
+        return std::nullopt;
+    }
+    std::uint64_t id;
+};
+
+net::Endpoint address_of(std::size_t process) {
+    return {"host-" + std::to_string(100 + process), 1};
+}
+
+/// Answers a call of `echo_method` with its request, and keeps such messages.
+struct Member {
+    Member(test::VirtualNetwork& network, std::size_t number)
+        : direct(network, address_of(number)),
+          detour(rpc::Detour::over(direct, network.scheduler().executor(), network.scheduler(), metrics,
+                                   std::to_string(number), base::milliseconds(500))) {
+        detour.on_call(echo_method,
+                       [](std::string request, base::TimePoint) -> boost::asio::awaitable<Answer> {
+                           co_return request;
+                       });
+        detour.on_message(echo_method,
+                          [this](std::string message) { messages.push_back(std::move(message)); });
+    }
+    bool has_detour() { return metrics.expose().find("\nbookstored_detours 1") != std::string::npos; }
+
+    base::Metrics metrics;
+    test::VirtualTransport direct;
+    rpc::Detour& detour;
+    std::vector<std::string> messages;
+};
+
+/// Process 0 talks to process 1.
+struct Members {
+    explicit Members(std::size_t count) {
+        for (std::size_t number = 0; number < count; ++number) {
+            std::vector<rpc::Detour::Peer> peers;
+            for (std::size_t other = 0; other < count; ++other)
+                if (other != number) peers.push_back({std::to_string(other), address_of(other)});
+            all.emplace_back(network, number).detour.set_peers(peers);
+        }
+    }
+
+    void cut(std::size_t one, std::size_t other) { network.cut(address_of(one), address_of(other)); }
+    Answer call(rpc::Method method = echo_method) {
+        const auto deadline = scheduler.now() + base::milliseconds(100);
+        const auto answer =
+            test::begin(scheduler, all[0].detour.call(address_of(1), method, "hello", deadline));
+        scheduler.run_for(base::milliseconds(101));
+        return answer->value();
+    }
+    /// Returns the last answer.
+    Answer call_for(base::Duration time) {
+        for (const auto end = scheduler.now() + time; scheduler.now() < end;)
+            static_cast<void>(call());
+        return call();
+    }
+
+    test::VirtualScheduler scheduler;
+    test::VirtualNetwork network{scheduler};
+    std::deque<Member> all;
+};
+
+TEST_CASE("calls and messages go around a cut link, and return to it when it works", "[rpc][detour]") {
+    Members members(3);
+    CHECK(members.call().value() == "hello");
+    CHECK_FALSE(members.all[0].has_detour());
+
+    members.cut(0, 1);
+    CHECK(members.call().error() == Errc::timed_out);
+    CHECK(members.call_for(base::milliseconds(1'200)).value() == "hello");
+    CHECK(members.all[0].has_detour());
+    members.all[0].detour.notify(address_of(1), echo_method, "news");
+    CHECK(members.call(rpc::Method{99}).error() == Errc::protocol_error);
+    CHECK(members.all[1].messages == std::vector<std::string>{"news"});
+    CHECK(members.all[2].messages.empty());
+
+    members.network.mend_all();
+    CHECK(members.call_for(base::milliseconds(500)).has_value());
+    CHECK(members.all[0].has_detour()); // the link may fail again
+    CHECK(members.call_for(seconds(2)).has_value());
+    CHECK_FALSE(members.all[0].has_detour());
+}
+
+TEST_CASE("a detour has one hop", "[rpc][detour]") {
+    Members members(4);
+    members.cut(0, 1);
+    members.cut(0, 3);
+    members.cut(2, 1);
+    CHECK(members.call_for(seconds(5)).error() == Errc::timed_out);
+    CHECK_FALSE(members.all[0].has_detour());
+}
+
+TEST_CASE("another relay replaces one that fails", "[rpc][detour]") {
+    Members members(4);
+    members.cut(0, 1);
+    members.cut(0, 3);
+    REQUIRE(members.call_for(seconds(2)).has_value());
+    members.network.mend(address_of(0), address_of(3));
+    members.all[2].direct.close();
+    CHECK(members.call_for(seconds(2)).has_value());
+}
+
+TEST_CASE("searches take turns among more processes than one of them asks", "[rpc][detour]") {
+    const std::size_t count = 2 * rpc::Detour::relays_asked_max + 4;
+    Members members(count);
+    for (std::size_t other = 0; other < count - 1; ++other)
+        members.cut(1, other);
+    CHECK(members.call_for(seconds(1)).has_error());
+    CHECK(members.call_for(seconds(6)).has_value());
+}
+
+TEST_CASE("a process relays and accepts envelopes only among its peers", "[rpc][detour]") {
+    Members members(3);
+    const auto forgetful = GENERATE(1U, 2U);
+    const auto known = 3 - forgetful;
+    members.all[forgetful].detour.set_peers({{std::to_string(known), address_of(known)}});
+    members.cut(0, 1);
+    CHECK(members.call_for(seconds(3)).error() == Errc::timed_out);
+}
+
+TEST_CASE("the receiver's gate judges the sender, not the relay", "[rpc][detour]") {
+    Members members(3);
+    const std::uint64_t senders_shop = GENERATE(7U, 8U);
+    members.all[0].detour.set_gate(std::make_shared<ShopOf>(senders_shop));
+    members.all[1].detour.set_gate(std::make_shared<ShopOf>(7));
+    members.all[2].detour.set_gate(std::make_shared<ShopOf>(15 - senders_shop));
+    members.cut(0, 1);
+    CHECK(members.call_for(seconds(2)) == (senders_shop == 7 ? Answer("hello") : Answer(Errc::unauthorized)));
+}
+
+TEST_CASE("an envelope is decoded whole or not at all", "[rpc][detour]") {
+    const std::string bytes = encode(rpc::Envelope{"order-0", "catalog-2", rpc::Method{0x1005}, 7, "books"});
+    CHECK(bytes == std::string("\7order-0\11catalog-2\x85\x20\7\0\0\0\0\0\0\0\5books", 34));
+    CHECK(encode(rpc::decode_envelope(bytes).value()) == bytes);
+    for (std::size_t size = 0; size < bytes.size(); ++size)
+        CHECK(rpc::decode_envelope(bytes.substr(0, size)).error() == Errc::protocol_error);
+    CHECK(rpc::decode_envelope(bytes + "x").error() == Errc::protocol_error);
+}
+
+} // namespace
+} // namespace detour_test
