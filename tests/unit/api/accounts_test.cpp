@@ -298,6 +298,27 @@ TEST_CASE_METHOD(Counter, "invoices have one series a year, and outlast changes 
     shows(R"({"invoices": [{"number": "2027-0001"}]})");
 }
 
+TEST_CASE("after a clock was a year ahead, invoices have the year of their date", "[api][accounts]") {
+    const bool is_upgraded_later = GENERATE(false, true);
+    Counter counter(is_upgraded_later ? "[consensus]\nfeature-level-max = 10\n" : "");
+    const auto next_number = [&] {
+        counter.place("{}");
+        return counter.post("invoices").expect(201).text("/number");
+    };
+    CHECK(next_number() == "2026-0001");
+    counter.shop.skip(std::chrono::days(365));
+    CHECK(next_number() == "2027-0001");
+    counter.shop.skip(-std::chrono::days(365));
+    if (is_upgraded_later) {
+        CHECK(next_number() == "2027-0002");
+        counter.restart_with(settings);
+        counter.shop.run_for(base::seconds(5));
+    }
+    const std::string number = next_number();
+    CHECK(number == (is_upgraded_later ? "2026-B-0001" : "2026-0002"));
+    counter.shop.staff.get(counter.path + "/papers/" + number).expect(200);
+}
+
 TEST_CASE("checkouts at the same time each get their own answer", "[api][accounts][limits]") {
     Shop shop({.settings = pay_later, .books = "id,title,topic,price,stock\n1,Book,t,1.00,10000\n"});
     std::vector<Pending> answers;
