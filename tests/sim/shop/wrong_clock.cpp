@@ -31,8 +31,18 @@ void Simulation::set_wrong_clock() {
     }
 }
 
+/// Nobody contradicts clocks that are wrong together, as on a single host. So the shop dates invoices
+/// wrongly.
 void Simulation::jump_clocks() {
-    seen_.wrong_host ? set_wrong_clock() : set_clock(random_host());
+    if (seen_.wrong_host) return set_wrong_clock();
+    if (!stripe_ || !one_in(2)) return set_clock(random_host());
+    const auto set_all = [this](std::chrono::days error) {
+        trace("set all wall clocks ahead by " + std::to_string(error.count()) + " days");
+        for (const auto& host : hosts_)
+            host->clock.set_wall_error(error);
+    };
+    set_all(std::chrono::days(365));
+    later(base::milliseconds(1'000 + random_.below(2'000)), [set_all] { set_all({}); });
 }
 
 /// The simulated shops are in UTC. Until an upgrade is complete, numbers never go back to an earlier year.
