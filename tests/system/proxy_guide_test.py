@@ -73,7 +73,8 @@ class Guide(ProxyTest):
         sites = self.local(f'{{\n{CADDY_OPTIONS}{options}}}\n{sites}')
         sites = sites.replace('\nbooks.example {{', '\nhttp://127.0.0.1:{port} {{\nlog')
         sites = sites.replace('http://books.example', f'http://127.0.0.1:{free_ports(1)[0]}')
-        return str(self.proxy('caddy', ['caddy', 'run', '--adapter', 'caddyfile', '--config', '{folder}/config'], sites))
+        command = ['caddy', 'run', '--adapter', 'caddyfile', '--config', '{folder}/config']
+        return str(self.proxy('caddy', command, sites))
 
     def entrance(self, options: str = '') -> str:
         subprocess.check_output([BIN / 'bookstorectl', 'init', '--domain=books.example', 'localhost'],
@@ -138,8 +139,8 @@ class Guide(ProxyTest):
     def test_nginx(self) -> None:
         site = self.local(block_with('upstream shop')).replace('server {{', 'server {{ listen 127.0.0.1:{port};')
         config = re.sub(r'server {{.*', lambda _: site.replace('/var/log/nginx', '{folder}'), NGINX)
-        self.try_example(
-            lambda: self.proxy('nginx', ['nginx', '-g', 'daemon off;', '-p', '{folder}', '-c', '{folder}/config'], config))
+        command = ['nginx', '-g', 'daemon off;', '-p', '{folder}', '-c', '{folder}/config']
+        self.try_example(lambda: self.proxy('nginx', command, config))
         self.assertIn('GET /office 200', self.proxy_log.with_name('shop.log').read_text())
 
     def test_haproxy(self) -> None:
