@@ -136,7 +136,7 @@ vrrp_script bookstored_ready {
     script "/bin/sh -c '/usr/bin/curl -fs -m 2 -o /dev/null http://%LISTENER%/healthz || %SCRIPT% outage %DOMAIN% %OTHERS%'"
     user nobody nogroup
     interval 2
-    timeout 5
+    timeout 10
     fall 3
 }
 
