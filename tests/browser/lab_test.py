@@ -34,7 +34,9 @@ return document.querySelector('.step')?.textContent;
 HAS_COLOUR = """
 const canvas = document.querySelector('.stage canvas'), colour = getComputedStyle(canvas).getPropertyValue(arguments[0]);
 const pixel = new Uint32Array(new Uint8Array([...colour.match(/\\w\\w/g).map(part => parseInt(part, 16)), 255]).buffer)[0];
-return !canvas.hidden && new Uint32Array(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.buffer).includes(pixel);
+const {width, height} = canvas, copy = new OffscreenCanvas(width, height).getContext('2d', {willReadFrequently: true});
+copy.drawImage(canvas, 0, 0);
+return !canvas.hidden && new Uint32Array(copy.getImageData(0, 0, width, height).data.buffer).includes(pixel);
 """
 
 

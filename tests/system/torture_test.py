@@ -18,7 +18,8 @@ SVG = '{http://www.w3.org/2000/svg}'
 
 # The first argument is the name of an option of torture. Host 10.99.0.1N has the processes with the id N.
 FAULT_SCRIPT = r'''#!/bin/sh -eu
-n=${2#*0.0.1} lost=${0%/*}/lost-$n
+n=${2#10.99.0.1}
+lost=${0%/*}/lost-$n
 at() { net=$(cat "$SHOP_RUN/frontend-$n/netns") && nsenter --net="$net" "$@"; }
 now_ms() { sed 's/\.//; s/ .*/0/' /proc/uptime; }
 case $1 in
@@ -90,7 +91,7 @@ class Torture(unittest.TestCase):
         pairs = {'pause-machine resume-machine': '', 'cut-link mend-link': '{peer-host}', 'close-port open-port': '{port}', 'save-disk restore-disk': '{name}'}
         options = [f'--{name}-command="$SHOP_BIN/fault" {name} {{host}} {rest}' for pair, rest in pairs.items() for name in pair.split()]
         options += ['--kill-command="$SHOP_TOP/scripts/kill-replica" {role} {id} -9', '--start-command="$SHOP_TOP/scripts/restart-replica" {role} {id}']
-        inside = 'echo $$; exec "$SHOP_BIN/bookstorectl" --config="$SHOP_RUN/cluster.conf" torture "$@"'
+        inside = 'echo $$; exec "$SHOP_BIN/bookstorectl" --config="$SHOP_RUN/cluster.conf" --admin-secret-file="$FAULT_ADMIN_SECRET_FILE" torture "$@"'
         lib = TOP / 'scripts/fault/lib'
         torture = subprocess.Popen([lib / 'hosts-here', lib / 'three-hosts.conf', 'sh', '-c', inside, 'sh', *options, '--crash-loops', '--seed=1',
                                     '--seconds=300', '--clients=4', '--checkouts=1', '--fault-interval=1', f'--wait={TIMEOUT_S}'],

@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 
 namespace bookstore::ctl::torture {
@@ -258,8 +259,13 @@ awaitable<void> FaultInjector::disturb_group(std::string role, base::Random rng)
                 if (one.name() == leader) drawn.target = one;
         drawn.leader = drawn.target.name() == leader;
         const std::set<ProcessId> hit = hit_by(*drawn.commands, drawn.target, drawn.peer, targets_);
-        if (stopped_ || !may_disturb(hit)) continue;
-        if (cuts && (link_is_cut_ || hit.contains({drawn.peer.role, drawn.peer.id}))) continue;
+        if (cuts && hit.contains({drawn.peer.role, drawn.peer.id})) continue;
+        // A fault of a whole host would seldom find a moment without smaller faults by chance.
+        if (hit.size() > 1 && can_serve_without(hit, sizes_)) {
+            co_await wait_until_alone();
+            alone_ = false;
+        }
+        if (stopped_ || !may_disturb(hit) || (cuts && link_is_cut_)) continue;
         down_.insert(hit.begin(), hit.end());
         if (cuts) link_is_cut_ = true;
         co_await inject(std::move(drawn));
@@ -279,9 +285,9 @@ awaitable<void> FaultInjector::disturb_everything(base::Random rng) {
 }
 
 /// Saves the disk of a replica, and puts it back after some other faults. That replica has forgotten what it
-/// acknowledged, and still votes. So the loss of its disk must be the only fault until it has caught up.
+/// acknowledged, and may vote before it notices. So no other fault happens until its group is whole again.
 awaitable<void> FaultInjector::disturb_disks(base::Random rng) {
-    constexpr int intervals = 2;
+    constexpr int intervals = 4;
     Target target;
     for (bool restores = false; !stopped_; restores = !restores) {
         co_await pause_unless_stopped(draw(rng, plan_.interval * intervals, 200, 1800));
@@ -378,8 +384,46 @@ awaitable<void> FaultInjector::restart_with_disk(Target target, bool restores) {
         leader = co_await find_leader(target.role);
     }
     if (failure_.empty()) co_await run(restores ? plan_.restore_disk : plan_.save_disk, target);
-    co_await start_again(target);
+    if (restores)
+        co_await start_with_older_disk(target);
+    else
+        co_await start_again(target);
     faults_[fault].recovered = recorder_.now();
+}
+
+/// A replica that notices its loss exits, and joins as a new member at its next start. So a failed start is
+/// no error, and the fault lasts until the new member votes.
+awaitable<void> FaultInjector::start_with_older_disk(Target target) {
+    constexpr base::Duration between_starts = base::seconds(5);
+    const std::string start = fill_in(plan_.kill().undo, target);
+    const base::TimePoint end = context_.scheduler.now() + recovery_max;
+    for (base::TimePoint next_start{}; context_.scheduler.now() < end;) {
+        const bool ready = co_await is_ready(target);
+        if (ready) {
+            const bool whole = co_await is_group_whole(target);
+            if (whole) co_return;
+        } else if (context_.scheduler.now() >= next_start) {
+            static_cast<void>(co_await run_shell(start, context_.scheduler, recovery_max));
+            next_start = context_.scheduler.now() + between_starts;
+        }
+        co_await context_.pause(poll_interval);
+    }
+    fail(target.name() + " has no vote a minute after it was started with an older disk");
+}
+
+/// The group of `target` has only voters, and all answer.
+awaitable<bool> FaultInjector::is_group_whole(Target target) {
+    std::string secret = read_cluster_secret(context_.options);
+    const auto answer =
+        co_await send_to(context_, target.endpoint, std::move(secret), http::Verb::get, "/v1/members");
+    if (!answer || answer->status != 200) co_return false;
+    const unsigned replicas = target.role == "catalog" ? sizes_.catalogs : sizes_.orders;
+    co_return with_json(*answer, [replicas](const boost::json::value& group) {
+        const boost::json::array& members = group.at("members").as_array();
+        return members.size() >= replicas && std::ranges::all_of(members, [](const auto& member) {
+                   return member.at("standing") == "voter" && member.at("answers").as_bool();
+               });
+    });
 }
 
 awaitable<void> FaultInjector::kill_all(base::Duration time) {
@@ -426,13 +470,18 @@ awaitable<void> FaultInjector::start_again(Target target) {
     co_await wait_until_ready(target);
 }
 
+awaitable<bool> FaultInjector::is_ready(Target target) {
+    auto request = request_to(http::Verb::get, "/readyz");
+    const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
+    const auto answer = co_await context_.http.send(target.endpoint, std::move(request), deadline);
+    co_return answer && answer->status == 200;
+}
+
 awaitable<void> FaultInjector::wait_until_ready(Target target) {
     const base::TimePoint end = context_.scheduler.now() + recovery_max;
     while (context_.scheduler.now() < end) {
-        auto request = request_to(http::Verb::get, "/readyz");
-        const base::TimePoint deadline = context_.scheduler.now() + base::seconds(1);
-        const auto answer = co_await context_.http.send(target.endpoint, std::move(request), deadline);
-        if (answer && answer->status == 200) co_return;
+        const bool ready = co_await is_ready(target);
+        if (ready) co_return;
         co_await context_.pause(poll_interval);
     }
     fail(target.name() + " is not ready a minute after it was started or resumed");

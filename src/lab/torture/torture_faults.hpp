@@ -122,11 +122,14 @@ private:
     boost::asio::awaitable<void> resume_machine(Draw drawn, Instant paused);
     boost::asio::awaitable<void> await_contact(StoppedClocks& stop, Instant resumed);
     boost::asio::awaitable<void> restart_with_disk(Target target, bool restores);
+    boost::asio::awaitable<void> start_with_older_disk(Target target);
+    boost::asio::awaitable<bool> is_group_whole(Target target);
     boost::asio::awaitable<void> kill_all(base::Duration time);
     /// Until no other fault lasts; none begins until `alone_` is reset.
     boost::asio::awaitable<void> wait_until_alone();
     boost::asio::awaitable<void> undo(const FaultCommands& commands, Target target, Target peer);
     boost::asio::awaitable<void> start_again(Target target);
+    boost::asio::awaitable<bool> is_ready(Target target);
     boost::asio::awaitable<void> wait_until_ready(Target target);
     /// False when the command failed.
     boost::asio::awaitable<bool> run(const std::string& command, Target target, Target peer);
