@@ -73,7 +73,9 @@ void LeaseTable::probed(FrontendSession who, std::optional<base::Duration> took,
     const bool is_needed = std::ranges::none_of(leases_, [&](const auto& other) {
         return other.first.frontend != who.frontend && now < other.second.until;
     });
-    probation_.probed(who, took && !is_slow(who.frontend, *took), is_needed, now);
+    // Slow writes are better than a shop without any frontend. After an election, the others need a moment.
+    const bool is_alone = is_needed && now >= predecessor_until_;
+    probation_.probed(who, is_alone || (took && !is_slow(who.frontend, *took)), is_needed, now);
 }
 
 bool LeaseTable::is_slow(unsigned frontend, base::Duration took) const {

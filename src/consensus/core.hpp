@@ -139,8 +139,8 @@ struct Core {
     /// Heartbeats wait behind entries, which may take longer than T on a narrow link. This request needs no
     /// entry that is on its way, so it may overtake them.
     void send_keep_alive(Progress& peer);
-    /// The majority had answered in time for a lease, and has now been too slow for that for a while.
-    bool has_become_slow();
+    /// The majority has answered too late for a lease for a while.
+    bool is_too_slow();
     /// Messages in flight to `node` are probably lost.
     void resend_to(NodeId node);
     void append_succeeded(Progress& peer, const AppendReply& reply);
@@ -200,6 +200,7 @@ struct Core {
     base::TimePoint leader_contact{};
     std::vector<NodeId> votes;              ///< granted to this (pre-)candidate by others
     std::unique_ptr<Leadership> leadership; ///< exactly as leader
+    int terms_without_lease = 0;            ///< in a row, that this node has led and given up
     base::TimePoint next_transfer{};        ///< consider_transfer() does nothing before this time
 
     Effects effects; ///< of the current event

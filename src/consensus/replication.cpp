@@ -51,7 +51,8 @@ void Core::tick_leader() {
         return become_follower(hard_state.term, no_node);
     abort_overdue_transfer();
     if (!leadership || leadership->next_heartbeat > now) return;
-    if (has_become_slow()) {
+    if (is_too_slow()) {
+        if (leadership->leased_at == base::TimePoint{}) ++terms_without_lease;
         become_follower(hard_state.term, no_node);
         election_deadline += options.election_timeout * slowness_endured;
         return;
@@ -65,11 +66,18 @@ void Core::tick_leader() {
     send_timeout_now();
 }
 
-// A leader that never had a lease stays: all links may be slow, and then no other node would do better.
-bool Core::has_become_slow() {
-    if (lease_until() > now) leadership->leased_at = now;
-    return leadership->leased_at != base::TimePoint{} && !MUTANT("keeps-slow-leader") &&
-           leadership->leased_at + options.election_timeout * slowness_endured <= now;
+// A leader that never had a lease stays longer each time: all links may be slow, and then no other node would
+// do better.
+bool Core::is_too_slow() {
+    if (MUTANT("keeps-slow-leader")) return false;
+    if (lease_until() > now) {
+        leadership->leased_at = now;
+        terms_without_lease = 0;
+    }
+    const auto endured = options.election_timeout * slowness_endured;
+    if (leadership->leased_at != base::TimePoint{}) return leadership->leased_at + endured <= now;
+    constexpr int doublings_max = 10;
+    return leadership->since + endured * (2 << std::min(terms_without_lease, doublings_max)) <= now;
 }
 
 void Core::replicate_to_all() {

@@ -16,6 +16,9 @@ namespace {
 /// With less preallocated log than this on a full disk, entries are refused: votes still need some of it.
 constexpr std::size_t preallocated_bytes_min = 2u << 20;
 
+/// In election time-outs. A leader without a majority steps down after two.
+constexpr int ignored_timeouts_max = 6;
+
 /// The request will be refused, or adds no entry to what is committed already.
 bool changes_nothing(const consensus::Raft& raft, const consensus::AppendRequest& append) {
     if (append.prev_index > raft.commit_index()) return raft.term_at(append.prev_index) != append.prev_term;
@@ -174,14 +177,30 @@ void RaftDriver::receive(const std::string& bytes) {
         step(consensus::Received{std::move(message)});
 }
 
+/// Ignores a leader that lacks committed entries. If a majority does so, that leader steps down. If it stays,
+/// the majority has continued without those entries, and this replica must give them up.
+bool RaftDriver::ignores_leader(const consensus::Message& message) {
+    if (message.to != node_.identity.node || message.term < raft()->term() || node_.snapshots.replaces_log())
+        return false;
+    const auto now = node_.env.scheduler.now();
+    if (message.term != ignored_term_) {
+        if (!contradicts_committed(*raft(), std::get<consensus::AppendRequest>(message.body))) return false;
+        ignored_term_ = message.term;
+        ignored_since_ = now;
+        base::log::error("ignoring a leader that lacks committed entries",
+                         {{"group", node_.options.group}, {"term", number(message.term)}});
+    }
+    if (now >= ignored_since_ + ignored_timeouts_max * node_.options.election_timeout)
+        node_.give_up_log("its log has entries that its group has lost, as after the return of an older copy "
+                          "of another replica's disk");
+    return true;
+}
+
 /// Refuses entries that this replica cannot take: it answers heartbeats as before, so that it follows its
 /// leader and counts for the leader's majority, but falls behind. The leader sends the entries again.
 void RaftDriver::receive_append(consensus::Message message) {
     auto& append = std::get<consensus::AppendRequest>(message.body);
-    const bool is_current = message.to == node_.identity.node && message.term >= raft()->term();
-    if (is_current && !node_.snapshots.replaces_log() && contradicts_committed(*raft(), append))
-        return node_.give_up_log("its log has entries that its group has lost, as after the return of an "
-                                 "older copy of another replica's disk");
+    if (ignores_leader(message)) return;
     if (!changes_nothing(*raft(), append)) {
         if (node_.snapshots.replaces_log()) return; // entries for the old log would be lost
         if (const auto reason = cannot_take_entries()) {

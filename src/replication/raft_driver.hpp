@@ -52,6 +52,7 @@ private:
     void log_role(const consensus::RoleChange& change) const;
 
     void receive(const std::string& bytes);
+    bool ignores_leader(const consensus::Message& message);
     void receive_append(consensus::Message message);
     std::optional<std::string> cannot_take_entries() const;
     void commit_update_requested(const std::string& message);
@@ -62,6 +63,8 @@ private:
     std::deque<consensus::Event> events_;
     bool running_ = false;
     bool paused_ = false;
+    consensus::Term ignored_term_{}; ///< see ignores_leader()
+    base::TimePoint ignored_since_{};
     bool halted_ = false;
     base::TimePoint armed_for_{};
     std::unique_ptr<base::Timer> timer_; ///< may fire early: a later deadline does not re-arm it

@@ -51,23 +51,25 @@ TEST_CASE("keep-alives that overtake large entries keep the lease, and cause no 
     CHECK(group.commit(1) == index);
 }
 
-TEST_CASE("a leader steps down when its majority has become too slow for a lease", "[read][lease]") {
+TEST_CASE("a leader steps down when its majority is too slow for a lease", "[read][lease]") {
+    const bool had_lease = GENERATE(true, false);
+    const auto endured = (had_lease ? 4 : 8) * election_timeout;
     Group group(3);
-    group.elect(1);
-    group.advance(heartbeat_interval);
+    had_lease ? group.elect(1) : group.elect_without_appends(1);
+    if (had_lease) group.advance(heartbeat_interval);
     const auto began = group.now;
     // The followers hear each heartbeat at once. Their answers take T.
     const Filter is_due = [&](const Message& message) {
         const auto* reply = std::get_if<AppendReply>(&message.body);
         return reply == nullptr || reply->request_sent_at + election_timeout <= group.now;
     };
-    while (group.leads(1) && group.now < began + 10 * election_timeout) {
+    while (group.leads(1) && group.now < began + 20 * election_timeout) {
         group.advance_clock(heartbeat_interval);
         group.tick(1);
         group.deliver_only(is_due);
     }
-    CHECK(group.now > began + 4 * election_timeout);
-    CHECK(group.now < began + 6 * election_timeout);
+    CHECK(group.now >= began + endured);
+    CHECK(group.now < began + endured + 2 * election_timeout);
     REQUIRE(group.run_until([&] { return group.leader() != 0; }, 10 * election_timeout));
     CHECK(group.leader() != 1);
 }

@@ -49,7 +49,13 @@ void Follower::schedule() {
 }
 
 awaitable<void> Follower::run() {
-    if (std::exchange(term_, replica_.term()) != replica_.term()) shares_shop_id_ = false;
+    if (const std::uint64_t term = replica_.term(); term != term_) {
+        // The catalog sells once it has the cursor, so a new leader must have applied all earlier pages.
+        const auto applied = co_await replica_.read_barrier(deadline());
+        if (!applied) co_return schedule();
+        term_ = term;
+        shares_shop_id_ = false;
+    }
     try {
         for (bool more = active(); more;) {
             more = co_await step();

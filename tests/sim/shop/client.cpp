@@ -555,19 +555,18 @@ awaitable<Caller::Result> Caller::request(HostId frontend, http::Request request
     if (context_.trace)
         context_.trace(who + "-> " + std::string(to_string(sent.role)) + " " + std::to_string(frontend) +
                        ": " + what);
-    Visit visit = visit_of(frontend, request, context_.schedule.now());
+    Observations& seen = context_.seen;
+    Visit& visit = seen.visits.emplace_back(visit_of(frontend, request, context_.schedule.now()));
     auto response = co_await fetch(context_.network, context_.self, frontend, std::move(request),
                                    context_.scenario.config.http.request_time,
                                    loop.now() + context_.scenario.client_timeout);
-    Observations& seen = context_.seen;
     const bool reads = sent.verb == http::Verb::get || sent.path == "/v1/quotes";
     const bool has_changed = !reads && response && response->status < 300;
     if (frontend == seen.stopped_frontend && visit.began < seen.stopped_until && !has_changed)
         response = base::Errc::timed_out; // the answer may be old, so no checker gets it
     visit.took = context_.schedule.now() - visit.began;
-    visit.failed = !response || response->status == 503;
+    visit.failed = !response || response->status >= 500;
     visit.is_plain_checkout = visit.is_plain_checkout && response && response->status == 201;
-    if (context_.scenario.lasting_fault) seen.visits.push_back(std::move(visit));
     if (context_.trace) context_.trace(who + "<- " + what + ": " + describe(response));
     succeeded_.reset();
     if (response && response->status < 300) succeeded_.emplace(frontend, std::move(sent));

@@ -22,15 +22,15 @@ std::string in_ms(base::Duration time) {
 
 /// Of the checkouts at `frontend`, or at any, that began between `from` and `to`. Nothing if there were too
 /// few.
-std::optional<base::Duration> median_checkout(const std::vector<Visit>& visits,
+std::optional<base::Duration> median_checkout(const std::deque<Visit>& visits,
                                               std::optional<HostId> frontend, base::TimePoint from,
                                               base::TimePoint to) {
     constexpr std::size_t samples_min = 4;
     std::vector<base::Duration> times;
     for (const Visit& visit : visits)
-        if (visit.is_plain_checkout && visit.frontend == frontend.value_or(visit.frontend) &&
+        if (visit.is_plain_checkout && visit.took && visit.frontend == frontend.value_or(visit.frontend) &&
             visit.began >= from && visit.began < to)
-            times.push_back(visit.took);
+            times.push_back(*visit.took);
     if (times.size() < samples_min) return std::nullopt;
     std::ranges::sort(times);
     return times[times.size() / 2];
@@ -109,14 +109,18 @@ void Simulation::require_service(LastingFault fault, const Host& frontend, base:
     const base::Duration wait_max = fault == LastingFault::narrow_link ? first_wait_max
                                     : fault == LastingFault::slow_disk ? scenario_.config.timings.lease
                                                                        : scenario_.config.timings.slow();
+    std::size_t served = 0;
     for (const Visit& visit : seen_.visits) {
         if (visit.frontend != frontend.id() || visit.began < from) continue;
         if (fault == LastingFault::no_order_majority && !visit.needs_only_catalog) continue;
         const std::string what = visit.request + " at " + frontend.name() + ", " + in_ms(visit.began - from) +
                                  " after the shop should be as usual, ";
         if (visit.failed) return fail(what + "has failed");
-        if (visit.took > wait_max && !visit.may_wait) return fail(what + "has taken " + in_ms(visit.took));
+        const base::Duration took = visit.took.value_or(schedule_.now() - visit.began);
+        if (took > wait_max && !visit.may_wait) return fail(what + "has taken " + in_ms(took));
+        if (visit.took) ++served;
     }
+    if (served == 0) fail(frontend.name() + " has served nobody");
 }
 
 std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
@@ -144,6 +148,10 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
         const auto delay = sim::random_duration(random_, {milliseconds(150), milliseconds(600)});
         for_each_link(machine, {},
                       [&](HostId from, HostId to) { network_.set_extra_delay(from, to, delay); });
+        if (Host& leader = process_of(Role::catalog, machine_of_leader(Role::catalog)); one_in(3)) {
+            leader.crash(false); // the slow host may win the election
+            start(leader);
+        }
         return machine;
     }
     case LastingFault::slow_disk:

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -120,8 +121,8 @@ struct Visit {
     unsigned frontend = 0; ///< its HostId
     std::string request;
     base::TimePoint began{};
-    base::Duration took{};
-    bool failed = false;             ///< no answer, or 503
+    std::optional<base::Duration> took{}; ///< nothing: it is still waiting
+    bool failed = false;             ///< no answer, or an error of the server
     bool is_plain_checkout = false;  ///< it has placed an order without Stripe
     bool needs_only_catalog = false; ///< a page, or a read of books
     bool may_wait = false;           ///< for an entry of the journal, or for Stripe
@@ -189,7 +190,7 @@ struct Observations {
     std::uint64_t unknown = 0;     ///< operations with an unknown outcome
 
     // Shops with a lasting fault.
-    std::vector<Visit> visits;
+    std::deque<Visit> visits;
     /// The clocks of this frontend were stopped, so promise 4 lets it show old data until that time.
     std::optional<unsigned> stopped_frontend;
     base::TimePoint stopped_until{};

@@ -325,6 +325,7 @@ TEST_CASE_METHOD(ThreeFrontends,
     CHECK(now == 1'030);
     CHECK_FALSE(gets_lease(f0));
     CHECK_FALSE(gets_lease(f0_again));
+    CHECK(gets_lease(f1));
     table.probed(f0, std::nullopt, at(now));
     write({std::nullopt, 1, 1});
     CHECK(now == 1'030);
@@ -353,7 +354,7 @@ TEST_CASE_METHOD(ThreeFrontends, "a repeated probation needs one run of the proc
         CHECK(table.on_probation(0));
     }
     now += 1'000;
-    table.probed(f0_again, milliseconds(1), at(now));
+    table.probed(f0_again, std::nullopt, at(now));
     CHECK(gets_lease(f0_again));
 }
 
