@@ -67,6 +67,12 @@ groups:
           (bookstored_catalog_behind_total > 0 and on (instance) time() - process_start_time_seconds < 3600)
         annotations:
           summary: "The catalog had lost changes, and {{ $labels.instance }} has taken them over from the order group. Find the host whose disk went back in time, and run bookstorectl audit."
+      - alert: BookstoredOrdersWereBehind
+        expr: >
+          increase(bookstored_orders_behind_total[1h]) > 0 or
+          (bookstored_orders_behind_total > 0 and on (instance) time() - process_start_time_seconds < 3600)
+        annotations:
+          summary: "The order group at {{ $labels.instance }} had lost changes. Its orders return from the catalog, but without their customers. Run bookstorectl audit, which lists them."
       - alert: BookstoredDiskFull
         expr: bookstored_disk_free_bytes < 2 * bookstored_disk_reserve_bytes
         for: 1m

@@ -42,6 +42,14 @@ namespace {
 
 using boost::asio::awaitable;
 
+/// A link whose MTU is set wrongly loses only full packets, so some probes must fill one.
+constexpr std::size_t large_probe_bytes = 1'500;
+/// In probe times: between two large probes, and between two searches that find no relay.
+constexpr int long_interval = 4;
+/// A link that fails again this soon must answer four times as many probes, up to the maximum.
+constexpr base::Duration flap_time = base::seconds(60);
+constexpr unsigned answers_to_return_max = 256;
+
 class DetourTransport final : public Detour, public std::enable_shared_from_this<DetourTransport> {
 public:
     using Answer = awaitable<base::result<std::string>>;
@@ -58,7 +66,7 @@ public:
     void listen() {
         const auto self = shared_from_this();
         set_urgent(probe_method);
-        on_call(probe_method, [](std::string, base::TimePoint) -> Answer { co_return std::string(); });
+        on_call(probe_method, [](std::string request, base::TimePoint) -> Answer { co_return request; });
         direct_.on_call(relay_method, std::bind_front(&DetourTransport::relay_call, self));
         direct_.on_call(relayed_method, std::bind_front(&DetourTransport::receive_call, self));
         direct_.on_message(relay_method, std::bind_front(&DetourTransport::relay_message, self));
@@ -91,14 +99,16 @@ public:
     void set_urgent(Method method) override { direct_.set_urgent(method); }
 
     void notify(const net::Endpoint& to, Method method, std::string message) override {
-        const Route* route = detour_to(to);
+        const Route* route = unusual_route(to);
         if (route == nullptr) return direct_.notify(to, method, std::move(message));
+        if (!route->is_detour()) return;
         direct_.notify(route->relay.address, relay_method, enclose(*route, method, std::move(message)));
     }
 
     Answer call(net::Endpoint to, Method method, std::string request, base::TimePoint deadline) override {
-        const Route* route = detour_to(to);
+        const Route* route = unusual_route(to);
         if (route == nullptr) return direct_.call(std::move(to), method, std::move(request), deadline);
+        if (!route->is_detour()) return refuse();
         return direct_.call(route->relay.address, relay_method, enclose(*route, method, std::move(request)),
                             deadline);
     }
@@ -108,15 +118,21 @@ private:
         Peer peer;
         Peer relay{};                 ///< without a name: the way is direct
         base::TimePoint next_check{}; ///< TimePoint::max() during a check
-        unsigned direct_answers = 0;  ///< to probes in a row
+        base::TimePoint next_large_probe{}, next_search{};
+        unsigned direct_answers = 0; ///< to probes in a row
+        unsigned answers_to_return = probes_to_return;
+        std::optional<base::TimePoint> returned_at{}; ///< from the last detour
+        bool is_silent = false;                       ///< on all ways
 
         bool is_detour() const { return !relay.name.empty(); }
     };
 
     // ---- The sender ----
 
-    /// Null if the way is direct. Starts a check of the way when one is due.
-    const Route* detour_to(const net::Endpoint& to) {
+    static Answer refuse() { co_return base::Errc::unreachable; }
+
+    /// Null if messages take the direct way. Starts a check of the way when one is due.
+    const Route* unusual_route(const net::Endpoint& to) {
         const auto found = routes_.find(to);
         if (found == routes_.end() || MUTANT("takes-no-detour")) return nullptr;
         const std::shared_ptr<Route>& route = found->second;
@@ -124,7 +140,7 @@ private:
             route->next_check = base::TimePoint::max();
             net::spawn(executor_, "probe", [self = shared_from_this(), route] { return self->check(route); });
         }
-        return route->is_detour() ? route.get() : nullptr;
+        return route->is_detour() || route->is_silent ? route.get() : nullptr;
     }
 
     std::string enclose(const Route& route, Method method, std::string payload) const {
@@ -133,31 +149,49 @@ private:
 
     awaitable<void> check(std::shared_ptr<Route> route) {
         const base::TimePoint began = scheduler_.now();
-        bool works = co_await answers_directly(route->peer.address, probe_time_);
+        const bool is_large = route->direct_answers < probes_to_return || began >= route->next_large_probe;
+        if (is_large) route->next_large_probe = began + long_interval * probe_time_;
+        bool works = co_await answers_directly(route->peer.address, probe_time_, is_large);
         route->direct_answers = works ? route->direct_answers + 1 : 0;
-        if (route->direct_answers == probes_to_return && route->is_detour()) {
+        if (route->direct_answers >= route->answers_to_return && route->is_detour()) {
+            route->returned_at = scheduler_.now();
             base::log::info("peer is reachable directly again", {{"peer", route->peer.name}});
             route->relay = {};
         }
         const bool was_silent = scheduler_.now() - began >= probe_time_ / 2;
         if (!works && route->is_detour()) works = co_await answers_through(route->relay.address, route);
-        if (!works) works = co_await find_way(route, was_silent);
+        if (!works && began >= route->next_search) {
+            works = co_await find_way(route, was_silent);
+            route->next_search = scheduler_.now() + long_interval * probe_time_;
+            if (!works && was_silent) mark_silent(*route);
+        }
+        if (works) {
+            route->is_silent = false;
+            route->next_search = {};
+        }
         count_detours();
-        // The peer is down if no process reaches it. Then searches would be wasted.
-        route->next_check = scheduler_.now() + (works ? probe_time_ / 2 : 2 * probe_time_);
+        route->next_check = scheduler_.now() + probe_time_ / 2;
+    }
+
+    /// A leader that got only small messages through would keep its followers, and stall its clients.
+    static void mark_silent(Route& route) {
+        if (std::exchange(route.is_silent, true)) return;
+        base::log::warning("peer is silent: it is down or paused, or its link loses packets",
+                           {{"peer", route.peer.name}});
     }
 
     awaitable<bool> find_way(std::shared_ptr<Route> route, bool was_silent) {
         Peer relay = co_await find_relay(route);
-        if (relay.name.empty()) {
-            route->relay = {};
-            co_return false;
-        }
         // A peer that was paused or down may have returned during the search.
-        const bool has_returned = co_await answers_directly(route->peer.address, probe_time_ / 2);
-        if (has_returned && !route->is_detour()) co_return true;
+        const bool has_returned = co_await answers_directly(route->peer.address, probe_time_ / 2, true);
+        if (relay.name.empty()) route->relay = {};
+        if (relay.name.empty() || (has_returned && !route->is_detour())) co_return has_returned;
         base::log::warning("cannot reach peer directly; using a detour",
                            {{"peer", route->peer.name}, {"via", relay.name}});
+        const bool flaps = route->returned_at && scheduler_.now() - *route->returned_at < flap_time;
+        if (!route->is_detour())
+            route->answers_to_return =
+                flaps ? std::min(4 * route->answers_to_return, answers_to_return_max) : probes_to_return;
         route->relay = std::move(relay);
         // Calls that wait on the silent stream fail now, so that their callers repeat them.
         if (was_silent) direct_.disconnect(route->peer.address);
@@ -188,16 +222,17 @@ private:
         co_return co_await std::move(found).wait();
     }
 
-    awaitable<bool> answers_directly(net::Endpoint peer, base::Duration time) {
+    awaitable<bool> answers_directly(net::Endpoint peer, base::Duration time, bool is_large) {
+        std::string probe(is_large && !MUTANT("sends-small-probes") ? large_probe_bytes : 0, ' ');
         const auto answer =
-            co_await direct_.call(std::move(peer), probe_method, std::string(), scheduler_.now() + time);
+            co_await direct_.call(std::move(peer), probe_method, std::move(probe), scheduler_.now() + time);
         co_return answer ||
             (answer.error() != base::Errc::unreachable && !base::outcome_is_unknown(answer.error()));
     }
 
     /// A refusal does not count: it may be the relay's, or come from a release that accepts no envelopes.
     awaitable<bool> answers_through(net::Endpoint relay, std::shared_ptr<Route> route) {
-        std::string probe = enclose(*route, probe_method, {});
+        std::string probe = enclose(*route, probe_method, std::string(large_probe_bytes, ' '));
         const auto answer = co_await direct_.call(std::move(relay), relay_method, std::move(probe),
                                                   scheduler_.now() + probe_time_);
         co_return answer.has_value();

@@ -150,3 +150,18 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="BookstoredCatalogWasBehind", alertstate="firing"})
         eval_time: 70m
         exp_samples: []
+  - interval: 1m
+    input_series:
+      - {series: 'bookstored_orders_behind_total{instance="a:3211"}', values: '0x4 1x70'}
+      - {series: 'bookstored_orders_behind_total{instance="b:3211"}', values: '_x5 1x70'}      # just started
+      - {series: 'process_start_time_seconds{instance="b:3211"}', values: '_x5 290x70'}
+      - {series: 'bookstored_orders_behind_total{instance="c:3211"}', values: '0x75'}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BookstoredOrdersWereBehind", alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{instance="a:3211"}', value: 1}
+          - {labels: '{instance="b:3211"}', value: 1}
+      - expr: count by (instance) (ALERTS{alertname="BookstoredOrdersWereBehind", alertstate="firing"})
+        eval_time: 70m
+        exp_samples: []

@@ -6,7 +6,9 @@
 ///
 /// A process probes each peer while it sends something there. After a failed probe it asks other processes
 /// to relay one, and takes the first that succeeds. It returns to the direct way when that has answered
-/// several probes in a row. Messages may be lost or overtake each other when the way changes.
+/// several probes in a row. A peer that is silent on all ways counts as unreachable until it answers a probe
+/// again, even if it would answer small messages. Messages may be lost or overtake each other when the way
+/// changes.
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -21,7 +23,7 @@
 
 namespace bookstore::rpc {
 
-/// A call without contents. Any answer or refusal shows that the peer can be reached.
+/// A call whose answer is its request. Any answer or refusal shows that the peer can be reached.
 inline constexpr Method probe_method{0x3040};
 /// A call or message with an Envelope, from its sender to the relay.
 inline constexpr Method relay_method{0x3041};

@@ -23,7 +23,7 @@ std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned>
     for (std::size_t i = 0; i < monitor_.ids(role); ++i) {
         const auto replica = monitor_.next(role);
         if (!replica) break;
-        if (replica != avoided && ejected_until(role, *replica) <= now && !is_slow(role, *replica))
+        if (replica != avoided && ejection(role, *replica).until <= now && !is_slow(role, *replica))
             return replica;
         if (!second_best || second_best == avoided) second_best = replica;
     }
@@ -41,15 +41,24 @@ bool ReplicaSelector::is_slow(Role role, unsigned replica) const {
 
 std::optional<unsigned> ReplicaSelector::leader(Role role) {
     for (unsigned id = 0; id < monitor_.ids(role); ++id)
-        if (const auto& view = monitor_.view(role, id);
-            view.state == ReplicaState::up && view.last.leader && ejected_until(role, id) <= scheduler_.now())
+        if (const auto& view = monitor_.view(role, id); view.state == ReplicaState::up && view.last.leader &&
+                                                        ejection(role, id).until <= scheduler_.now())
             return id;
     return std::nullopt;
 }
 
 void ReplicaSelector::failed(Role role, unsigned replica, boost::system::error_code why) {
-    const bool timed_out = why == Errc::timed_out;
-    ejected_until(role, replica) = timed_out ? scheduler_.now() + config_.health.interval : base::TimePoint{};
+    const auto now = scheduler_.now();
+    const base::Duration least = config_.health.interval, most = least * ejection_intervals_max;
+    Ejection& ejected = ejection(role, replica);
+    if (why != Errc::timed_out) {
+        ejected.until = std::min(ejected.until, now);
+    } else {
+        // Requests that were sent together time out together, and count once.
+        if (now >= ejected.until)
+            ejected.length = now < ejected.until + most ? std::clamp(2 * ejected.length, least, most) : least;
+        ejected.until = now + ejected.length;
+    }
     if (why == Errc::unreachable || why == Errc::connection_lost) monitor_.report_refused(role, replica);
 }
 

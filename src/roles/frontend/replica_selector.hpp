@@ -16,15 +16,22 @@
 namespace bookstore::roles::frontend {
 
 /// Round-robin over the replicas that are up. Health checks need seconds to find a replica that hangs, so one
-/// that lets a request time out is ejected for one health interval, unless no other is left. Thread: the
-/// loop. References outlive this.
+/// that lets a request time out is ejected for one health interval, unless no other is left. That time
+/// doubles while time-outs repeat. Thread: the loop. References outlive this.
 class ReplicaSelector {
 public:
+    /// In health intervals: the longest ejection, and the time after its end in which a time-out repeats it.
+    static constexpr int ejection_intervals_max = 16;
+
     ReplicaSelector(const NodeContext& context, cluster::HealthMonitor& monitor);
 
     /// The next replica, preferably not `avoided`, not ejected and not slow.
     std::optional<unsigned> next(cluster::Role role, std::optional<unsigned> avoided);
-    void answered(cluster::Role role, unsigned replica) { ejected_until(role, replica) = {}; }
+    void answered(cluster::Role role, unsigned replica) {
+        Ejection& ejected = ejection(role, replica);
+        if (ejected.length > base::Duration::zero())
+            ejected.until = std::min(ejected.until, scheduler_.now());
+    }
     void failed(cluster::Role role, unsigned replica, boost::system::error_code why);
 
     /// Whether a replica of `role` answers heartbeats, ready or not. True before the first heartbeats have
@@ -63,16 +70,20 @@ public:
 private:
     /// Another replica that is up has answered its last heartbeat much sooner.
     bool is_slow(cluster::Role role, unsigned replica) const;
-    base::TimePoint& ejected_until(cluster::Role role, unsigned replica) {
-        auto& times = ejected_until_[static_cast<std::size_t>(role)];
-        if (replica >= times.size()) times.resize(replica + 1);
-        return times[replica];
+    struct Ejection {
+        base::TimePoint until{};
+        base::Duration length{}; ///< zero: the replica has never been ejected
+    };
+    Ejection& ejection(cluster::Role role, unsigned replica) {
+        auto& ejections = ejections_[static_cast<std::size_t>(role)];
+        if (replica >= ejections.size()) ejections.resize(replica + 1);
+        return ejections[replica];
     }
 
     const cluster::Config& config_;
     base::Scheduler& scheduler_;
     cluster::HealthMonitor& monitor_;
-    std::array<std::vector<base::TimePoint>, 3> ejected_until_; ///< by role and id
+    std::array<std::vector<Ejection>, 3> ejections_; ///< by role and id
 };
 
 /// Budget of all requests of a kind: every request in flight may be repeated once when a replica dies, and

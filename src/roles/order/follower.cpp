@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include <prometheus/counter.h>
+
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
@@ -31,7 +33,10 @@ Follower::Follower(const NodeContext& context, OrderReplica& replica, cluster::L
       catalog_(catalog),
       numbers_{context.scheduler, replica, catalog},
       without_journal_(std::move(without_journal)),
-      pause_(follower_pause) {}
+      pause_(follower_pause),
+      found_behind_(context.metrics.counter("bookstored_orders_behind_total",
+                                            "Times that this leader found that its group had lost entries")) {
+}
 
 void Follower::stop() {
     stopped_ = true;
@@ -74,6 +79,17 @@ void Follower::report(const std::string& reason) {
                            {{"reason", reason}, {"others", *others}});
 }
 
+awaitable<void> Follower::note_loss(shop::Cursor confirmed) {
+    if (is_behind_) co_return;
+    const auto leads = co_await replica_.majority_barrier(deadline()); // a deposed leader is behind, too
+    if (!leads || replica_.state().cursor().number >= confirmed.number) co_return;
+    is_behind_ = true;
+    found_behind_.Increment();
+    base::log::error("the order group has lost entries, by an older disk or a recovery; their orders "
+                     "return, but their customers do not",
+                     {{"orders_at", number(cursor_.number)}, {"confirmed", number(confirmed.number)}});
+}
+
 bool Follower::active() const {
     return !stopped_ && replica_.leading() && replica_.term() == term_;
 }
@@ -83,6 +99,10 @@ awaitable<bool> Follower::step() {
     if (replica_.feature_level() < shop::journal_level) co_return co_await reconcile_when_due();
     auto catalog = co_await fetch_journal(catalog_, cursor_, deadline());
     if (lacks_journal(catalog)) co_return co_await reconcile_when_due();
+    if (catalog && cursor_.number < catalog->journal.confirmed.number)
+        co_await note_loss(catalog->journal.confirmed);
+    else if (catalog)
+        is_behind_ = false;
     if (!catalog || !active()) co_return false;
 
     if (catalog->waiting) shares_shop_id_ = false; // it is new, restored or recovered

@@ -46,6 +46,8 @@ private:
     /// Returns the number of the entry shop.restored; 0: failed.
     boost::asio::awaitable<shop::EntryNumber> resume(FetchJournalAnswer catalog);
 
+    /// Tells the log and a metric if the group lacks entries that it has `confirmed` to the catalog.
+    boost::asio::awaitable<void> note_loss(shop::Cursor confirmed);
     /// Logs a failure that may last, and makes the next pause longer.
     void report(const std::string& reason);
     /// This replica leads in the term in which the step began.
@@ -58,6 +60,8 @@ private:
     OrderNumbers numbers_;
     Step without_journal_;
     base::Duration pause_; ///< before the next run
+    prometheus::Counter& found_behind_;
+    bool is_behind_ = false; ///< and that has been reported
     base::LogLimit log_limit_{};
     std::uint64_t term_ = 0;
     bool shares_shop_id_ = false;

@@ -22,9 +22,8 @@ std::string in_ms(base::Duration time) {
 
 /// Of the checkouts at `frontend`, or at any, that began between `from` and `to`. Nothing if there were too
 /// few.
-std::optional<base::Duration> median_checkout(const std::deque<Visit>& visits,
-                                              std::optional<HostId> frontend, base::TimePoint from,
-                                              base::TimePoint to) {
+std::optional<base::Duration> median_checkout(const std::deque<Visit>& visits, std::optional<HostId> frontend,
+                                              base::TimePoint from, base::TimePoint to) {
     constexpr std::size_t samples_min = 4;
     std::vector<base::Duration> times;
     for (const Visit& visit : visits)
@@ -137,6 +136,11 @@ std::optional<unsigned> Simulation::begin_lasting_fault(LastingFault fault) {
     case LastingFault::cut_link:
         cut_between_leaders();
         return std::nullopt;
+    case LastingFault::small_mtu: {
+        const auto other = one_in(2) ? std::optional((machine + 1) % 3) : std::nullopt;
+        for_each_link(machine, other, [this](HostId from, HostId to) { network_.shrink_mtu(from, to); });
+        return other ? std::nullopt : std::optional(machine);
+    }
     case LastingFault::closed_port:
         close_ports(affected);
         return machine;

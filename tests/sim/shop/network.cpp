@@ -13,6 +13,7 @@ namespace {
 using base::Errc;
 
 constexpr base::Duration retransmission_interval = base::milliseconds(20);
+constexpr std::size_t small_mtu_bytes = 1'400;
 constexpr base::Duration connect_timeout = base::milliseconds(500);
 constexpr base::Duration reconnect_min = base::milliseconds(20);
 constexpr base::Duration reconnect_max = base::milliseconds(500);
@@ -30,7 +31,7 @@ void Stream::send(unsigned from_end, Message message, std::size_t bytes) {
     Direction& direction = directions_[from_end];
     auto arrives = now + network_.delay(hosts_[from_end], hosts_[1 - from_end], bytes);
     arrives = direction.last_arrival = std::max(arrives, direction.last_arrival);
-    direction.in_transit.push_back({now, arrives, std::move(message)});
+    direction.in_transit.push_back({now, arrives, std::move(message), bytes});
     if (!direction.delivering) deliver_at(from_end, arrives);
     if (!direction.watched) watch(from_end);
     if (sim::one_in(network_.random_, network_.scenario_.loss)) close_end(from_end, true);
@@ -52,7 +53,9 @@ void Stream::deliver_due(unsigned from_end) {
         const auto port = network_.closed_ports_.find({hosts_[0], hosts_[1]});
         const bool is_closed = port != network_.closed_ports_.end();
         const bool passes = network_.passes(hosts_[from_end], hosts_[to_end]) && (!is_closed || port->second);
-        if (!passes || !network_.hosts_[hosts_[to_end]].power) {
+        const bool fits = next.bytes <= small_mtu_bytes ||
+                          !network_.small_mtus_.contains({hosts_[from_end], hosts_[to_end]});
+        if (!passes || !fits || !network_.hosts_[hosts_[to_end]].power) {
             // The kernel stops retransmitting for a closed socket.
             if (!open_[from_end] && next.sent + network_.scenario_.dead_time <= now)
                 return direction.in_transit.clear();

@@ -71,6 +71,7 @@ private:
     struct Packet {
         base::TimePoint sent, arrives;
         Message message;
+        std::size_t bytes = 0;
     };
     /// Messages from one end to the other.
     struct Direction {
@@ -119,12 +120,15 @@ public:
     void cut(HostId from, HostId to) { cuts_.insert({from, to}); }
     void mend(HostId from, HostId to) { cuts_.erase({from, to}); }
     void set_extra_delay(HostId from, HostId to, base::Duration delay) { extra_delays_[{from, to}] = delay; }
+    /// The link loses every message that needs a full packet.
+    void shrink_mtu(HostId from, HostId to) { small_mtus_.insert({from, to}); }
     /// A firewall refuses or drops everything on the streams that `from` opens to `to`.
     void close_port(HostId from, HostId to, bool refuses) { closed_ports_[{from, to}] = refuses; }
     /// The hosts of one `machine` share 10 Mbit/s for all that they send to other machines.
     void narrow(HostId host, unsigned machine) { machines_[host] = machine; }
     void mend_all() {
         cuts_.clear();
+        small_mtus_.clear();
         closed_ports_.clear();
         machines_.clear();
         extra_delays_.clear();
@@ -146,7 +150,7 @@ private:
     base::Random& random_;
     const Scenario& scenario_;
     std::vector<Host> hosts_;
-    std::set<std::pair<HostId, HostId>> cuts_;
+    std::set<std::pair<HostId, HostId>> cuts_, small_mtus_;
     std::map<std::pair<HostId, HostId>, base::Duration> extra_delays_;
     std::map<std::pair<HostId, HostId>, bool> closed_ports_;
     std::map<HostId, unsigned> machines_;               ///< that have a narrow link

@@ -46,11 +46,12 @@ enum class LastingFault : std::uint8_t {
     narrow_link,       ///< between all hosts, during an import
     older_disk,        ///< a majority of the catalog lacks entries that the order group has
     no_order_majority, ///< only pages must work
+    small_mtu,         ///< a host, or one of its links, loses all large messages
 };
 /// By LastingFault.
-inline constexpr std::array<std::string_view, 9> lasting_faults{
-    "paused-machine", "cut-link",    "closed-port", "crash-loop",       "slow-machine",
-    "slow-disk",      "narrow-link", "older-disk",  "no-order-majority"};
+inline constexpr std::array<std::string_view, 10> lasting_faults{
+    "paused-machine", "cut-link",    "closed-port", "crash-loop",        "slow-machine",
+    "slow-disk",      "narrow-link", "older-disk",  "no-order-majority", "small-mtu"};
 
 /// Hosts begin at an earlier feature level, and are upgraded one by one.
 struct Upgrade {

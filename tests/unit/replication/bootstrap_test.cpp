@@ -427,6 +427,38 @@ TEST_CASE("a follower whose disk went back to an older copy joins anew") {
     CHECK(group.machine(slot).value("a") == 15);
 }
 
+TEST_CASE(
+    "a leader that returns to a majority with older disks gives up its log, and the majority does not") {
+    Rejoining group;
+    const unsigned former = *group.leader(), behind = (former + 1) % 3, older = (former + 2) % 3;
+    const auto copy = group[older].disks;
+    group.crash(behind);
+    group.replica(former).skip_terms(5); // so it wins elections after its return
+    REQUIRE(group.run_until_leader());
+    for (int i = 0; i < 5; ++i)
+        REQUIRE(group.add(former, "lost"));
+    REQUIRE(group.run_until_stored());
+    group.crash(former);
+    group.crash(older);
+    group[older].disks = copy;
+    group.start(behind);
+    group.start(older);
+    REQUIRE(group.run_until_leader());
+    REQUIRE(group.add(*group.leader(), "b"));
+    REQUIRE(group.run_until_stored());
+
+    group.start(former);
+    REQUIRE(group.run([&] { return group[former].fatal.has_value(); }));
+    CHECK_THAT(*group[former].fatal, Contains("its log has entries that its group has lost"));
+    CHECK_FALSE(group[behind].fatal);
+    CHECK_FALSE(group[older].fatal);
+    group.crash(former);
+    group.start(former);
+    REQUIRE(group.run_until_voter(former));
+    group.check_equal(former);
+    CHECK(group.machine(former).value("b") == 1);
+}
+
 TEST_CASE("a state whose log is lost is not used") {
     Rejoining group;
     const auto slot = group.a_follower();

@@ -103,13 +103,32 @@ TEST_CASE("calls and messages go around a cut link, and return to it when it wor
     CHECK_FALSE(members.all[0].has_detour());
 }
 
+TEST_CASE("a link that keeps failing is avoided for longer each time, up to a limit", "[rpc][detour]") {
+    Members members(3);
+    std::vector<base::Duration> avoided;
+    for (int cuts = 0; cuts < 5; ++cuts) {
+        members.cut(0, 1);
+        REQUIRE(members.call_for(seconds(2)).has_value());
+        members.network.mend_all();
+        const auto mended = members.scheduler.now();
+        while (members.all[0].has_detour())
+            REQUIRE(members.call_for(base::milliseconds(300)).has_value());
+        avoided.push_back(members.scheduler.now() - mended);
+    }
+    for (std::size_t cut = 1; cut < 4; ++cut)
+        CHECK(avoided[cut] > 2 * avoided[cut - 1]);
+    CHECK(avoided[4] < avoided[3] + seconds(2));
+}
+
 TEST_CASE("a detour has one hop", "[rpc][detour]") {
     Members members(4);
     members.cut(0, 1);
     members.cut(0, 3);
     members.cut(2, 1);
-    CHECK(members.call_for(seconds(5)).error() == Errc::timed_out);
+    CHECK(members.call_for(seconds(5)).error() == Errc::unreachable);
     CHECK_FALSE(members.all[0].has_detour());
+    members.network.mend_all();
+    CHECK(members.call_for(seconds(1)).has_value());
 }
 
 TEST_CASE("another relay replaces one that fails", "[rpc][detour]") {
@@ -128,7 +147,7 @@ TEST_CASE("searches take turns among more processes than one of them asks", "[rp
     for (std::size_t other = 0; other < count - 1; ++other)
         members.cut(1, other);
     CHECK(members.call_for(seconds(1)).has_error());
-    CHECK(members.call_for(seconds(6)).has_value());
+    CHECK(members.call_for(seconds(10)).has_value());
 }
 
 TEST_CASE("a process relays and accepts envelopes only among its peers", "[rpc][detour]") {
@@ -137,7 +156,7 @@ TEST_CASE("a process relays and accepts envelopes only among its peers", "[rpc][
     const auto known = 3 - forgetful;
     members.all[forgetful].detour.set_peers({{std::to_string(known), address_of(known)}});
     members.cut(0, 1);
-    CHECK(members.call_for(seconds(3)).error() == Errc::timed_out);
+    CHECK(members.call_for(seconds(3)).error() == Errc::unreachable);
 }
 
 TEST_CASE("the receiver's gate judges the sender, not the relay", "[rpc][detour]") {
