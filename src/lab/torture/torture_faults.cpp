@@ -244,6 +244,8 @@ void FaultInjector::start(TaskGroup& tasks) {
 
 awaitable<void> FaultInjector::disturb_group(std::string role, base::Random rng) {
     const std::vector<Target> candidates = targets_of(role);
+    // Without turns, faults of single processes would leave no moment for a fault of a whole host.
+    const bool takes_turns = plan_.kinds.back().kind > FaultKind::pause;
     while (!stopped_ && !candidates.empty()) {
         co_await pause_unless_stopped(draw(rng, plan_.interval, 200, 1800));
         Draw drawn;
@@ -260,12 +262,8 @@ awaitable<void> FaultInjector::disturb_group(std::string role, base::Random rng)
         drawn.leader = drawn.target.name() == leader;
         const std::set<ProcessId> hit = hit_by(*drawn.commands, drawn.target, drawn.peer, targets_);
         if (cuts && hit.contains({drawn.peer.role, drawn.peer.id})) continue;
-        // A fault of a whole host would seldom find a moment without smaller faults by chance.
-        if (hit.size() > 1 && can_serve_without(hit, sizes_)) {
-            co_await wait_until_alone();
-            alone_ = false;
-        }
-        if (stopped_ || !may_disturb(hit) || (cuts && link_is_cut_)) continue;
+        if (takes_turns && can_serve_without(hit, sizes_)) co_await wait_for_turn(hit);
+        if (stopped_ || alone_ || !may_disturb(hit) || (cuts && link_is_cut_)) continue;
         down_.insert(hit.begin(), hit.end());
         if (cuts) link_is_cut_ = true;
         co_await inject(std::move(drawn));
@@ -447,6 +445,15 @@ awaitable<void> FaultInjector::kill_all(base::Duration time) {
     faults_[fault].recovered = recorder_.now();
 }
 
+awaitable<void> FaultInjector::wait_for_turn(std::set<ProcessId> hit) {
+    while (alone_)
+        co_await context_.pause(poll_interval);
+    alone_ = true;
+    while (!stopped_ && !may_disturb(hit))
+        co_await context_.pause(poll_interval);
+    alone_ = false;
+}
+
 awaitable<void> FaultInjector::wait_until_alone() {
     while (alone_)
         co_await context_.pause(poll_interval);
@@ -526,7 +533,7 @@ bool FaultInjector::may_disturb(const std::set<ProcessId>& hit) const {
     auto down = down_;
     down.insert(hit.begin(), hit.end());
     const bool all_are_up = down.size() == down_.size() + hit.size();
-    return !alone_ && all_are_up && can_serve_without(down, sizes_);
+    return all_are_up && can_serve_without(down, sizes_);
 }
 
 std::size_t FaultInjector::begin_fault(std::string kind, std::string process, bool leader) {

@@ -125,6 +125,8 @@ private:
     boost::asio::awaitable<void> start_with_older_disk(Target target);
     boost::asio::awaitable<bool> is_group_whole(Target target);
     boost::asio::awaitable<void> kill_all(base::Duration time);
+    /// Until the shop can do without `hit`; no other fault begins meanwhile.
+    boost::asio::awaitable<void> wait_for_turn(std::set<ProcessId> hit);
     /// Until no other fault lasts; none begins until `alone_` is reset.
     boost::asio::awaitable<void> wait_until_alone();
     boost::asio::awaitable<void> undo(const FaultCommands& commands, Target target, Target peer);
