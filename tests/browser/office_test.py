@@ -441,7 +441,7 @@ class BackOffice(unittest.TestCase):
         self.upload('title,isbn,topic,price,stock,description\n' + ''.join(rows))
         office.click('.confirm button', 'Save 540 books')
         office.find('.notice', 'New books: 540.')
-        self.assertEqual(3, len(set(self.proxy.keys) - {None}))
+        self.assertEqual(11, len(set(self.proxy.keys) - {None}))
 
         lines = [{'id': code, 'code': code, 'copies': 1} for code in codes[:501]]
         office.store('bookstored:/books/office-delivery', {'lines': lines, 'note': ''})

@@ -56,12 +56,12 @@ class NeverStale(unittest.TestCase):
                 return cost is not None
             wait_until(seen, what=f'{frontend.name} knowing')
 
-    def refuse(self, frontend, leads):
-        """Reads come to be refused for as long as leads(): there is no lease to be had from another leader."""
+    def refuse(self, frontend):
+        """Reads come to be refused."""
         def refused():
             costs = [self.look(frontend, target) for target in READS]
             self.assertLessEqual(set(costs), {None, self.cost}, frontend.name)
-            return None in costs or not leads()
+            return None in costs
         wait_until(refused, what=f'{frontend.name} refusing')
 
     def test_a_frontend_stopped_for_longer_than_its_lease(self):
@@ -86,7 +86,7 @@ class NeverStale(unittest.TestCase):
             self.see(reader)
 
     @needs_network
-    def test_a_frontend_cut_off_from_the_leader_but_not_from_the_others(self):
+    def test_a_frontend_cut_off_from_the_leader_and_then_from_all(self):
         network = Network()
         self.addCleanup(network.close)
         shop = self.shop(network)
@@ -97,9 +97,14 @@ class NeverStale(unittest.TestCase):
                 links = [(reader.host, leader.host)] * ways[0] + [(leader.host, reader.host)] * ways[1]
                 network.cut(*links)
                 self.write(writer)
-                self.refuse(reader, lambda: shop.leader('catalog') is leader)
+                self.see(reader)        # through a third host
+                others = {p.host for role in ('catalog', 'order', 'frontend') for p in shop.of(role)} - {reader.host}
+                detours = [(reader.host, host) for host in others]
+                network.cut(*detours)
                 self.write(writer)
-                network.heal(*links)
+                self.refuse(reader)
+                self.write(writer)
+                network.heal(*links, *detours)
                 self.see(reader)
 
     @needs_network

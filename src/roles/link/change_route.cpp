@@ -1,6 +1,8 @@
 #include "roles/link/change_route.hpp"
 
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
+#include <bookstore/net/promise.hpp>
 
 namespace bookstore::roles {
 namespace {
@@ -90,6 +92,27 @@ boost::asio::awaitable<void> add_description(const ChangeContext& context,
         take(*read.value);
 }
 
+/// Proposes a batch of an import, and meanwhile waits a moment for the order group to copy the earlier ones.
+/// On a narrow link that group would otherwise fall ever further behind, and no order could be read.
+ShopLink::Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base::TimePoint deadline,
+                                                cluster::Repeat repeat) {
+    constexpr base::Duration patience = base::seconds(1);
+    const NodeContext& node = link.context();
+    net::Promise<bool> copied;
+    auto wait = [&link, copied, until = node.scheduler.now() + patience]() -> boost::asio::awaitable<void> {
+        const std::string head = encode(ReadJournal{shop::EntryNumber{shop::entry_number_max}, 1});
+        const auto answer = co_await link.ask_orders(method::read_journal, head, until);
+        copied.set(answer.has_value());
+    };
+    if (MUTANT("outruns-order-group"))
+        copied.set(false);
+    else
+        net::spawn(node.executor, "import", std::move(wait));
+    auto decided = co_await link.decide(std::move(command), deadline, repeat);
+    co_await std::move(copied).wait();
+    co_return decided;
+}
+
 } // namespace
 
 boost::asio::awaitable<http::Response> propose_change(ChangeContext context, http::Request request,
@@ -122,7 +145,9 @@ boost::asio::awaitable<http::Response> propose_change(ChangeContext context, htt
         if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
         if (dry_run == "true") co_return co_await preview_import(context, std::move(bytes), request.deadline);
 
-        auto applied = co_await context.link.decide(std::move(bytes), request.deadline, repeat);
+        auto decision = imports ? decide_batch(context.link, std::move(bytes), request.deadline, repeat)
+                                : context.link.decide(std::move(bytes), request.deadline, repeat);
+        auto applied = co_await std::move(decision);
         if (!applied) {
             const std::string full = applied.error() == base::Errc::overloaded ? context.full_disks() : "";
             co_return full.empty() ? change_failure(applied.error(), !terms.key.empty())

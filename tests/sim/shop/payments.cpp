@@ -78,7 +78,7 @@ void Simulation::pass_a_day() {
 std::optional<std::string> Simulation::unsettled() {
     if (!stripe_->idle()) return "Stripe cannot deliver its events";
     const Entries entries = replica_checker_.entries();
-    seen_.deadlines_pause = seen_.day_passed || replica_checker_.was_restored();
+    seen_.deadlines_pause |= seen_.day_passed || replica_checker_.was_restored();
     if (auto missing = stripe_->mail_server.find_missing(entries, replica_checker_.outbox(), seen_))
         return missing;
     return find_unsettled(Ledger(entries), *stripe_, seen_, clients_clock_.wall(schedule_.now()));

@@ -389,6 +389,8 @@ void Simulation::trace(const std::string& line) const {
 void Simulation::on_heartbeat(const net::Endpoint& from, const cluster::Heartbeat& report) {
     const auto& host = *hosts_[host_ids_.at(from)];
     if (is_of_foreign_disk(host, report)) return;
+    // The leader of the lost entries still has them, but serves nobody until its log follows the others.
+    if (!report.ready && scenario_.lasting_fault == LastingFault::older_disk) return;
     replica_checker_.on_heartbeat(host.config().role, host.name(), report);
     if (report.leader) leaders_[host.config().role] = from;
 }

@@ -41,6 +41,7 @@ void Simulation::jump_clocks() {
         for (const auto& host : hosts_)
             host->clock.set_wall_error(error);
     };
+    seen_.deadlines_pause = true; // to the shop, this looks like a long stop
     set_all(std::chrono::days(365));
     later(base::milliseconds(1'000 + random_.below(2'000)), [set_all] { set_all({}); });
 }
