@@ -122,10 +122,10 @@ struct Visit {
     std::string request;
     base::TimePoint began{};
     std::optional<base::Duration> took{}; ///< nothing: it is still waiting
-    bool failed = false;             ///< no answer, or an error of the server
-    bool is_plain_checkout = false;  ///< it has placed an order without Stripe
-    bool needs_only_catalog = false; ///< a page, or a read of books
-    bool may_wait = false;           ///< for an entry of the journal, or for Stripe
+    bool failed = false;                  ///< no answer, or an error of the server
+    bool is_plain_checkout = false;       ///< it has placed an order without Stripe
+    bool needs_only_catalog = false;      ///< a page, or a read of books
+    bool may_wait = false;                ///< for an entry of the journal, or for Stripe
 };
 
 struct Ledger;

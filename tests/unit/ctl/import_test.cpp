@@ -81,7 +81,7 @@ TEST_CASE("a row without an id does not take the id of a later row", "[ctl][impo
 
 TEST_CASE("batches keep the order of the file and the limits of the shop", "[ctl][import]") {
     const auto [count, description, batches] =
-        GENERATE(table<int, std::string, std::size_t>({{1'001, "", 3}, {30, std::string(20'000, 'x'), 2}}));
+        GENERATE(table<int, std::string, std::size_t>({{1'001, "", 3}, {30, std::string(20'000, 'x'), 8}}));
     ctl::FakeShop shop(results_by_title());
     const ctl::TempFile file(".csv", rows_titled(count, description));
     CHECK(ctl::at(shop.address(), {"import", file.path()}).status == 0);
@@ -89,6 +89,7 @@ TEST_CASE("batches keep the order of the file and the limits of the shop", "[ctl
     int sent = 0, misplaced = 0;
     for (const http::Request& request : saved_by(shop)) {
         CHECK(request.body.size() <= shop::ImportBooks::json_bytes_max);
+        CHECK(request.body.size() < 64 * 1024 + 21'000); // a batch ends with the row that fills it
         CHECK(std::ssize(books_in(request)) <= shop::ImportBooks::books_max);
         for (const auto& book : books_in(request))
             misplaced += book.at("title").as_string() == "Volume " + std::to_string(sent++) ? 0 : 1;
