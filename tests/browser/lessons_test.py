@@ -162,7 +162,8 @@ class Lessons(unittest.TestCase):
         self.begin('One cut link', 'wait a moment')
         leader = self.demo.leader('catalog')
         self.step('Cut the link')
-        self.browser.find('.step', f'frontend-0 to {leader}: May I go on answering from my cache? (The message is lost.)')
+        self.browser.find('.step',
+                          f'frontend-0 to {leader}: May I go on answering from my cache? (The message is lost.)')
         via = re.search(r'and finds (\w+-\d)', self.step('Wait for another way'))[1]
         self.browser.find('.step', f'{via} to frontend-0: {leader} says: Use your cache')
         self.assertIn('passes that message on', self.step('Buy at that frontend'))
