@@ -137,6 +137,8 @@ private:
         if (found == routes_.end() || MUTANT("takes-no-detour")) return nullptr;
         const std::shared_ptr<Route>& route = found->second;
         if (scheduler_.now() >= route->next_check) {
+            // Without traffic nothing was probed, so the peer may have returned long ago.
+            if (scheduler_.now() - route->next_check > long_interval * probe_time_) route->is_silent = false;
             route->next_check = base::TimePoint::max();
             net::spawn(executor_, "probe", [self = shared_from_this(), route] { return self->check(route); });
         }
@@ -153,7 +155,12 @@ private:
         if (is_large) route->next_large_probe = began + long_interval * probe_time_;
         bool works = co_await answers_directly(route->peer.address, probe_time_, is_large);
         route->direct_answers = works ? route->direct_answers + 1 : 0;
-        if (route->direct_answers >= route->answers_to_return && route->is_detour()) {
+        bool returns = route->direct_answers >= route->answers_to_return;
+        if (works && !returns && route->is_detour()) { // a link that is still on trial beats a dead relay
+            const bool is_relayed = co_await answers_through(route->relay.address, route);
+            returns = !is_relayed;
+        }
+        if (returns && route->is_detour()) {
             route->returned_at = scheduler_.now();
             base::log::info("peer is reachable directly again", {{"peer", route->peer.name}});
             route->relay = {};

@@ -120,6 +120,30 @@ TEST_CASE("a link that keeps failing is avoided for longer each time, up to a li
     CHECK(avoided[4] < avoided[3] + seconds(2));
 }
 
+TEST_CASE("a link that is avoided is used at once when the relay dies", "[rpc][detour]") {
+    Members members(3);
+    for (int cuts = 0; cuts < 4; ++cuts) {
+        while (members.all[0].has_detour())
+            REQUIRE(members.call_for(base::milliseconds(300)).has_value());
+        members.cut(0, 1);
+        REQUIRE(members.call_for(seconds(2)).has_value());
+        members.network.mend_all();
+    }
+    members.cut(0, 2);
+    CHECK(members.call_for(seconds(2)).has_value());
+    CHECK_FALSE(members.all[0].has_detour());
+}
+
+TEST_CASE("a peer that was silent long ago gets the next call", "[rpc][detour]") {
+    Members members(2);
+    members.cut(0, 1);
+    REQUIRE(members.call_for(seconds(2)).error() == Errc::unreachable);
+    members.scheduler.run_for(seconds(2));
+    members.network.mend_all();
+    members.scheduler.run_for(seconds(10));
+    CHECK(members.call().has_value());
+}
+
 TEST_CASE("a detour has one hop", "[rpc][detour]") {
     Members members(4);
     members.cut(0, 1);
