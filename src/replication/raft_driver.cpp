@@ -182,15 +182,17 @@ void RaftDriver::receive(const std::string& bytes) {
 bool RaftDriver::ignores_leader(const consensus::Message& message) {
     if (message.to != node_.identity.node || message.term < raft()->term() || node_.snapshots.replaces_log())
         return false;
-    const auto now = node_.env.scheduler.now();
+    // The leader's clock tells how long it has stayed: a message may have waited while this process was
+    // paused.
+    const auto& append = std::get<consensus::AppendRequest>(message.body);
     if (message.term != ignored_term_) {
-        if (!contradicts_committed(*raft(), std::get<consensus::AppendRequest>(message.body))) return false;
+        if (!contradicts_committed(*raft(), append)) return false;
         ignored_term_ = message.term;
-        ignored_since_ = now;
+        ignored_since_ = append.sent_at;
         base::log::error("ignoring a leader that lacks committed entries",
                          {{"group", node_.options.group}, {"term", number(message.term)}});
     }
-    if (now >= ignored_since_ + ignored_timeouts_max * node_.options.election_timeout)
+    if (append.sent_at >= ignored_since_ + ignored_timeouts_max * node_.options.election_timeout)
         node_.give_up_log("its log has entries that its group has lost, as after the return of an older copy "
                           "of another replica's disk");
     return true;
