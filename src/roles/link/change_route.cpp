@@ -99,9 +99,11 @@ ShopLink::Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string comm
     constexpr base::Duration patience = base::seconds(1);
     const NodeContext& node = link.context();
     net::Promise<bool> copied;
-    auto wait = [&link, copied, until = node.scheduler.now() + patience]() -> boost::asio::awaitable<void> {
+    const auto timer = node.scheduler.at(std::min(deadline, node.scheduler.now() + patience),
+                                         [copied] { copied.set(false); });
+    auto wait = [&link, copied, deadline]() -> boost::asio::awaitable<void> {
         const std::string head = encode(ReadJournal{shop::EntryNumber{shop::entry_number_max}, 1});
-        const auto answer = co_await link.ask_orders(method::read_journal, head, until);
+        const auto answer = co_await link.ask_orders(method::read_journal, head, deadline);
         copied.set(answer.has_value());
     };
     if (MUTANT("outruns-order-group"))
@@ -109,7 +111,7 @@ ShopLink::Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string comm
     else
         net::spawn(node.executor, "import", std::move(wait));
     auto decided = co_await link.decide(std::move(command), deadline, repeat);
-    co_await std::move(copied).wait();
+    if (decided) co_await std::move(copied).wait();
     co_return decided;
 }
 
