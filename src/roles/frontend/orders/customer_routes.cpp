@@ -11,6 +11,8 @@ namespace {
 
 using boost::asio::awaitable;
 
+constexpr int tax_tries_max = 3;
+
 /// Each invoice that was made on request has its recipient in a row of its own.
 awaitable<http::Response> erase_recipients(const RouteContext& context, const shop::OrderView& order,
                                            base::TimePoint deadline) {
@@ -80,6 +82,12 @@ awaitable<http::Response> edit_customer_of_order(const RouteContext& context, ht
         found->customer.value_or(shop::Customer()).address.value_or(shop::Address()).country;
     found->customer = std::move(answer->customer);
     auto refusal = co_await follow_country(context, request, *found, country);
+    // Somebody else may have changed the order since it was read.
+    for (int tries = 1; refusal && refusal->status == 503 && tries < tax_tries_max; ++tries) {
+        found = co_await context.link.read(wanted, request.deadline);
+        if (!found) break;
+        refusal = co_await follow_country(context, request, *found, country);
+    }
     if (refusal) co_return std::move(*refusal);
     co_return shown_order(context.link.context().config, context.settings.last()->settings, context.selector,
                           std::move(*found), true);
