@@ -74,7 +74,7 @@ void LeaseTable::probed(FrontendSession who, std::optional<base::Duration> took,
         return other.first.frontend != who.frontend && now < other.second.until;
     });
     // Slow writes are better than a shop without any frontend. After an election, the others need a moment.
-    const bool is_alone = is_needed && now >= predecessor_until_;
+    const bool is_alone = leading_ && is_needed && now >= predecessor_until_;
     probation_.probed(who, is_alone || (took && !is_slow(who.frontend, *took)), is_needed, now);
 }
 
@@ -139,7 +139,10 @@ void LeaseTable::acknowledge(FrontendSession who, std::uint64_t term, std::uint6
     lease.acknowledged = index;
     lease.took = took;
     lease.slow_batches = is_slow(who.frontend, took) ? lease.slow_batches + 1 : 0;
-    if (lease.slow_batches >= slow_batches_max) probation_.begin(who.frontend, announced_at_);
+    // A slow host may have caused the election, and then customers have waited long enough.
+    const bool is_after_election = announced_at_ < predecessor_until_ + lease_;
+    if (lease.slow_batches >= (is_after_election ? 1 : slow_batches_max))
+        probation_.begin(who.frontend, announced_at_);
 }
 
 bool LeaseTable::may_propose(base::TimePoint now) const {

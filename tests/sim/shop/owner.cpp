@@ -35,6 +35,9 @@ OwnerAnswer::Fits has_staff_entry(const Observations& seen, const std::string& n
 awaitable<void> Owner::run(const bool& stopped) {
     while (!stopped) {
         co_await pause(owner_pause);
+        // A checkout starts again after each change of the settings, and is slow on a narrow link.
+        if (context_.scenario.lasting_fault == LastingFault::narrow_link)
+            co_await pause({base::seconds(1), base::seconds(2)});
         if (sim::one_in(context_.random, 3))
             co_await employ();
         else

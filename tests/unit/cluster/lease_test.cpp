@@ -360,6 +360,7 @@ TEST_CASE_METHOD(ThreeFrontends, "a repeated probation needs one run of the proc
 
 TEST_CASE_METHOD(ThreeFrontends, "only the one slow frontend among fast ones is put on probation",
                  "[cluster][lease]") {
+    now += 3'000; // long after the election
     for (unsigned batch = 0; batch < 2 * LeaseTable::slow_batches_max; ++batch)
         write({400, batch % 2 == 0 ? 300 : 200, 1});
     CHECK(gets_lease(f0));
@@ -372,6 +373,14 @@ TEST_CASE_METHOD(ThreeFrontends, "only the one slow frontend among fast ones is 
     CHECK_FALSE(gets_lease(f0));
     table.probed(f0, milliseconds(200), at(now));
     CHECK(gets_lease(f0));
+}
+
+TEST_CASE_METHOD(ThreeFrontends, "just after an election, one slow write is enough for probation",
+                 "[cluster][lease]") {
+    write({1, 1, 1});
+    CHECK(gets_lease(f0));
+    write({400, 1, 1});
+    CHECK_FALSE(gets_lease(f0));
 }
 
 TEST_CASE_METHOD(Fixture, "a new term starts without registrations", "[cluster][lease]") {
