@@ -1,4 +1,4 @@
-# Everything from Debian's packages (scripts/setup installs them); docs/dependencies.md says why each is there.
+# Everything from Debian's packages (scripts/setup installs them); docs/design/dependencies.md says why each is there.
 
 find_package(Boost 1.81 REQUIRED CONFIG COMPONENTS json program_options url)
 find_package(OpenSSL 3 REQUIRED)

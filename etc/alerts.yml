@@ -119,7 +119,7 @@ groups:
         expr: sum by (instance, reason) (rate(bookstored_http_rejected_total[5m])) > 1
         for: 5m
         annotations:
-          summary: "{{ $labels.instance }} refuses requests: {{ $labels.reason }}. docs/operations/monitor.md explains the reasons."
+          summary: "{{ $labels.instance }} refuses requests: {{ $labels.reason }}. docs/operate/monitor.md explains the reasons."
       - alert: BookstoredConfigurationDiffers
         expr: count by (key) (count by (key, value) (bookstored_config_info{source="file"})) > 1
         for: 15m
@@ -147,7 +147,7 @@ groups:
       - alert: BookstoredCertificateExpires
         expr: bookstored_certificate_expires_timestamp_seconds - time() < 14 * 86400
         annotations:
-          summary: "The {{ $labels.file }} of {{ $labels.instance }} expires within two weeks. Renew it, see TLS in docs/operations/credentials.md."
+          summary: "The {{ $labels.file }} of {{ $labels.instance }} expires within two weeks. Renew it, see TLS in docs/operate/credentials.md."
       - alert: BookstoredBackupFailed
         # A running backup looks the same. Raise the time if yours takes longer.
         expr: max by (group) (bookstored_backup_attempt_timestamp_seconds) > max by (group) (bookstored_backup_timestamp_seconds)

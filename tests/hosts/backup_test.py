@@ -1,4 +1,4 @@
-"""A night's backup by the timer, all hosts wiped, and the shop restored by docs/operations/restore.md, word for word.
+"""A night's backup by the timer, all hosts wiped, and the shop restored by docs/operate/restore.md, word for word.
 The shop has TLS. shop-4 is not part of it: it is the other machine of the guide."""
 import tempfile
 import time

@@ -1,4 +1,4 @@
-"""docs/open-a-shop.md and docs/operations/entrance.md, word for word: one host grows to three, and each loses power
+"""docs/use/open-a-shop.md and docs/operate/entrance.md, word for word: one host grows to three, and each loses power
 while it has the shared address. Prints the longest gap between two checkouts of each step.
 
 A fourth host is the outside world, with the customer and Pebble as the certificate authority. /etc/hosts is the DNS.

@@ -1,4 +1,4 @@
-"""One host, then three, five and three, with TLS and under load, by docs/operations/ word for word. Hosts lose
+"""One host, then three, five and three, with TLS and under load, by docs/operate/ word for word. Hosts lose
 power during the last two changes. Prints the longest gap of each step."""
 import bisect
 import contextlib

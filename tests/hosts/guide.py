@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A shop on three fresh hosts (tests/hosts/hosts), set up with the commands of docs/operations/install.md, word for word. HOSTS_RELEASE names
+"""A shop on three fresh hosts (tests/hosts/hosts), set up with the commands of docs/operate/install.md, word for word. HOSTS_RELEASE names
 another release of Debian, for which the packages are made there (scripts/in-release). The shop runs until `tests/hosts/hosts down`.
 Usage: tests/hosts/guide.py"""
 import os
@@ -23,7 +23,7 @@ TOOLS = 'nftables', 'sqlite3', 'rsync'      # for the drills and the guide; Debi
 
 def blocks_of(heading):
     """The indented blocks of a section of the guide, each as a script."""
-    pages = ''.join(page.read_text() for page in (TOP / 'docs' / 'operations').glob('*.md'))
+    pages = ''.join(page.read_text() for page in (TOP / 'docs' / 'operate').glob('*.md'))
     section, = re.findall(rf'(?ms)^#+ {heading}$.*?(?=^#|\Z)', pages)
     return [textwrap.dedent(block) for block in re.findall(r'(?m)(?:^    .*\n)+', section)]
 

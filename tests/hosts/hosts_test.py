@@ -1,4 +1,4 @@
-"""The packages on three fresh hosts: the guide in docs/operations/install.md, boots and power cuts, upgrade, removal and purge; and the fault
+"""The packages on three fresh hosts: the guide in docs/operate/install.md, boots and power cuts, upgrade, removal and purge; and the fault
 drills with the real units."""
 import re
 import shutil

@@ -1,4 +1,4 @@
-"""docs/open-a-shop.md, word for word, on one fresh host. The domain, the mail server and Stripe are on its loopback.
+"""docs/use/open-a-shop.md, word for word, on one fresh host. The domain, the mail server and Stripe are on its loopback.
 The shop then grows to three hosts, of which one misses a change of settings and staff.
 
 SHOP_PACKAGES names a folder that has both packages already."""
@@ -25,7 +25,7 @@ EXTRA_PACKAGES = ('caddy', 'keepalived', 'pebble', 'python3-aiosmtpd', 'openssl'
 
 def commands_by_heading():
     """The indented blocks of each section that has some, as one script."""
-    sections = re.split(r'(?m)^#+ (.*)\n', (TOP / 'docs' / 'open-a-shop.md').read_text())[1:]
+    sections = re.split(r'(?m)^#+ (.*)\n', (TOP / 'docs' / 'use' / 'open-a-shop.md').read_text())[1:]
     scripts = {}
     for heading, text in zip(sections[::2], sections[1::2]):
         if blocks := re.findall(r'(?m)^    .*\n(?:\n*    .*\n)*', text):

@@ -1,4 +1,4 @@
-"""The commands of docs/api.md print what the guide shows."""
+"""The commands of docs/use/api.md print what the guide shows."""
 import os
 import re
 import subprocess
@@ -40,7 +40,7 @@ class ApiGuide(unittest.TestCase):
         return output
 
     def test_each_command_prints_what_the_guide_shows(self):
-        guide = (TOP / 'docs' / 'api.md').read_text()
+        guide = (TOP / 'docs' / 'use' / 'api.md').read_text()
         before, settings, after = re.split(r'(?m)(^    \[checkout\]\n(?:    .*\n)+)', guide)
         self.run_examples(before)
         self.restart_with(settings)
