@@ -1,4 +1,4 @@
-"""The Caddyfile of `init --domain` and the examples of docs/operate/proxy.md, in the real proxies, without TLS."""
+"""The Caddyfile of `init --domain` and the examples of docs/operate/entrance.md, in the real proxies, without TLS."""
 import re
 import signal
 import subprocess
@@ -12,7 +12,7 @@ from proxies_test import HAPROXY, NGINX, ProxyTest
 from support import http
 from support.shop import BIN, LONG_LEASE, TIMEOUT_S, TOP, Shop, free_ports, long_test, wait_until
 
-BLOCKS = re.findall(r'(?m)(?:^    .*\n)+', (TOP / 'docs' / 'operate' / 'proxy.md').read_text())
+BLOCKS = re.findall(r'(?m)(?:^    .*\n)+', (TOP / 'docs' / 'operate' / 'entrance.md').read_text())
 CHECKOUT = {'lines': [{'item': 1}], 'delivery': 'pickup', 'payment': 'later',
             'customer': {'name': 'Test', 'email': 'customer@books.example'}}
 CADDY_OPTIONS = 'admin off\nauto_https off\nacme_ca https://127.0.0.1:1/\n'
