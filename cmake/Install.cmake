@@ -5,9 +5,14 @@ install(TARGETS bookstored bookstorectl RUNTIME DESTINATION ${CMAKE_INSTALL_BIND
 install(FILES etc/alerts.yml etc/bookstored.conf etc/grafana.json etc/pygmy.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored)
 install(PROGRAMS etc/examples/journal-to-postgres.py DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored/examples)
 install(PROGRAMS packaging/entrance DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored)
-install(FILES docs/man/bookstored.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
-install(FILES docs/man/bookstorectl.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
-install(FILES docs/man/bookstored.conf.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
+# The manual pages come from the programs' help. They are made here, so that no build waits for them.
+foreach(page bookstorectl.1 bookstored.conf.5 bookstored.8)
+  install(CODE "execute_process(COMMAND \"${CMAKE_COMMAND}\" -E env \"SHOP_BIN=${CMAKE_BINARY_DIR}\"
+                                        \"${CMAKE_SOURCE_DIR}/scripts/make-manual\" ${page}
+                                OUTPUT_FILE \"${CMAKE_BINARY_DIR}/${page}\" COMMAND_ERROR_IS_FATAL ANY)")
+  string(REGEX MATCH "[0-9]$" section ${page})
+  install(FILES ${CMAKE_BINARY_DIR}/${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section})
+endforeach()
 foreach(program bookstored bookstorectl)
   install(FILES packaging/completion/bash RENAME ${program}
           DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)

@@ -235,12 +235,34 @@ class Units(unittest.TestCase):
 
 
 class Manuals(unittest.TestCase):
+    def made(self, name):
+        """A key in the environment must not reach the result."""
+        environment = {**os.environ, 'SHOP_BIN': str(odd_link(self, BIN)), 'BOOKSTORED_HTTP_IDLE_MS': '5000'}
+        done = subprocess.run([odd_link(self, TOP) / 'scripts' / 'make-manual', name], capture_output=True, text=True, env=environment)
+        self.assertEqual(0, done.returncode, done.stderr)
+        return done.stdout
+
+    def test_the_sample_configuration_is_current(self):
+        self.assertEqual(self.made('bookstored.conf'), (TOP / 'etc' / 'bookstored.conf').read_text(),
+                         'run scripts/make-manual bookstored.conf >etc/bookstored.conf')
+
     @unittest.skipUnless(shutil.which('mandoc'), 'mandoc is not installed')
-    def test_manual_pages_have_no_warnings(self):
-        pages = sorted((TOP / 'docs' / 'man').iterdir())
-        self.assertGreaterEqual(len(pages), 3)
-        done = subprocess.run(['mandoc', '-Tlint', '-Wwarning', *map(str, pages)], capture_output=True, text=True)
-        self.assertEqual('', done.stdout)
+    def test_manual_pages_have_the_tables_and_no_warnings(self):
+        for name, phrases in {
+            'bookstorectl.1': ['--version Shows the version. Also -V.',
+                               'or its ISBN. Of several books with one ISBN',
+                               "--stripe-webhook-secret-file=FILE Holds the signing secret of Stripe's events."],
+            'bookstored.8': ['--check-config Checks the configuration and ends. It also checks the certificates',
+                             '--data-dir=DIR Directory for all data.'],
+            'bookstored.conf.5': ['Hosts need not agree on the time of day. Default: 30 ms. Allowed: 1 to 60000 (ms).',
+                                  'no-invalidation = WORDS Unsafe.'],
+        }.items():
+            with self.subTest(name):
+                done = subprocess.run(['mandoc', '-Tascii', '-Owidth=1000', '-Wwarning'], input=self.made(name), capture_output=True, text=True)
+                self.assertEqual('', done.stderr)
+                text = ' '.join(re.sub('.\b', '', done.stdout).split())
+                for phrase in phrases:
+                    self.assertIn(phrase, text)
 
 
 if __name__ == '__main__':

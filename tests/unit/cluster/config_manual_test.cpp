@@ -1,4 +1,4 @@
-// The table of keys, --help, the shipped files and the manual page must tell the same story.
+// The table of keys, --help and the shipped files must tell the same story.
 #include <bookstore/cluster/config.hpp>
 
 #include <sstream>
@@ -47,31 +47,10 @@ std::vector<KeyShown> keys_shown() {
     return keys;
 }
 
-/// The lines of a section, in an INI file.
-std::string section_of(const std::string& ini, const std::string& section) {
-    const std::size_t begin = ini.find("\n[" + section + "]\n");
-    if (begin == std::string::npos) return {};
-    return ini.substr(begin, ini.find("\n[", begin + 1) - begin);
-}
-
-TEST_CASE("etc/bookstored.conf names every key with its default", "[cluster][config]") {
-    const std::string manual = content_of(top / "etc/bookstored.conf");
-    const auto keys = keys_shown();
-    REQUIRE(keys.size() > 30);
-    for (const KeyShown& key : keys) {
-        INFO("[" << key.section << "] " << key.name);
-        const std::string lines = section_of(manual, key.section);
-        if (key.name == "replica")
-            CHECK(lines.find("\nreplica = 127.0.0.1:") != std::string::npos); // there is no default layout
-        else
-            CHECK(lines.find("\n# " + key.name + " =" + (key.value.empty() ? "" : " " + key.value) + "\n") !=
-                  std::string::npos);
-    }
-}
-
 TEST_CASE("etc/bookstored.conf without its comment signs is what is in force anyway", "[cluster][config]") {
     std::istringstream manual(content_of(top / "etc/bookstored.conf"));
     const auto keys = keys_shown();
+    REQUIRE(keys.size() > 30);
     std::string enabled, section;
     for (std::string line; std::getline(manual, line);) {
         if (line.starts_with("[")) section = line.substr(1, line.size() - 2);
@@ -84,8 +63,7 @@ TEST_CASE("etc/bookstored.conf without its comment signs is what is in force any
     CHECK(read({"--check-config", "--config=" + file.name()}).timings.election == base::milliseconds(300));
 }
 
-TEST_CASE("--help and the manual page name every key", "[cluster][config]") {
-    const std::string page = content_of(top / "docs/man/bookstored.conf.5");
+TEST_CASE("--help names every key", "[cluster][config]") {
     std::string help;
     try {
         read({"--help"});
@@ -96,8 +74,6 @@ TEST_CASE("--help and the manual page name every key", "[cluster][config]") {
         INFO("[" << key.section << "] " << key.name);
         const std::string option = key.section == "process" ? key.name : key.section + "." + key.name;
         CHECK(help.find("  --" + option + "=") != std::string::npos);
-        CHECK(page.find("\n.It Cm " + key.name + " ") != std::string::npos);
-        CHECK(page.find("\n.Ss [" + key.section + "]") != std::string::npos);
     }
     std::istringstream lines(help);
     for (std::string line; std::getline(lines, line);)
