@@ -5,6 +5,8 @@ install(TARGETS bookstored bookstorectl RUNTIME DESTINATION ${CMAKE_INSTALL_BIND
 install(FILES etc/alerts.yml etc/bookstored.conf etc/grafana.json etc/pygmy.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored)
 install(PROGRAMS etc/examples/journal-to-postgres.py DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored/examples)
 install(PROGRAMS packaging/entrance DESTINATION ${CMAKE_INSTALL_DATADIR}/bookstored)
+# Alerts and messages name pages of the manual.
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/bookstorectl PATTERN man EXCLUDE)
 # The manual pages come from the programs' help. They are made here, so that no build waits for them.
 foreach(page bookstorectl.1 bookstored.conf.5 bookstored.8)
   install(CODE "execute_process(COMMAND \"${CMAKE_COMMAND}\" -E env \"SHOP_BIN=${CMAKE_BINARY_DIR}\"
