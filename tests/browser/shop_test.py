@@ -164,7 +164,7 @@ class FrontendLost(unittest.TestCase):
                 browser.click('.summary button', 'Buy for')
                 browser.find('.summary button', 'Buying')
                 shop.kill('frontend', 0)
-                browser.find('[role=status]', 'You will buy only once')
+                browser.find('.notice', 'will buy only once')      # with or without "cannot take orders"
                 shop['order', 0].signal(signal.SIGCONT)
                 browser.find('h1', 'Thank you for your order')
                 self.assertEqual(39, shop.get(f'/v1/books/{BREAD}', frontend=1).json()['stock'])

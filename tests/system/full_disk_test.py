@@ -121,17 +121,22 @@ class FullDisk(unittest.TestCase):
             disk.empty()
             shop.start()
             file = shop.folder / 'long.jsonl'
+            file.write_text(''.join(json.dumps({'id': n, 'title': f'Volume {n}', 'topic': 'long', 'cost': 100, 'stock': 1,
+                                                'description': 'x' * 20_000}) + '\n' for n in range(101, 551)))
 
-            def start_import(end: int, cost: int) -> subprocess.Popen[bytes]:
-                file.write_text(''.join(json.dumps({'id': n, 'title': f'Volume {n}', 'topic': 'long', 'cost': cost, 'stock': 1,
-                                                    'description': 'x' * 20_000}) + '\n' for n in range(101, end)))
-                return self.enterContext(subprocess.Popen(
-                    [BIN / 'bookstorectl', f'--endpoints={shop.frontend().address}', f'--timeout={TIMEOUT_S}', 'import', file],
-                    stdout=subprocess.DEVNULL))
-            # These descriptions get into the log twice, so that it is full before the unstored rows reach their limit.
-            self.assertEqual(0, start_import(251, 90).wait(TIMEOUT_S))
-            disk.fill()
-            importing = start_import(551, 100)
+            def refused_change() -> bool:
+                """It takes room in the log, and adds no row. Returns whether the log is in its last segment."""
+                disk.fill()
+                refused = shop.patch('/v1/books/1', {'description': 'x' * 20_000}, headers={'If-Match': '"999999"'})
+                self.assertEqual(412, refused.status)
+                return 'cannot create the next log segment' in target.log.read_text()
+            # With a quarter of that segment left, the log is full before the unstored rows reach their limit.
+            self.assertTrue(any(refused_change() for _ in range(500)))
+            for _ in range(150):
+                refused_change()
+            importing = self.enterContext(subprocess.Popen(
+                [BIN / 'bookstorectl', f'--endpoints={shop.frontend().address}', f'--timeout={TIMEOUT_S}', 'import', file],
+                stdout=subprocess.DEVNULL))
             self.addCleanup(importing.kill)
 
             def log_is_stuck() -> bool:
