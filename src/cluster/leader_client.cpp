@@ -37,11 +37,13 @@ RetryPolicy policy_for(const Group& group, std::size_t request_bytes) {
 struct LeaderClient::Search {
     bool no_leader = false;                 ///< a whole round has found none
     std::size_t active = 0;                 ///< calls that go round all members meanwhile
+    std::uint64_t finds = 0;                ///< how often a leader has answered or was named
     std::deque<net::Promise<bool>> waiting; ///< each for recheck_interval or less
 
     bool is_full() const { return no_leader && active >= searches_max; }
     void found() {
         no_leader = false;
+        ++finds;
         for (const auto& waiter : std::exchange(waiting, {}))
             waiter.set(true);
     }
@@ -89,10 +91,12 @@ LeaderClient::call(rpc::Method method, std::string request, base::TimePoint dead
             const base::TimePoint now = scheduler_.now();
             if (now >= deadline) break;
             const bool tie_breaker = group_.slots[*member].tie_breaker;
+            const std::uint64_t finds = search_->finds;
             auto answer = co_await transport_.call(group_.slots[*member].endpoint, method, request,
                                                    retry.attempt_deadline(now));
             if (answer) {
-                leader_ = *member % group_.slots.size();
+                // Followers answer some calls, too. A slow one must not replace a leader found meanwhile.
+                if (search_->finds == finds) leader_ = *member % group_.slots.size();
                 search_->found();
                 co_return answer;
             }

@@ -100,6 +100,19 @@ TEST_CASE_METHOD(Fixture, "news of a leader redirects a pending call", "[cluster
     CHECK(transport.calls == std::vector<unsigned>{1, 3});
 }
 
+TEST_CASE_METHOD(Fixture, "a late answer does not replace newer news of a leader",
+                 "[cluster][leader_client]") {
+    transport.members = {{1,
+                          [this](const std::string& request) {
+                              client.set_leader({"h", 3});
+                              return leads()(request);
+                          }},
+                         {3, leads()}};
+    CHECK(call(Repeat::always).has_value());
+    CHECK(call(Repeat::always).has_value());
+    CHECK(transport.calls == std::vector<unsigned>{1, 3});
+}
+
 TEST_CASE_METHOD(Fixture, "calls wait for an election, with growing pauses", "[cluster][leader_client]") {
     const auto elected = time.now() + milliseconds(600);
     transport.members = {{1, fails(Errc::not_leader)},
