@@ -302,7 +302,7 @@ void Core::on(const ReadRequested& request) {
     // that they committed is below the no-op.
     const auto index = std::max(commit_index, leadership->first_index);
     const bool is_majority = is_voter() && configuration().voters.size() == 1;
-    const bool trusts_lease = !request.asks_majority || is_majority || MUTANT("trusts-stopped-clock");
+    const bool trusts_lease = is_majority || MUTANT("trusts-stopped-clock");
     if ((trusts_lease && lease_until() > now) || MUTANT("reads-without-confirmation")) {
         effects.reads.push_back({request.id, true, index});
         return;

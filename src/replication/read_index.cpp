@@ -84,8 +84,7 @@ void AppliedIndexWaiters::complete_first(base::result<std::uint64_t> answer) {
 
 ReadIndex::ReadIndex(Node& node)
     : node_(node),
-      from_core_(node.timers, [this](std::uint64_t round, base::TimePoint) { ask_core(round, false); }),
-      from_majority_(node.timers, [this](std::uint64_t round, base::TimePoint) { ask_core(round, true); }),
+      from_core_(node.timers, [this](std::uint64_t round, base::TimePoint) { ask_core(round); }),
       from_leader_(node.timers,
                    [this](std::uint64_t round, base::TimePoint deadline) {
                        auto task = [node = node_.shared_from_this(), round, deadline] {
@@ -104,14 +103,6 @@ boost::asio::awaitable<base::result<std::uint64_t>> ReadIndex::read_barrier(base
     const bool behind = node_.applier.applied() < number(node_.raft()->last_index());
     if (behind) request_commit_updates(); // arrives while the leader is asked for its commit index
     auto asked = (node_.is_leader() ? from_core_ : from_leader_).ask(deadline);
-    const auto index = co_await std::move(asked).wait();
-    if (index.has_error()) co_return index.error();
-    co_return co_await wait_applied(*index, deadline);
-}
-
-boost::asio::awaitable<base::result<std::uint64_t>> ReadIndex::majority_barrier(base::TimePoint deadline) {
-    if (const auto refusal = node_.refusal()) co_return *refusal;
-    auto asked = from_majority_.ask(deadline);
     const auto index = co_await std::move(asked).wait();
     if (index.has_error()) co_return index.error();
     co_return co_await wait_applied(*index, deadline);
@@ -143,24 +134,20 @@ boost::asio::awaitable<void> ReadIndex::ask_leader(std::uint64_t round, base::Ti
     from_leader_.complete(round, decode_index(answer));
 }
 
-/// The rounds of `from_majority_` get the odd ids.
-void ReadIndex::ask_core(std::uint64_t round, bool asks_majority) {
-    const std::uint64_t id = 2 * round + (asks_majority ? 1 : 0);
-    if (node_.raft() == nullptr) return answered({.id = id});
-    node_.driver.step(consensus::ReadRequested{id, asks_majority});
+void ReadIndex::ask_core(std::uint64_t round) {
+    if (node_.raft() == nullptr) return answered({.id = round});
+    node_.driver.step(consensus::ReadRequested{round});
 }
 
 void ReadIndex::answered(const consensus::ReadResult& answer) {
-    ReadIndexBatcher& batcher = answer.id % 2 == 1 ? from_majority_ : from_core_;
     if (answer.ok)
-        batcher.complete(answer.id / 2, number(answer.index));
+        from_core_.complete(answer.id, number(answer.index));
     else
-        batcher.complete(answer.id / 2, base::Errc::not_leader);
+        from_core_.complete(answer.id, base::Errc::not_leader);
 }
 
 void ReadIndex::leadership_lost() {
     from_core_.fail(base::Errc::not_leader);
-    from_majority_.fail(base::Errc::not_leader);
 }
 
 boost::asio::awaitable<base::result<std::string>> ReadIndex::serve(std::string, base::TimePoint deadline) {
@@ -181,7 +168,6 @@ void ReadIndex::quarantined() {
 
 void ReadIndex::fail(base::Errc failure) {
     from_core_.fail(failure);
-    from_majority_.fail(failure);
     from_leader_.fail(failure);
     waiters_.fail(failure);
 }

@@ -75,7 +75,6 @@ public:
     void listen();
 
     boost::asio::awaitable<base::result<std::uint64_t>> read_barrier(base::TimePoint deadline);
-    boost::asio::awaitable<base::result<std::uint64_t>> majority_barrier(base::TimePoint deadline);
     boost::asio::awaitable<base::result<std::uint64_t>> wait_applied(std::uint64_t index,
                                                                      base::TimePoint deadline);
 
@@ -93,13 +92,12 @@ public:
 private:
     boost::asio::awaitable<void> ask_leader(std::uint64_t round, base::TimePoint deadline);
     boost::asio::awaitable<base::result<std::string>> serve(std::string request, base::TimePoint deadline);
-    void ask_core(std::uint64_t round, bool asks_majority);
+    void ask_core(std::uint64_t round);
     void request_commit_updates();
 
     Node& node_;
-    ReadIndexBatcher from_core_;     ///< while this replica leads
-    ReadIndexBatcher from_majority_; ///< the same without the lease
-    ReadIndexBatcher from_leader_;   ///< over the network
+    ReadIndexBatcher from_core_;   ///< while this replica leads
+    ReadIndexBatcher from_leader_; ///< over the network
     AppliedIndexWaiters waiters_;
 };
 

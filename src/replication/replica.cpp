@@ -129,10 +129,6 @@ boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::read_barrier(base:
     return hold(node_, node_->reads.read_barrier(deadline));
 }
 
-boost::asio::awaitable<base::result<std::uint64_t>> RaftNode::majority_barrier(base::TimePoint deadline) {
-    return hold(node_, node_->reads.majority_barrier(deadline));
-}
-
 void RaftNode::skip_terms(std::uint64_t terms) {
     node_->driver.step(consensus::TermsSkipped{terms});
 }

@@ -7,28 +7,20 @@ namespace read_test {
 
 using namespace bookstore::scenario;
 
-TEST_CASE("a leader with a lease answers reads at once", "[read][lease]") {
-    Group group(3);
+TEST_CASE("a majority confirms a read in spite of the lease", "[read][lease]") {
+    const int voters = GENERATE(1, 3);
+    Group group(voters);
     group.elect(1);
     const auto index = group.propose(1);
     group.deliver();
     REQUIRE(group.raft(1).lease_until() > group.now);
     group.step(1, ReadRequested{7});
+    CHECK(group.read_result(1, 7).has_value() == (voters == 1));
+    group.deliver();
     REQUIRE(group.read_result(1, 7));
     CHECK(group.read_result(1, 7)->ok);
     CHECK(group.read_result(1, 7)->index == index);
     CHECK(group.wire.empty());
-}
-
-TEST_CASE("a read may ask the majority in spite of the lease", "[read][lease]") {
-    const int voters = GENERATE(1, 3);
-    Group group(voters);
-    group.elect(1);
-    REQUIRE(group.raft(1).lease_until() > group.now);
-    group.step(1, ReadRequested{7, true});
-    CHECK(group.read_result(1, 7).has_value() == (voters == 1));
-    group.deliver();
-    CHECK(group.read_result(1, 7).value().ok);
 }
 
 TEST_CASE("keep-alives that overtake large entries keep the lease, and cause no repetition",
@@ -168,6 +160,7 @@ TEST_CASE("a new leader's reads wait for its no-op", "[read]") {
     group.isolate(1);
     group.elect(2);
     group.step(2, ReadRequested{7});
+    group.deliver();
     REQUIRE(group.read_result(2, 7));
     CHECK(group.read_result(2, 7)->index > committed);
 }

@@ -91,7 +91,7 @@ inline constexpr std::array mutants{
     Mutant{"trusts-own-clock", "shop", "each process believes the clock of its host, and every stamp"},
     Mutant{"repeats-epoch", "shop", "only a frontend's own clock tells it that its lease was interrupted"},
     Mutant{"trusts-cached-token", "shop", "a frontend accepts a change by the staff in its cache"},
-    Mutant{"trusts-stopped-clock", "shop", "a leader confirms a token by its lease"},
+    Mutant{"trusts-stopped-clock", "shop", "a leader confirms reads by its lease"},
     Mutant{"takes-no-detour", "shop", "calls never go around a cut link"},
     Mutant{"outruns-order-group", "shop", "an import does not wait for the order group to copy its batches"},
     Mutant{"sends-small-probes", "shop", "no probe notices a link that loses all large packets"},

@@ -50,11 +50,10 @@ struct ChangeRequested {
     Change change;
 };
 
-/// A linearizable read; ReadResult tells from which applied index on it may be answered.
+/// A linearizable read; ReadResult tells from which applied index on it may be answered. A majority confirms
+/// it even during the leader's lease, which outlasts the leadership on a machine whose clocks were stopped.
 struct ReadRequested {
     std::uint64_t id = 0; ///< chosen by the caller, unique among the pending ones
-    /// Does not rely on the lease, which outlasts the leadership on a machine whose clocks were stopped.
-    bool asks_majority = false;
 };
 
 /// Follower `by` has readers that wait for the commit index. For two heartbeat intervals the leader sends it

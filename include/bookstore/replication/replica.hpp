@@ -244,9 +244,6 @@ public:
     /// the call. Returns the version reached.
     boost::asio::awaitable<base::result<std::uint64_t>> read_barrier(base::TimePoint deadline);
 
-    /// The same on the leader, whatever its clock says: a majority confirms that it still leads.
-    boost::asio::awaitable<base::result<std::uint64_t>> majority_barrier(base::TimePoint deadline);
-
     /// Completes when `version` is applied here; timed_out otherwise.
     boost::asio::awaitable<base::result<std::uint64_t>> wait_applied(std::uint64_t version,
                                                                      base::TimePoint deadline);

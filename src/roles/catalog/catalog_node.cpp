@@ -48,7 +48,7 @@ awaitable<base::result<Answer>> read_latest(CatalogReplica& replica, Request wan
 
 awaitable<base::result<FoundPerson>> find_person(CatalogReplica& replica, FindPerson wanted,
                                                  base::TimePoint deadline) {
-    const auto reached = co_await replica.majority_barrier(deadline);
+    const auto reached = co_await replica.read_barrier(deadline);
     if (!reached) co_return reached.error();
     if (replica.state().may_be_outdated()) co_return Errc::not_ready;
     const shop::Staff staff = replica.state().staff();

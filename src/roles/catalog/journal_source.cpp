@@ -79,14 +79,15 @@ awaitable<base::result<FetchJournalAnswer>> JournalSource::answer(FetchJournal r
                                                                   base::TimePoint deadline) {
     if (!replica_.leading()) co_return base::Errc::not_leader;
     if (request.after && !replica_.state().open()) co_return base::Errc::not_ready;
-    const auto must_stop = [&] {
-        return request.after && !replica_.state().waits_for_order_number() && is_behind(*request.after);
+    const auto must_stop = [this](shop::Cursor orders) {
+        return !replica_.state().waits_for_order_number() && is_behind(orders);
     };
-    if (must_stop()) { // a new leader may still be applying, and a paused one may be deposed
-        const auto reached = co_await replica_.majority_barrier(deadline);
+    if (request.after &&
+        must_stop(*request.after)) { // a new leader may still be applying, and a paused one may be deposed
+        const auto reached = co_await replica_.read_barrier(deadline);
         if (!reached) co_return reached.error();
     }
-    if (must_stop()) {
+    if (request.after && must_stop(*request.after)) {
         co_await stop_selling(*request.after, deadline);
         co_return base::Errc::not_ready; // the follower asks again
     }

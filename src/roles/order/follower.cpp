@@ -81,7 +81,7 @@ void Follower::report(const std::string& reason) {
 
 awaitable<void> Follower::note_loss(shop::Cursor confirmed) {
     if (is_behind_) co_return;
-    const auto leads = co_await replica_.majority_barrier(deadline()); // a deposed leader is behind, too
+    const auto leads = co_await replica_.read_barrier(deadline()); // a deposed leader is behind, too
     if (!leads || replica_.state().cursor().number >= confirmed.number) co_return;
     is_behind_ = true;
     found_behind_.Increment();
