@@ -34,7 +34,7 @@ bookstore_layer(storage     NEEDS base LIBRARIES SQLite::SQLite3 absl::btree ICU
 bookstore_layer(net         NEEDS base LIBRARIES Boost::headers asio_settings OpenSSL::SSL PRECOMPILES asio)
 bookstore_layer(http        NEEDS net base LIBRARIES Boost::json Boost::url OpenSSL::Crypto)
 bookstore_layer(rpc         NEEDS http net base)
-bookstore_layer(cluster     NEEDS rpc http net base LIBRARIES Boost::program_options Boost::url ICU::i18n)
+bookstore_layer(cluster     NEEDS rpc http net shop record base LIBRARIES Boost::program_options Boost::url ICU::i18n)
 bookstore_layer(replication NEEDS consensus rpc net storage base)
 bookstore_layer(offline     NEEDS replication consensus storage shop record base)
 bookstore_layer(legacy      NEEDS offline storage shop record base)

@@ -2,12 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <sstream>
 
-#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/url/parse.hpp>
-#include <unicode/locid.h>
 #include <unicode/timezone.h>
 
 #include <bookstore/base/money.hpp>
@@ -22,9 +19,7 @@ namespace {
 
 using Values = std::vector<std::string>;
 
-constexpr std::size_t option_lines_max = 100, text_lines_max = 20, text_bytes_max = 500;
-constexpr std::size_t word_bytes_max = 50, webhooks_max = 10;
-constexpr std::int64_t shipping_max = 1'000'000'000, rate_max = 100'000;
+constexpr std::size_t text_bytes_max = 500, word_bytes_max = 50, webhooks_max = 10;
 constexpr std::string_view letters_and_digits =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 
@@ -33,27 +28,46 @@ bool has_only(std::string_view text, std::string_view signs) {
 }
 
 /// A list that is given without a value is empty.
-Values at_most(std::size_t count, const Values& values) {
-    if (values.size() > count) throw ConfigError("allowed are at most " + std::to_string(count) + " lines");
+Values given_lines(const Values& values) {
     return values == Values{""} ? Values{} : values;
 }
 
-std::string printable_text(const std::string& value, std::size_t bytes_max) {
+// The setters of shop::Settings only parse. check_shop_settings() applies the rules.
+
+std::string printable_text(const std::string& value) {
     const auto text = base::normalise(value);
     const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
-    if (!text || text->size() > bytes_max || std::ranges::any_of(*text, is_control))
-        throw ConfigError("allowed is UTF-8 of at most " + std::to_string(bytes_max) +
-                          " bytes, without control characters");
+    if (!text || std::ranges::any_of(*text, is_control))
+        throw ConfigError("allowed is a text in UTF-8, without control characters");
     return *text;
 }
 
-std::string country_code(const std::string& word) {
-    std::string code = boost::to_upper_copy(word, std::locale::classic());
-    if (code == "XK") return code; // Kosovo: carriers use it, and ISO has not assigned it
-    for (const char* const* known = icu::Locale::getISOCountries(); *known != nullptr; ++known)
-        if (code == *known) return code;
-    throw ConfigError("'" + spelled_out(word) +
-                      "' is not a country; allowed are two letters of ISO 3166, e.g. DE, GB or US");
+template <auto member>
+void set_shop_text(Config& config, const std::string& text) {
+    config.settings.*member = printable_text(text);
+}
+
+template <auto member>
+void set_shop_lines(Config& config, const Values& values) {
+    for (const std::string& value : given_lines(values))
+        (config.settings.*member).push_back(printable_text(value));
+}
+
+/// Takes the default and the range from the member's declaration.
+template <std::int64_t shop::Settings::* member>
+Key shop_number(std::string_view name, std::string_view placeholder, std::string_view unit,
+                std::string_view help) {
+    static const std::string fallback = std::to_string(shop::Settings().*member);
+    Range range;
+    record::for_each_field<shop::Settings>([&]<typename F>(F) {
+        if constexpr (std::is_same_v<typename F::Type, std::int64_t>)
+            if (F::member == member)
+                range = {static_cast<std::uint64_t>(F::rules.min), static_cast<std::uint64_t>(F::rules.max)};
+    });
+    const SetNumber set = [](Config& c, std::uint64_t v) {
+        c.settings.*member = static_cast<std::int64_t>(v);
+    };
+    return {"checkout", name, placeholder, fallback, unit, range, "", help, set};
 }
 
 /// A line of `delivery` or `tax`.
@@ -62,32 +76,14 @@ struct PriceLine {
     Values countries;
 };
 
-/// Each name has one number for each country, and one for no country.
-std::vector<PriceLine> price_lines(const Values& values) {
-    std::vector<PriceLine> lines;
-    std::set<std::pair<std::string, std::string>> seen;
-    for (const std::string& value : at_most(option_lines_max, values)) {
-        PriceLine line;
-        std::istringstream words(value);
-        if (!(words >> line.name >> line.number)) throw std::invalid_argument(value);
-        line.name = printable_text(line.name, word_bytes_max);
-        for (std::string word; words >> word;)
-            line.countries.push_back(country_code(word));
-        for (const std::string& country : line.countries.empty() ? Values{""} : line.countries)
-            if (!seen.emplace(line.name, country).second)
-                throw ConfigError(line.name + " is given twice" + (country.empty() ? "" : " for " + country) +
-                                  "; allowed is once");
-        lines.push_back(std::move(line));
-    }
-    return lines;
-}
-
-void set_payments(Config& config, const Values& values) {
-    for (const std::string& value : at_most(option_lines_max, values)) {
-        if ((value != "later" && value != "stripe") || std::ranges::count(values, value) > 1)
-            throw std::invalid_argument(value);
-        config.checkout.payments.push_back(value);
-    }
+PriceLine price_line(const std::string& value) {
+    PriceLine line;
+    std::istringstream words(value);
+    if (!(words >> line.name >> line.number)) throw std::invalid_argument(value);
+    line.name = printable_text(line.name);
+    for (std::string word; words >> word;)
+        line.countries.push_back(printable_text(word));
+    return line;
 }
 
 void set_sell_without_payment(Config& config, const std::string& text) {
@@ -95,36 +91,23 @@ void set_sell_without_payment(Config& config, const std::string& text) {
     config.checkout.sell_without_payment = text == "yes";
 }
 
-void set_invoices(Config& config, const std::string& text) {
-    if (text != "on-request" && text != "always") throw std::invalid_argument(text);
-    config.checkout.always_invoices = text == "always";
-}
-
 void set_deliveries(Config& config, const Values& values) {
     const int decimals = base::decimals_of(config.currency);
-    auto& deliveries = config.checkout.deliveries;
-    for (const PriceLine& line : price_lines(values)) {
+    for (const std::string& value : given_lines(values)) {
+        const PriceLine line = price_line(value);
         const auto price = base::parse_amount(line.number, decimals);
-        if (!price || *price < 0 || *price > shipping_max)
+        if (!price || *price < 0 || *price > shop::Tariff::price_max)
             throw ConfigError("'" + spelled_out(line.number) + "' is not a price; allowed is an amount in " +
                               config.currency + " with at most " + std::to_string(decimals) +
                               " decimals and without a sign of the currency");
-        for (const DeliveryOption& other : deliveries)
-            if (other.name == line.name && other.countries.empty() != line.countries.empty())
-                throw ConfigError(line.name + " has a line without countries, which needs no address; "
-                                              "allowed are countries in all of its lines, or in none");
-        deliveries.push_back({line.name, *price, line.countries});
+        config.settings.deliveries.push_back({line.name, *price, line.countries});
     }
 }
 
 void set_taxes(Config& config, const Values& values) {
-    for (const PriceLine& line : price_lines(values)) {
-        const auto rate = base::parse_amount(line.number, 3);
-        if (!rate || *rate < 0 || *rate > rate_max)
-            throw ConfigError("'" + spelled_out(line.number) +
-                              "' is not a rate; allowed is a percentage from 0 to 100 with at most 3 "
-                              "decimals and without %, e.g. 7 or 5.5");
-        config.checkout.taxes.push_back({line.name, *rate, line.countries});
+    for (const std::string& value : given_lines(values)) {
+        const PriceLine line = price_line(value);
+        config.settings.taxes.push_back({line.name, printable_text(line.number), line.countries});
     }
 }
 
@@ -151,23 +134,6 @@ void set_shop_url(Config& config, const std::string& text) {
     if (!text.empty()) config.checkout.url = base_url(text);
 }
 
-template <std::string CheckoutSettings::* member>
-void set_link(Config& config, const std::string& text) {
-    if (!text.empty()) server_url(text, "http");
-    config.checkout.*member = text;
-}
-
-template <Values CheckoutSettings::* member>
-void set_text_lines(Config& config, const Values& values) {
-    for (const std::string& value : at_most(text_lines_max, values))
-        (config.checkout.*member).push_back(printable_text(value, text_bytes_max));
-}
-
-template <std::int64_t CheckoutSettings::* member>
-void set_checkout_limit(Config& config, std::uint64_t value) {
-    config.checkout.*member = static_cast<std::int64_t>(value);
-}
-
 template <base::Duration CheckoutSettings::* member, typename Unit>
 void set_checkout_time(Config& config, std::uint64_t value) {
     config.checkout.*member = Unit(static_cast<std::int64_t>(value));
@@ -192,6 +158,12 @@ void set_mail_server(Config& config, const std::string& text) {
     config.mail.server = text;
 }
 
+void set_mail_user(Config& config, const std::string& text) {
+    config.mail.user = printable_text(text);
+    if (config.mail.user.size() > text_bytes_max)
+        throw ConfigError("allowed are at most " + std::to_string(text_bytes_max) + " bytes");
+}
+
 template <std::string MailSettings::* member>
 void set_mail_address(Config& config, const std::string& text) {
     constexpr std::size_t bytes_max = 254; // RFC 5321, 4.5.3.1.3
@@ -204,7 +176,9 @@ void set_mail_address(Config& config, const std::string& text) {
 }
 
 void set_webhooks(Config& config, const Values& values) {
-    for (const std::string& value : at_most(webhooks_max, values)) {
+    if (values.size() > webhooks_max)
+        throw ConfigError("allowed are at most " + std::to_string(webhooks_max) + " lines");
+    for (const std::string& value : given_lines(values)) {
         const std::size_t space = value.find_first_of(" \t");
         if (space == std::string::npos) throw std::invalid_argument(value);
         const std::string url = value.substr(0, space);
@@ -215,7 +189,6 @@ void set_webhooks(Config& config, const Values& values) {
     }
 }
 
-constexpr Range limit_range{0, 1'000'000};
 constexpr std::string_view link_allowed = "an address that begins with https:// or http://";
 constexpr std::string_view mailbox_allowed = "one address without a name, e.g. shop@books.example";
 using Checkout = CheckoutSettings;
@@ -224,7 +197,7 @@ using Checkout = CheckoutSettings;
 const std::array checkout_table{
     Key{"checkout", "payment", "METHODS", "", "", {}, "later, stripe, or both with a comma",
         "How customers pay: later (on collection or by transfer), stripe, or both. Without it the shop has no checkout.",
-        &set_payments},
+        &set_shop_lines<&shop::Settings::payments>},
     Key{"checkout", "sell-without-payment", "yes|no", "no", "", {}, "yes or no",
         "Whether everybody may take copies for nothing after payment is removed. no: the shop is closed then.",
         &set_sell_without_payment},
@@ -241,43 +214,40 @@ const std::array checkout_table{
     // A session at Stripe lives for 24 hours at most.
     Key{"checkout", "hold-seconds", "S", "1800", "s", {1, 82'800}, "",
         "How long copies are reserved while a customer pays at Stripe.", &set_checkout_time<&Checkout::hold, base::seconds>},
-    Key{"checkout", "unpaid-days", "DAYS", "14", "days", {1, 365}, "",
-        "An open order that is not paid after this time is cancelled.",
-        &set_checkout_time<&Checkout::unpaid_time, std::chrono::days>},
+    shop_number<&shop::Settings::unpaid_days>("unpaid-days", "DAYS", "days",
+        "An open order that is not paid after this time is cancelled."),
     Key{"checkout", "seller", "LINE", "", "", {}, "",
-        "The seller's name and address for pages, mails and receipts. May be repeated.", &set_text_lines<&Checkout::seller>},
+        "The seller's name and address for pages, mails and receipts. May be repeated.", &set_shop_lines<&shop::Settings::seller>},
     Key{"checkout", "tax-number", "TEXT", "", "", {}, "", "The seller's tax number for receipts.",
-        SetText{[](Config& c, const std::string& v) { c.checkout.tax_number = printable_text(v, text_bytes_max); }}},
+        &set_shop_text<&shop::Settings::tax_number>},
     Key{"checkout", "invoices", "on-request|always", "on-request", "", {}, "on-request or always",
-        "Whether the staff issues invoices, or every order gets one when it is placed.", &set_invoices},
+        "Whether the staff issues invoices, or every order gets one when it is placed.", &set_shop_text<&shop::Settings::invoices>},
     Key{"checkout", "bank-details", "LINE", "", "", {}, "",
-        "Where customers who pay later transfer the money. May be repeated.", &set_text_lines<&Checkout::bank_details>},
+        "Where customers who pay later transfer the money. May be repeated.", &set_shop_lines<&shop::Settings::bank_details>},
     Key{"checkout", "pickup", "LINE", "", "", {}, "",
-        "Where and when customers collect their books. May be repeated.", &set_text_lines<&Checkout::pickup>},
+        "Where and when customers collect their books. May be repeated.", &set_shop_lines<&shop::Settings::pickup>},
     Key{"checkout", "terms-url", "URL", "", "", {}, link_allowed,
-        "The shop's terms; the checkout links to them.", &set_link<&Checkout::terms_url>},
+        "The shop's terms; the checkout links to them.", &set_shop_text<&shop::Settings::terms_url>},
     Key{"checkout", "privacy-url", "URL", "", "", {}, link_allowed,
-        "The shop's privacy notice; the checkout links to it.", &set_link<&Checkout::privacy_url>},
+        "The shop's privacy notice; the checkout links to it.", &set_shop_text<&shop::Settings::privacy_url>},
     Key{"checkout", "keep-customers-days", "DAYS", "730", "days", {0, 36'500}, "",
         "Name, e-mail and address are erased this long after the checkout, unless the order is open or has a debt. 0: never.",
         &set_checkout_time<&Checkout::keep_customers, std::chrono::days>},
     Key{"checkout", "erase-within-seconds", "S", "86400", "s", {1, 2'592'000}, "",
         "Erased personal data has left the files of every running replica after this time.",
         &set_checkout_time<&Checkout::erase_within, base::seconds>},
-    Key{"checkout", "copies-max", "N", "100", "", limit_range, "",
-        "Copies in one checkout of a customer. 0: no limit.", &set_checkout_limit<&Checkout::copies_max>},
-    Key{"checkout", "open-per-client-max", "N", "20", "", limit_range, "",
-        "Checkouts of one client that wait for a payment at Stripe; beyond it 429. 0: no limit.",
-        &set_checkout_limit<&Checkout::open_per_client_max>},
-    Key{"checkout", "open-max", "N", "10000", "", limit_range, "",
-        "The same for all clients together.", &set_checkout_limit<&Checkout::open_max>},
-    Key{"checkout", "unpaid-per-client-max", "N", "20", "", limit_range, "",
-        "Open, unpaid orders of one client; beyond it 429. 0: no limit.", &set_checkout_limit<&Checkout::unpaid_per_client_max>},
-    Key{"checkout", "unpaid-max", "N", "1000", "", limit_range, "",
-        "The same for all clients together.", &set_checkout_limit<&Checkout::unpaid_max>},
-    Key{"checkout", "mails-per-address-max", "N", "20", "", limit_range, "",
-        "Checkouts with one e-mail address in a day; beyond it 429. 0: no limit.",
-        &set_checkout_limit<&Checkout::mails_per_address_max>},
+    shop_number<&shop::Settings::copies_max>("copies-max", "N", "",
+        "Copies in one checkout of a customer. 0: no limit."),
+    shop_number<&shop::Settings::open_per_client_max>("open-per-client-max", "N", "",
+        "Checkouts of one client that wait for a payment at Stripe; beyond it 429. 0: no limit."),
+    shop_number<&shop::Settings::open_max>("open-max", "N", "",
+        "The same for all clients together."),
+    shop_number<&shop::Settings::unpaid_per_client_max>("unpaid-per-client-max", "N", "",
+        "Open, unpaid orders of one client; beyond it 429. 0: no limit."),
+    shop_number<&shop::Settings::unpaid_max>("unpaid-max", "N", "",
+        "The same for all clients together."),
+    shop_number<&shop::Settings::mails_per_address_max>("mails-per-address-max", "N", "",
+        "Checkouts with one e-mail address in a day; beyond it 429. 0: no limit."),
 
     Key{"stripe", "secret-key-file", "FILE", "", "", {}, "", "A file that holds the secret key of the account at Stripe.",
         SetText{[](Config& c, const std::string& v) { c.stripe.secret_key_file = v; }}},
@@ -290,7 +260,7 @@ const std::array checkout_table{
     Key{"mail", "server", "URL", "", "", {}, "smtp://HOST[:PORT] or smtps://HOST[:PORT], e.g. smtp://mail.example:587",
         "The mail server. smtp:// requires STARTTLS, except on loopback. Without it no mail is sent.", &set_mail_server},
     Key{"mail", "user", "NAME", "", "", {}, "", "The user at the mail server.",
-        SetText{[](Config& c, const std::string& v) { c.mail.user = printable_text(v, text_bytes_max); }}},
+        &set_mail_user},
     Key{"mail", "password-file", "FILE", "", "", {}, "", "A file that holds the password of that user.",
         SetText{[](Config& c, const std::string& v) { c.mail.password_file = v; }}},
     Key{"mail", "ca-file", "FILE", "", "", {}, "",
@@ -311,37 +281,49 @@ void require_key(bool given, const std::string& option, const std::string& neede
     if (!given) throw ConfigError(option + ": not given, but " + needed_by + " needs it");
 }
 
-/// A missing rate would be taken for 0 %, and nobody would notice before the tax office does.
-void check_tax_rates(const CheckoutSettings& settings) {
-    const auto has_rate = [&](const std::string& tax_class, const std::string& country) {
-        return std::ranges::any_of(settings.taxes, [&](const TaxOption& tax) {
-            return tax.tax_class == tax_class &&
-                   (tax.countries.empty() || std::ranges::count(tax.countries, country) > 0);
-        });
-    };
-    for (const DeliveryOption& delivery : settings.deliveries)
-        for (const std::string& country : delivery.countries.empty() ? Values{""} : delivery.countries)
-            for (const TaxOption& tax : settings.taxes)
-                if (!has_rate(tax.tax_class, country))
-                    throw ConfigError("checkout.tax: " + tax.tax_class + " has no rate for the delivery " +
-                                      delivery.name + (country.empty() ? "" : " to " + country) +
-                                      "; add \"tax = " + tax.tax_class + " PERCENT" +
-                                      (country.empty() ? "" : " " + country) + "\"");
+/// "checkout.delivery" for the member "deliveries".
+std::string key_of_member(std::string name) {
+    if (name == "payments") name = "payment";
+    if (name == "deliveries") name = "delivery";
+    if (name == "taxes") name = "tax";
+    std::ranges::replace(name, '_', '-');
+    return (name == "name" || name == "locale" || name == "time-zone" ? "shop." : "checkout.") + name;
 }
 
-void check_checkout_keys(const Config& config, const AsWritten& as_written) {
+/// The file has the rules of the back office. What earlier releases accepted in it gets only a warning.
+void check_shop_settings(Config& config, const AsWritten& as_written) {
+    for (const shop::FieldError& error : shop::check_settings(config.settings)) {
+        const std::string option = key_of_member(error.path.substr(0, error.path.find('.')));
+        const auto key = std::ranges::find(all_keys(), option, &Key::option);
+        const bool has_key = key != all_keys().end();
+        const std::string where = (has_key ? as_written(option) : "[checkout]") + ": ";
+        const std::string detail = spelled_out(error.detail, Spell::invisible);
+        const bool has_form = has_key && !key->allowed.empty();
+        const bool is_free_text = !has_form || error.path.ends_with("name") || error.path.ends_with("class");
+        if (error.code == "locale" || error.code == "too-large" ||
+            (error.code == "characters" && is_free_text))
+            config.warnings.push_back(where + detail);
+        else if (has_form && option != "checkout.delivery" && option != "checkout.tax")
+            throw ConfigError(where + "allowed is " + key->what_is_allowed());
+        else
+            throw ConfigError(where + detail);
+    }
+}
+
+void check_checkout_keys(Config& config, const AsWritten& as_written) {
     const CheckoutSettings& checkout = config.checkout;
-    if (checkout.enabled() && checkout.deliveries.empty())
+    const shop::Settings& settings = config.settings;
+    if (settings.has_checkout() && settings.deliveries.empty())
         throw ConfigError(
             "checkout.delivery: not given, but a checkout needs one, e.g. \"delivery = pickup 0\"");
-    if (checkout.enabled() && checkout.sell_without_payment)
+    check_shop_settings(config, as_written);
+    if (settings.has_checkout() && checkout.sell_without_payment)
         throw ConfigError(as_written("checkout.sell-without-payment") +
                           ": not allowed with checkout.payment; remove one of them");
-    check_tax_rates(checkout);
 
     const bool has_key = !config.stripe.secret_key_file.empty();
     const bool has_secret = !config.stripe.webhook_secret_file.empty();
-    const bool offers_stripe = std::ranges::count(checkout.payments, "stripe") > 0;
+    const bool offers_stripe = settings.offers(shop::payment_method::stripe);
     if (offers_stripe) require_key(!checkout.url.empty(), "checkout.url", "the payment stripe");
     if (offers_stripe || has_key || has_secret) {
         require_key(has_key, "stripe.secret-key-file", "the payment stripe");
@@ -407,19 +389,26 @@ std::span<const Key> checkout_keys() {
     return checkout_table;
 }
 
-/// Only names of the form Area/City: browsers do not know abbreviations.
+std::vector<std::string> overridden_keys(const Config& config) {
+    std::vector<std::string> members = record::differences(config.settings, Config().settings);
+    std::ranges::transform(members, members.begin(), key_of_member);
+    return members;
+}
+
+/// An empty name gets a warning (config.cpp).
+void set_shop_name(Config& config, const std::string& text) {
+    if (const std::string name = printable_text(text); !name.empty()) config.settings.name = name;
+}
+
+/// Some systems lack former names, such as US/Eastern.
 void set_time_zone(Config& config, const std::string& text) {
-    std::string name = text;
-    if (!base::is_time_zone(name)) { // some systems lack former names, such as US/Eastern
-        icu::UnicodeString canonical;
-        UErrorCode status = U_ZERO_ERROR;
-        name.clear();
-        icu::TimeZone::getCanonicalID(icu::UnicodeString::fromUTF8(text), canonical, status)
-            .toUTF8String(name);
-    }
-    if (!base::is_time_zone(name) || (text != "UTC" && text.find('/') == std::string::npos))
-        throw std::invalid_argument(text);
-    config.time_zone = name;
+    config.settings.time_zone = printable_text(text);
+    if (base::is_time_zone(text) || text.find('/') == std::string::npos) return;
+    icu::UnicodeString canonical;
+    UErrorCode status = U_ZERO_ERROR;
+    icu::TimeZone::getCanonicalID(icu::UnicodeString::fromUTF8(text), canonical, status);
+    config.settings.time_zone.clear();
+    canonical.toUTF8String(config.settings.time_zone);
 }
 
 /// Forwarded (RFC 7239) is not a list of addresses.

@@ -81,7 +81,7 @@ std::vector<std::string> warnings_about(const Config& config, const InForce& in_
     if (const auto name = in_force.find(&key_named("shop.name"));
         name != in_force.end() && base::normalise(name->second.values.front()) == "")
         warnings.push_back(name->second.as_written + ": the name is empty, so pages show " +
-                           config.shop_name);
+                           config.settings.name);
     if (!base::is_currency(config.currency))
         warnings.push_back(as_written(in_force, "shop.currency") +
                            ": not a currency of ISO 4217, so prices have " +
@@ -338,8 +338,8 @@ Config ConfigReader::read(int argc, const char* const* argv, const std::vector<s
     }
     load_secrets(config, written);
     check(config, written, place_given);
-    complete_checkout(config, written);
     config.warnings = warnings_about(config, in_force);
+    complete_checkout(config, written);
     if (!given("data-dir") && place_given) config.data_dir = default_data_dir(config);
 
     for (const Key& key : all_keys()) {

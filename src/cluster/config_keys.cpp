@@ -150,15 +150,6 @@ void set_tls_file(Config& config, const std::string& text) {
     config.tls.*file = text;
 }
 
-void set_shop_name(Config& config, const std::string& text) {
-    constexpr std::size_t bytes_max = 100;
-    const auto name = base::normalise(text);
-    const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
-    if (!name || name->size() > bytes_max || std::ranges::any_of(*name, is_control))
-        throw std::invalid_argument(text);
-    config.shop_name = name->empty() ? Config().shop_name : *name; // with a warning (config.cpp)
-}
-
 /// Codes that ISO 4217 does not have get a warning (config.cpp).
 void set_currency(Config& config, const std::string& text) {
     const std::string code = boost::to_upper_copy(text, std::locale::classic());
@@ -167,13 +158,13 @@ void set_currency(Config& config, const std::string& text) {
     config.currency = code;
 }
 
-/// Browsers check the rest: a tag that they do not know is English.
+/// Other wrong tags get a warning (checkout_keys.cpp), and English texts.
 void set_locale(Config& config, const std::string& text) {
     constexpr std::size_t bytes_max = 35;
     const auto is_allowed = [](unsigned char c) { return c < 0x80 && (std::isalnum(c) != 0 || c == '-'); };
     if (text.size() < 2 || text.size() > bytes_max || !std::ranges::all_of(text, is_allowed))
         throw std::invalid_argument(text);
-    config.locale = text;
+    config.settings.locale = text;
 }
 
 /// Long, so that it is not set by accident.
@@ -381,7 +372,7 @@ const std::array keys{
         "Memory of each catalog server for remembered keys, 40 bytes for each purchase. When it is full, purchases get 503.",
         [](Config& c, uint64_t v) { c.remembered_bytes_max = v * mebibyte; }},
 
-    Key{"shop", "name", "NAME", "Bookshop", "", {}, "a name of at most 100 bytes",
+    Key{"shop", "name", "NAME", "Bookshop", "", {}, "a name of at most 200 bytes",
         "The name of the shop on its web page.", &set_shop_name},
     Key{"shop", "currency", "CODE", "USD", "", {}, "a code of ISO 4217, three letters, e.g. EUR",
         "The currency of all prices on the web page. Costs are in its smallest unit.", &set_currency},

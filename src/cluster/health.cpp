@@ -78,7 +78,7 @@ struct HealthMonitor::Impl : std::enable_shared_from_this<Impl> {
           settings(config.health),
           request_time(config.http.request_time),
           probe(std::move(p)),
-          may_close(!config.checkout.enabled() && !config.checkout.sell_without_payment) {
+          may_close(!config.settings.has_checkout() && !config.checkout.sell_without_payment) {
         set_replicas(config.replicas);
     }
 

@@ -65,7 +65,7 @@ http::Response heartbeat_response(const cluster::Config& config, const replicati
         body["disk_free"] = bj::value_from(status.disk_free);
         body["group_feature_level"] = status.feature_level;
     }
-    if (had_checkout || !config.checkout.deliveries.empty()) body["checkout"] = true;
+    if (had_checkout || !config.settings.deliveries.empty()) body["checkout"] = true;
     if (!stuck.empty()) body["stuck"] = bj::value_from(stuck);
     return http::json_response(bj::serialize(body));
 }

@@ -3,6 +3,7 @@
 #include <bookstore/shop/settings.hpp>
 
 #include <set>
+#include <utility>
 
 #include <boost/algorithm/string/join.hpp>
 #include <unicode/uloc.h>
@@ -304,6 +305,23 @@ private:
     }
 };
 
+SettingsForm patched_form(Settings& settings, std::string_view patch, bool has_stripe) {
+    const Settings before = settings;
+    SettingsForm form;
+    record::JsonReader parser(record::Source::request);
+    parser.parse(patch, [&](const boost::json::value& json) { form.read(json, settings, "", {}); });
+    if (parser.problem()) form.fail({"", "type", "must be JSON"});
+    form.check_texts(settings, before);
+    form.check_window(settings);
+    form.check_payments(settings, has_stripe || before.offers(payment_method::stripe));
+    form.check_deliveries(settings.deliveries);
+    form.check_taxes(settings.taxes);
+    if (record::to_json(settings).size() > Settings::json_bytes_max)
+        form.fail(
+            {"", "too-large", "must not exceed " + std::to_string(Settings::json_bytes_max) + " bytes"});
+    return form;
+}
+
 } // namespace
 
 const Delivery* Settings::find_delivery(std::string_view delivery, std::string_view country) const {
@@ -349,20 +367,15 @@ std::vector<Delivery> expanded_deliveries(const Settings& settings) {
 }
 
 std::vector<FieldError> patch_settings(Settings& settings, std::string_view patch, bool has_stripe) {
-    const Settings before = settings;
-    SettingsForm form;
-    record::JsonReader parser(record::Source::request);
-    parser.parse(patch, [&](const boost::json::value& json) { form.read(json, settings, "", {}); });
-    if (parser.problem()) form.fail({"", "type", "must be JSON"});
-    form.check_texts(settings, before);
-    form.check_window(settings);
-    form.check_payments(settings, has_stripe || before.offers(payment_method::stripe));
-    form.check_deliveries(settings.deliveries);
-    form.check_taxes(settings.taxes);
-    if (record::to_json(settings).size() > Settings::json_bytes_max)
-        form.fail(
-            {"", "too-large", "must not exceed " + std::to_string(Settings::json_bytes_max) + " bytes"});
+    SettingsForm form = patched_form(settings, patch, has_stripe);
     if (form.errors.empty()) form.check_rates_cover_deliveries(settings);
+    return std::move(form.errors);
+}
+
+std::vector<FieldError> check_settings(Settings& settings) {
+    const std::string whole = record::to_json(std::exchange(settings, {}));
+    SettingsForm form = patched_form(settings, whole, true);
+    form.check_rates_cover_deliveries(settings);
     return std::move(form.errors);
 }
 

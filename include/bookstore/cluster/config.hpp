@@ -20,6 +20,7 @@
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/endpoint.hpp>
 #include <bookstore/net/tls.hpp>
+#include <bookstore/shop/settings.hpp>
 
 namespace boost::program_options {
 class options_description;
@@ -135,16 +136,15 @@ struct Config {
     std::size_t cache_entries_max = 100'000;                ///< [cache] entries
     base::Duration sale_retention = std::chrono::hours(24); ///< [shop] sale-retention-hours
     std::size_t remembered_bytes_max = 1u << 30;            ///< [shop] remembered-mb
-    std::string shop_name = "Bookshop";                     ///< [shop] name
     std::string name_prefix;                      ///< pages show it before the name, to mark a rehearsal
     std::string currency = "USD";                 ///< [shop] currency
-    std::string locale = "en-US";                 ///< [shop] locale
     base::Duration drain_time = base::seconds(8); ///< [process] drain-ms
     /// [frontend] public-cert-file and public-key-file: both or neither, also without [tls], never with
     /// public-tls = no. A reload may name other files, but neither add nor remove the pair.
     std::filesystem::path public_cert_file, public_key_file;
-    std::string time_zone = "UTC"; ///< [shop] time-zone
-    std::string client_header;     ///< [frontend] client-header; empty: no proxy is trusted
+    std::string client_header; ///< [frontend] client-header; empty: no proxy is trusted
+    /// The keys of [shop] and [checkout] that count only until the owner saves settings.
+    shop::Settings settings{shop::Seller{"Bookshop"}};
     CheckoutSettings checkout;
     StripeSettings stripe;
     MailSettings mail;
@@ -192,6 +192,9 @@ private:
 /// Every key in force, its value, and where it comes from: default, file:line, environment, command line. In
 /// the form of a configuration file; the origins are comments.
 void print(const Config& config, std::ostream& out);
+
+/// The keys that `config` sets and saved settings override, such as "checkout.delivery".
+std::vector<std::string> overridden_keys(const Config& config);
 
 /// Throws ConfigError unless both secret files are given, as they must be for a process that listens on
 /// `address`, which other hosts can reach.

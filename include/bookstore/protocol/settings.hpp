@@ -103,9 +103,9 @@ struct ServiceCheck {
 };
 
 /// The settings in force: `saved`, or while that is null, those of the file.
-shop::Settings settings_of(const cluster::Config& config, const shop::Settings* saved = nullptr);
-/// The keys that the file sets and saved settings override, such as "checkout.delivery".
-std::vector<std::string> overridden_keys(const cluster::Config& config);
+inline const shop::Settings& settings_of(const cluster::Config& config, const shop::Settings* saved) {
+    return saved == nullptr ? config.settings : *saved;
+}
 
 /// The seller for an invoice that is issued `now`.
 shop::Issuer issuer_of(const shop::Settings& settings, base::WallTime now);

@@ -143,6 +143,10 @@ struct FieldError {
 /// to be used. Asks the system for countries and time zones, so state machines must not call it.
 std::vector<FieldError> patch_settings(Settings& settings, std::string_view patch, bool has_stripe);
 
+/// Checks whole settings in the same way, and brings countries and rates into their standard form. It looks
+/// for a missing tax rate also after other errors, so that the caller may tolerate those.
+std::vector<FieldError> check_settings(Settings& settings);
+
 // ---- Staff ----
 
 namespace staff_role {

@@ -149,7 +149,7 @@ awaitable<void> mail_backup_failure(Context& context, const DailyRun& run, std::
     shop::Entry dated; // gives the mail its Date and Message-ID
     dated.at = context.scheduler.wall_now();
     const outside::Mail mail =
-        outside::make_mail(run.config, run.config.shop_name, dated, letter, std::nullopt);
+        outside::make_mail(run.config, run.config.settings.name, dated, letter, std::nullopt);
     const auto network = outside::make_curl_network(context.scheduler);
     const outside::Reply reply =
         co_await network->send(run.config.mail, mail, context.scheduler.now() + base::seconds(60));

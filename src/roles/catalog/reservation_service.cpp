@@ -21,7 +21,7 @@ constexpr std::size_t expiries_bytes_max = 512u << 10;
 ReservationService::ReservationService(const NodeContext& context, CatalogReplica& replica)
     : context_(context),
       replica_(replica),
-      has_deadlines_(context.config.checkout.enabled()),
+      has_deadlines_(context.config.settings.has_checkout()),
       pause_seconds_(
           context.metrics.gauge("bookstored_deadline_pause_seconds",
                                 "At the leader: how much longer cancellations and erasures by age pause")),

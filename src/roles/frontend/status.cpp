@@ -277,7 +277,7 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
     if (settings.is_closed()) page["closed"] = true;
     if (const shop::Settings& saved = settings.last()->settings; saved.is_saved()) {
         if (usable_payments(context.config, saved) != saved.payments) page["lacks_stripe"] = true;
-        const std::vector<std::string> ignored = overridden_keys(context.config);
+        const std::vector<std::string> ignored = cluster::overridden_keys(context.config);
         page["ignored_keys"] = bj::array(ignored.begin(), ignored.end());
     }
     page["lease"] = lease(context, cache, metrics);

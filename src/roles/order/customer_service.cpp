@@ -253,7 +253,7 @@ void CustomerService::schedule(base::Duration delay) {
 
 awaitable<void> CustomerService::erase_when_due() {
     // A shop that has given up its checkout may still have personal data.
-    if ((settings_.enabled() || !customers().empty()) && !std::exchange(purging_, true))
+    if ((node_.config.settings.has_checkout() || !customers().empty()) && !std::exchange(purging_, true))
         replica_.purge_within(settings_.erase_within);
     const bool leads = replica_.leading() && node_.time->is_agreed();
     if (!leads) paused_ = false;

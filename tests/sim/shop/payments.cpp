@@ -24,8 +24,8 @@ void Simulation::add_stripe() {
     seen_.has_checkout = true;
     seen_.short_keys = scenario_.payments->short_keys;
     seen_.clocks_jump = scenario_.every(Fault::clock_jump) != base::Duration{};
-    seen_.days_to_pay = scenario_.config.checkout.unpaid_time >= std::chrono::days(1);
-    seen_.has_quota = scenario_.config.checkout.open_per_client_max > 0;
+    seen_.days_to_pay = scenario_.config.checkout.short_unpaid_time == base::Duration{};
+    seen_.has_quota = scenario_.config.settings.open_per_client_max > 0;
 }
 
 void Simulation::start_checkout_clients() {

@@ -109,15 +109,16 @@ void set_checkout(cluster::Config& config, base::Random& random) {
     config.stripe.api_url = "http://stripe.invalid";
     config.mail.server = "smtp://127.0.0.1:1";
     config.mail.from = config.mail.staff = "staff@shop.example";
-    cluster::CheckoutSettings& checkout = config.checkout;
-    checkout.payments = {"later", "stripe"};
-    checkout.deliveries = {{"pickup", 0}, {"post", Payments::postage, {"DE", "AT"}}};
-    checkout.taxes = {{"books", 7'000}, {"books", 10'000, {"AT"}}, {"gifts", 19'000}};
-    checkout.always_invoices = one_in(random, 3);
-    checkout.url = "http://shop.invalid";
-    checkout.hold = base::seconds(pick(random, {1, 1, 2}));
-    checkout.unpaid_time = base::seconds(pick(random, {1, 2}));
-    checkout.open_per_client_max = checkout.unpaid_per_client_max = one_in(random, 6) ? 2 : 0;
+    shop::Settings& settings = config.settings;
+    settings.payments = {"later", "stripe"};
+    settings.deliveries = {{"pickup", 0}, {"post", Payments::postage, {"DE", "AT"}}};
+    settings.taxes = {{"books", "7"}, {"books", "10", {"AT"}}, {"gifts", "19"}};
+    if (one_in(random, 3)) settings.invoices = "always";
+    config.checkout.url = "http://shop.invalid";
+    config.checkout.hold = base::seconds(pick(random, {1, 1, 2}));
+    config.checkout.short_unpaid_time = base::seconds(pick(random, {1, 2}));
+    settings.unpaid_days = 1; // after a save
+    settings.open_per_client_max = settings.unpaid_per_client_max = one_in(random, 6) ? 2 : 0;
 }
 
 void set_payments(Scenario& s, base::Random& random) {
@@ -242,8 +243,9 @@ Scenario Scenario::with(LastingFault fault, base::Random& random) {
     s.client_timeout = base::seconds(5);
     s.corrections_percent = 8;
     set_checkout(s.config, random);
-    s.config.checkout.open_per_client_max = s.config.checkout.unpaid_per_client_max = 0;
-    s.config.checkout.unpaid_time = std::chrono::days(14);
+    s.config.settings.open_per_client_max = s.config.settings.unpaid_per_client_max = 0;
+    s.config.checkout.short_unpaid_time = {};
+    s.config.settings.unpaid_days = 14;
     s.payments = Payments{.customers = 2, .staff = 2, .requests_per_second = 100};
     if (fault == LastingFault::older_disk) s.recovered = {cluster::Role::catalog};
     return s;

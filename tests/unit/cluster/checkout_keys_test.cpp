@@ -39,15 +39,14 @@ struct SecretFiles {
 TEST_CASE("the defaults of the checkout's keys are those of its settings", "[cluster][config]") {
     const Config config = shop_with("");
     const CheckoutSettings &read = config.checkout, initial;
-    CHECK_FALSE(read.enabled());
+    CHECK_FALSE(config.settings.has_checkout());
     CHECK(config.stripe.api_url == StripeSettings().api_url);
     CHECK(config.client_header.empty());
     using S = CheckoutSettings;
-    for (const auto time : {&S::hold, &S::unpaid_time, &S::keep_customers, &S::erase_within})
+    for (const auto time : {&S::hold, &S::keep_customers, &S::erase_within})
         CHECK(read.*time == initial.*time);
-    for (const auto limit : {&S::copies_max, &S::open_per_client_max, &S::open_max, &S::unpaid_per_client_max,
-                             &S::unpaid_max, &S::mails_per_address_max})
-        CHECK(read.*limit == initial.*limit);
+    CHECK(config.settings == Config().settings);
+    CHECK(overridden_keys(config).empty());
 }
 
 TEST_CASE("a whole checkout is read, and printed without its secrets", "[cluster][config]") {
@@ -66,18 +65,18 @@ TEST_CASE("a whole checkout is read, and printed without its secrets", "[cluster
                                     "[shop]\ncurrency = EUR\ntime-zone = Europe/Berlin\n" +
                                         secrets.sections(),
                                     {"BOOKSTORED_CHECKOUT_PICKUP=Mon, Tue\n9 to 18"}, &printed);
-    const CheckoutSettings& checkout = config.checkout;
-    CHECK(checkout.payments == Strings{"later", "stripe"});
-    REQUIRE(checkout.deliveries.size() == 3);
-    CHECK(checkout.deliveries[1].price == 390);
-    CHECK(checkout.deliveries[1].countries == Strings{"DE", "AT"});
-    CHECK(checkout.deliveries[2].price == 1'200);
-    CHECK(checkout.taxes.at(0).rate == 7'000);
-    CHECK(checkout.taxes.at(1).rate == 5'125);
-    CHECK(checkout.url == "https://books.example");
-    CHECK(checkout.seller == Strings{"Pygmy, Ltd.", "Unit #2"});
-    CHECK(checkout.pickup == Strings{"Mon, Tue", "9 to 18"});
-    CHECK(config.time_zone == "Europe/Berlin");
+    const shop::Settings& settings = config.settings;
+    CHECK(settings.payments == Strings{"later", "stripe"});
+    REQUIRE(settings.deliveries.size() == 3);
+    CHECK(settings.deliveries[1].price == 390);
+    CHECK(settings.deliveries[1].countries == Strings{"DE", "AT"});
+    CHECK(settings.deliveries[2].price == 1'200);
+    CHECK(settings.taxes.at(0).rate == "7");
+    CHECK(settings.taxes.at(1).rate == "5.125");
+    CHECK(config.checkout.url == "https://books.example");
+    CHECK(settings.seller == Strings{"Pygmy, Ltd.", "Unit #2"});
+    CHECK(settings.pickup == Strings{"Mon, Tue", "9 to 18"});
+    CHECK(config.settings.time_zone == "Europe/Berlin");
     CHECK(config.stripe.secret_key == "sk_test_stand_in");
     CHECK(config.stripe.webhook_secret == "whsec_stand_in");
     CHECK(config.mail.password == "p#ss: \"word\"");
@@ -87,10 +86,10 @@ TEST_CASE("a whole checkout is read, and printed without its secrets", "[cluster
         CHECK_THAT(printed.str(), !Catch::Contains(secret));
 
     const TemporaryFile again(printed.str());
-    CHECK(read({"--check-config", "--config=" + again.name()}).checkout.seller == checkout.seller);
+    CHECK(read({"--check-config", "--config=" + again.name()}).settings.seller == settings.seller);
     const Config for_audit = read_for_client(again.name());
     CHECK(for_audit.stripe.secret_key_file == secrets.key.name());
-    CHECK(for_audit.checkout.url == checkout.url);
+    CHECK(for_audit.checkout.url == config.checkout.url);
 }
 
 TEST_CASE("a wrong key of the checkout says what is allowed", "[cluster][config]") {
@@ -106,24 +105,28 @@ TEST_CASE("a wrong key of the checkout says what is allowed", "[cluster][config]
         {"delivery = post -1 DE", "'-1' is not a price"},
         {"delivery = post 10000000.01 DE", "is not a price"},
         {"delivery = post 3.90 JP\n[shop]\ncurrency = JPY", "an amount in JPY with at most 0 decimals"},
-        {"delivery = post 3.90 UK", "'UK' is not a country"},
-        {"delivery = post 1 DE\ndelivery = post 2 AT DE", "post is given twice for DE"},
-        {"delivery = pickup 1 DE", "countries in all of its lines, or in none"},
-        {"delivery = " + std::string(51, 'x') + " 1", "at most 50 bytes"},
-        {repeated_line("delivery = d", " 1", 100), "at most 100 lines"},
-        {"tax = books 7%", "'7%' is not a rate"},
+        {"delivery = post 3.90 UK", "deliveries.1.countries has UK; allowed are"},
+        {"delivery = post 1 DE\ndelivery = post 2 AT DE", "deliveries.2.countries has DE a second time"},
+        {"delivery = pickup 1 DE", "in all lines with this name, or in none"},
+        {"delivery = " + std::string(51, 'x') + " 1", "not be longer than 50 bytes"},
+        {repeated_line("delivery = d", " 1", 100), "at most 100 elements"},
+        {"tax = books 7%", "tax = books 7%: taxes.0.rate must be from 0 to 100"},
         {"tax = books 7.0001", "at most 3 decimals"},
         {"tax = books 100.001", "from 0 to 100"},
-        {"tax = books 7 DE", "books has no rate for the delivery pickup; add \"tax = books PERCENT\""},
-        {"delivery = post 1 AT\ntax = books 7\ntax = maps 19 DE", "maps has no rate"},
+        {"tax = books 7 DE", "no rate of books for collections; add a line without countries"},
+        {"delivery = post 1 AT\ntax = books 7\ntax = maps 19 DE", "no rate of maps"},
         {"url = books.example", "allowed is https://HOST"},
         {"url = https://books.example/?a", "without ? and #"},
         {"terms-url = javascript:alert(1)", "begins with https:// or http://"},
+        {"terms-url = javascript:\u0092", "begins with https:// or http://"},
+        {"invoices = never", "allowed is on-request or always"},
+        {"unpaid-days = 366", "from 1 to 365"},
+        {"open-max = 1000001", "from 0 to 1000000"},
         {"hold-seconds = 0", "from 1 to 82800"},
         {"hold-seconds = 82801", "from 1 to 82800"},
         {"seller = a\x1b", "without control characters"},
-        {"seller = " + std::string(501, 'x'), "at most 500 bytes"},
-        {repeated_line("seller = ", "", 21), "at most 20 lines"},
+        {"seller = " + std::string(501, 'x'), "not be longer than 500 bytes"},
+        {repeated_line("seller = ", "", 21), "at most 20 elements"},
         {"[stripe]\napi-url = http://stripe.example", "http:// with a loopback address"},
         {"[stripe]\napi-url = http://127.0.0.1.example", "http:// with a loopback address"},
         {"[shop]\ntime-zone = Europe/Bonn", "a name of the tz database"},
@@ -151,9 +154,36 @@ TEST_CASE("a wrong key of the checkout says what is allowed", "[cluster][config]
     CHECK_THROWS_WITH(shop_with("[checkout]\npayment = later\n"),
                       Catch::StartsWith("checkout.delivery: not"));
     CHECK_THROWS_WITH(shop_with("[checkout]\npayment = later\ndelivery = post 1 DE AT\ntax = books 7 DE\n"),
-                      Catch::EndsWith("add \"tax = books PERCENT AT\""));
+                      Catch::Contains("no rate of books for AT"));
     for (const std::string host : {"127.0.0.1:3290", "[::1]:3290", "localhost"})
         CHECK(shop_with("[stripe]\napi-url = http://" + host + "/\n").stripe.api_url == "http://" + host);
+}
+
+TEST_CASE("the file takes groups of countries, as the back office does", "[cluster][config]") {
+    const Config config =
+        shop_with(with_pickup + "delivery = post 5 eu\ndelivery = post 9 *\ntax = books 7.50\n");
+    CHECK(config.settings.find_delivery("post", "FR")->price == 500);
+    CHECK(config.settings.find_delivery("post", "JP")->price == 900);
+    CHECK(config.settings.taxes.at(0).rate == "7.5");
+    CHECK(config.warnings.empty());
+    CHECK(overridden_keys(config) == Strings{"checkout.payment", "checkout.delivery", "checkout.tax"});
+}
+
+TEST_CASE("what only the back office refuses gets a warning in the file", "[cluster][config]") {
+    const std::string quotes = "'" + std::string(490, '"') + "'"; // twice as long in JSON
+    const auto [lines, warning] = GENERATE_COPY(table<std::string, std::string>({
+        {"[shop]\nlocale = english\n", "shop.locale = english: locale must be a language tag"},
+        {"seller = a\u0092b\n", "seller must not contain control characters"},
+        {repeated_line("seller = ", quotes, 20) + repeated_line("pickup = ", quotes, 20) +
+             repeated_line("bank-details = ", quotes, 20),
+         "[checkout]: the settings must not exceed"},
+    }));
+    const Config config = shop_with(with_pickup + lines);
+    REQUIRE(config.warnings.size() == 1);
+    CHECK_THAT(config.warnings[0], Catch::Contains(warning));
+    CHECK(overridden_keys(config).size() > 2);
+    CHECK_THROWS_WITH(shop_with(with_pickup + "tax = books 7 DE\n" + lines),
+                      Catch::Contains("no rate of books"));
 }
 
 TEST_CASE("a wrong secret is refused, and not quoted", "[cluster][config]") {
@@ -180,7 +210,7 @@ TEST_CASE("a reload does not pretend to apply a new key or secret of the checkou
     const std::vector<const char*> arguments{"bookstored", "--instance=order-0", option.c_str()};
     ConfigReader reader;
     const Config running = reader.read(static_cast<int>(arguments.size()), arguments.data(), {});
-    CHECK(reader.reread(running).checkout.enabled());
+    CHECK(reader.reread(running).settings.has_checkout());
     std::ofstream(secrets.key.name()) << "sk_test_other";
     CHECK_THROWS_WITH(reader.reread(running),
                       "stripe.secret-key-file: the secret has changed; restart to change it");

@@ -60,9 +60,9 @@ TEST_CASE("the table's defaults are those of the structures", "[cluster][config]
     CHECK(read_in.storage.scrub_bytes_per_second == built_in.storage.scrub_bytes_per_second);
     CHECK(read_in.storage.scrub_every == built_in.storage.scrub_every);
     CHECK(read_in.sale_retention == built_in.sale_retention);
-    CHECK(read_in.shop_name == built_in.shop_name);
+    CHECK(read_in.settings.name == built_in.settings.name);
     CHECK(read_in.currency == built_in.currency);
-    CHECK(read_in.locale == built_in.locale);
+    CHECK(read_in.settings.locale == built_in.settings.locale);
     CHECK(read_in.empty_catalog == built_in.empty_catalog);
     CHECK(read_in.public_office == built_in.public_office);
     CHECK(read_in.images_bytes_max == built_in.images_bytes_max);
@@ -317,15 +317,15 @@ TEST_CASE("the shop's page has a name, a currency and a language", "[cluster][co
     const TemporaryFile file(one_host +
                              "[shop]\nname = Bücher, Karten & Meer\ncurrency = EUR\nlocale = de-DE\n");
     const Config config = read({"--role=frontend", "--id=0", "--config=" + file.name()});
-    CHECK(config.shop_name == "Bücher, Karten & Meer");
+    CHECK(config.settings.name == "Bücher, Karten & Meer");
     CHECK(config.currency == "EUR");
-    CHECK(config.locale == "de-DE");
+    CHECK(config.settings.locale == "de-DE");
     for (const std::string wrong : {"name=\xff", "name=a\x1b[0m", "currency=€", "currency=EURO", "locale=d",
                                     "locale=de_DE", "locale=\"><script>"})
         CHECK_THAT(complaint_with({"--shop." + wrong}), Catch::Contains("allowed is a"));
-    CHECK(complaint_with({"--shop.name=" + std::string(100, 'n')}) == "no complaint");
-    CHECK_THAT(complaint_with({"--shop.name=" + std::string(101, 'n')}),
-               Catch::Contains("at most 100 bytes"));
+    CHECK(complaint_with({"--shop.name=" + std::string(200, 'n')}) == "no complaint");
+    CHECK_THAT(complaint_with({"--shop.name=" + std::string(201, 'n')}),
+               Catch::Contains("at most 200 bytes"));
 }
 
 TEST_CASE("unsafe keys need their long value", "[cluster][config]") {

@@ -54,13 +54,13 @@ TEST_CASE("a file in UTF-16 is refused with the cause", "[cluster][config]") {
 TEST_CASE("quotes around a whole value are not part of it", "[cluster][config]") {
     for (const std::string name : {"\"Harbour Books\"", "'Harbour Books' # it's ours", "“Harbour Books”",
                                    "„Harbour Books“", "«\u00a0Harbour Books\u00a0»"})
-        CHECK(with_shop("name = " + name).shop_name == "Harbour Books");
+        CHECK(with_shop("name = " + name).settings.name == "Harbour Books");
     for (const std::string name :
          {"\"Pen\" and \"Ink\"", "'Tis Books", "Readers'", "12\" Records", "Books ❤️"})
-        CHECK(with_shop("name = " + name + " # it's ours").shop_name == name);
-    CHECK(with_shop("name = \"Books #1\" # ours").shop_name == "Books #1");
-    CHECK(with_shop("name = '\"Books\"'").shop_name == "\"Books\"");
-    CHECK(with_shop("name = ''").shop_name == "Bookshop");
+        CHECK(with_shop("name = " + name + " # it's ours").settings.name == name);
+    CHECK(with_shop("name = \"Books #1\" # ours").settings.name == "Books #1");
+    CHECK(with_shop("name = '\"Books\"'").settings.name == "\"Books\"");
+    CHECK(with_shop("name = ''").settings.name == "Bookshop");
     CHECK_THAT(with_shop("name = ''").warnings.at(0), Contains("the name is empty"));
     CHECK(with_shop("remembered-mb = \"16\"").remembered_bytes_max == 16u << 20);
     for (const std::string list : {"\"[::1]:1, [::1]:2\"", "\"[::1]:1\", '[::1]:2'", "[::1]:1,\u00a0[::1]:2"})
@@ -71,7 +71,7 @@ TEST_CASE("--print-config quotes what would be read differently", "[cluster][con
     for (const std::string name : {"Books #1", "\"Books\"", "It's \"#1\""}) {
         std::ostringstream printed;
         print(with_shop("name = «" + name + "»"), printed);
-        CHECK(checked(printed.str()).shop_name == name);
+        CHECK(checked(printed.str()).settings.name == name);
     }
 }
 
@@ -107,9 +107,9 @@ TEST_CASE("variables and options are read like the file", "[cluster][config]") {
              {"\ufeffBOOKSTORED_CONFIG=\"" + file.name() + "\"\r", "BOOKSTORED_HEALTH_RISE=7\r",
               "BOOKSTORED_SHOP_NAME=\"Harbour Books\"", "BOOKSTORED_SHOP_CURRENCY=eur"});
     CHECK(config.name() == "order-1");
-    CHECK(config.locale == "de-DE");
+    CHECK(config.settings.locale == "de-DE");
     CHECK(config.health.rise == 7);
-    CHECK(config.shop_name == "Harbour Books");
+    CHECK(config.settings.name == "Harbour Books");
     CHECK(config.currency == "EUR");
 }
 

@@ -20,19 +20,19 @@ namespace type = shop::entry_type;
 
 struct MailedOrder {
     MailedOrder() {
-        config.shop_name = "Corner Books";
+        config.settings.name = "Corner Books";
         config.currency = "EUR";
-        config.time_zone = "Europe/Berlin";
+        config.settings.time_zone = "Europe/Berlin";
         config.mail.from = "shop@books.example";
         config.mail.staff = "orders@books.example";
         config.checkout.url = "https://books.example";
-        config.checkout.deliveries = {{"pickup"}, {"post", 390, {"DE"}}};
-        config.checkout.seller = {"Corner Books", "1 Market Street"};
-        config.checkout.bank_details = {"IBAN DE00 0000"};
-        config.checkout.pickup = {"Monday to Friday, 9 to 18"};
-        config.checkout.tax_number = "DE000";
-        config.checkout.terms_url = "https://books.example/terms";
-        config.checkout.privacy_url = "https://books.example/privacy";
+        config.settings.deliveries = {{"pickup"}, {"post", 390, {"DE"}}};
+        config.settings.seller = {"Corner Books", "1 Market Street"};
+        config.settings.bank_details = {"IBAN DE00 0000"};
+        config.settings.pickup = {"Monday to Friday, 9 to 18"};
+        config.settings.tax_number = "DE000";
+        config.settings.terms_url = "https://books.example/terms";
+        config.settings.privacy_url = "https://books.example/privacy";
 
         entry.number = shop::EntryNumber{41};
         entry.at = order.at = base::WallTime{1'769'902'200'000}; // 2026-01-31T23:30:00Z
@@ -49,7 +49,7 @@ struct MailedOrder {
         order.payment = shop::payment_status::unpaid;
         order.pay_by = shop::later_by(order.at, 86'400);
     }
-    Shop seller() const { return Shop::of(config, roles::settings_of(config)); }
+    Shop seller() const { return Shop::of(config, config.settings); }
     roles::ShownOrder shown() const { return roles::ShownOrder::of(order, customer); }
     Letter letter() const { return letter_to_customer(seller(), entry, shown()).value(); }
     void pay_at_stripe() {
@@ -65,7 +65,7 @@ struct MailedOrder {
 };
 
 TEST_CASE_METHOD(MailedOrder, "a confirmation has all that a customer needs", "[papers][mail]") {
-    config.locale = "en-GB";
+    config.settings.locale = "en-GB";
     CHECK(letter().subject == "Your order 12");
     CHECK(letter().body ==
           "Hello A Reader,\n\n"
@@ -88,14 +88,14 @@ TEST_CASE_METHOD(MailedOrder, "a confirmation has all that a customer needs", "[
 }
 
 TEST_CASE_METHOD(MailedOrder, "amounts and dates follow the locale and ISO 4217", "[papers][mail]") {
-    config.locale = "de-DE";
+    config.settings.locale = "de-DE";
     CHECK_THAT(letter().body, Contains("vom 1. Februar 2026") && Contains("Summe: 28,88\u00a0€") &&
                                   Contains("5,5\u00a0% MwSt.") && Contains("Deutschland"));
-    config.locale = "fr";
+    config.settings.locale = "fr";
     CHECK_THAT(letter().body, Contains("du 1 février 2026") && Contains("Total\u00a0: 28,88\u00a0€"));
-    config.locale = "nl-NL";
+    config.settings.locale = "nl-NL";
     CHECK_THAT(letter().body, Contains("Total: €\u00a028,88"));
-    config.locale = "en-US";
+    config.settings.locale = "en-US";
     config.currency = "JPY";
     CHECK_THAT(letter().body, Contains("Total: ¥2,888\n"));
     config.currency = "IQD"; // ICU shows no decimals by itself
@@ -164,7 +164,7 @@ TEST_CASE_METHOD(MailedOrder, "notes tell the staff what to do", "[papers][mail]
 }
 
 TEST_CASE_METHOD(MailedOrder, "a mail is the same at each attempt", "[papers][mail]") {
-    const Mail mail = make_mail(config, config.shop_name, entry, {"Grüße", "1 = 1 \né\n"}, customer);
+    const Mail mail = make_mail(config, config.settings.name, entry, {"Grüße", "1 = 1 \né\n"}, customer);
     CHECK(mail.to == "reader@mail.example");
     CHECK(mail.message == "From: Corner Books\r\n <shop@books.example>\r\n"
                           "To: A Reader\r\n <reader@mail.example>\r\n"
@@ -175,7 +175,7 @@ TEST_CASE_METHOD(MailedOrder, "a mail is the same at each attempt", "[papers][ma
                           "Content-Type: text/plain; charset=utf-8\r\n"
                           "Content-Transfer-Encoding: quoted-printable\r\n\r\n"
                           "1 =3D 1=20\r\n=C3=A9\r\n");
-    CHECK_THAT(make_mail(config, config.shop_name, entry, {"", ""}, std::nullopt).message,
+    CHECK_THAT(make_mail(config, config.settings.name, entry, {"", ""}, std::nullopt).message,
                Contains("To: orders@books.example\r\n") && Contains(".staff@books.example>"));
 }
 
@@ -188,7 +188,7 @@ TEST_CASE_METHOD(MailedOrder, "a customer's text stays text", "[papers][mail]") 
                              "x" + std::string(36, ' ') + "書書書書書書書書書書書書書書書書書書書書書書書書");
     CHECK_THAT(letter().body, Contains("Hello " + to_one_line(customer.name) + ",\n") && !Contains("\r") &&
                                   !Contains("\nBcc") && !Contains("\xff") && !Contains("\xe2\x80\xae"));
-    const std::string message = make_mail(config, config.shop_name, entry, letter(), customer).message;
+    const std::string message = make_mail(config, config.settings.name, entry, letter(), customer).message;
     CHECK_THAT(message.substr(0, message.find("\r\n\r\n")), !Contains("other") && Contains("MIME-Version"));
     std::vector<std::string> lines;
     boost::split(lines, message, [](char c) { return c == '\n'; });
@@ -204,8 +204,8 @@ TEST_CASE_METHOD(MailedOrder, "a customer's text stays text", "[papers][mail]") 
 }
 
 TEST_CASE_METHOD(MailedOrder, "times follow the zone's present rules", "[papers][mail]") {
-    config.locale = "de-DE";
-    config.time_zone = "America/Mexico_City";
+    config.settings.locale = "de-DE";
+    config.settings.time_zone = "America/Mexico_City";
     order.pay_by = base::WallTime{1'719'835'200'000}; // 2024-07-01T12:00:00Z
     CHECK_THAT(letter().body, Contains("06:00"));
 }
@@ -224,7 +224,7 @@ TEST_CASE_METHOD(MailedOrder, "a shipment names its carrier, and links to the pa
 TEST_CASE_METHOD(MailedOrder, "no value becomes markup, a tag or a line of a paper", "[papers]") {
     const std::string text = "<i>{{key}}{{> slip.txt}}\x1b\nX";
     customer = {text, "", shop::Address{text, text, text, text, text, "DE"}, text, text};
-    config.shop_name = order.lines[0].title = order.lines[0].variant = order.tracking = text;
+    config.settings.name = order.lines[0].title = order.lines[0].variant = order.tracking = text;
     const Format format = GENERATE(Format::html, Format::text);
     Printer printer(format);
     printer.add_slip(seller(), shown());

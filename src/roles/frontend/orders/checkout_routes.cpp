@@ -97,12 +97,11 @@ std::uint32_t client_number(const cluster::Config& config, const http::Request& 
 std::int64_t seconds_to_pay(const cluster::Config& config, const shop::Settings& settings,
                             base::WallTime now) {
     using namespace std::chrono;
-    const auto whole_days =
-        settings.is_saved() ? days(settings.unpaid_days) : floor<days>(config.checkout.unpaid_time);
-    if (whole_days == days(0)) return config.checkout.unpaid_time / seconds(1);
+    const base::Duration simulated = config.checkout.short_unpaid_time;
+    if (simulated != base::Duration{} && !settings.is_saved()) return simulated / seconds(1);
     const sys_days today(
         floor<days>(milliseconds(static_cast<std::int64_t>(base::local_time(now, settings.time_zone)))));
-    const base::WallTime end = base::start_of_day(today + whole_days + days(1), settings.time_zone);
+    const base::WallTime end = base::start_of_day(today + days(settings.unpaid_days + 1), settings.time_zone);
     return std::min((static_cast<std::int64_t>(end) - 1 - static_cast<std::int64_t>(now)) / 1'000,
                     shop::NewCheckout::seconds_max);
 }

@@ -129,7 +129,7 @@ http::Route checkout_route(const RouteContext& context, http::Verb verb, std::st
 }
 
 http::Access purchase_access(const cluster::Config& config) {
-    return config.checkout.enabled() ? http::Access::administrator : http::Access::open;
+    return config.settings.has_checkout() ? http::Access::administrator : http::Access::open;
 }
 
 std::vector<http::Route> reservation_routes(const RouteContext& context) {

@@ -23,7 +23,7 @@ SettingsCache::SettingsCache(const NodeContext& context, cluster::LeaderClient& 
       cache_(cache),
       lease_(lease),
       monitor_(monitor),
-      view_(std::make_shared<const ShopView>(ShopView{settings_of(context.config)})) {
+      view_(std::make_shared<const ShopView>(ShopView{context.config.settings})) {
     cache_.on_settings_outdated([this] { start_fetch(); });
 }
 
@@ -78,9 +78,9 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
             co_await catalog_.call(method::read_settings, encode(wanted),
                                    clock.now() + context_.config.timings.lease, cluster::Repeat::always);
         if (auto saved = decode_answer<SavedSettings>(bytes)) {
-            view_ = std::make_shared<const ShopView>(
-                ShopView{saved->settings.value_or(settings_of(context_.config)), std::move(saved->staff),
-                         saved->has_pages});
+            view_ =
+                std::make_shared<const ShopView>(ShopView{saved->settings.value_or(context_.config.settings),
+                                                          std::move(saved->staff), saved->has_pages});
             ticket_ = ticket;
         } else if (!bytes && bytes.error() == base::Errc::protocol_error && !may_have_saved()) {
             ticket_ = ticket; // a member of an earlier release holds the feature level down
@@ -104,10 +104,10 @@ bool SettingsCache::may_have_saved() const {
 
 bool SettingsCache::refuses_purchases() const {
     const shop::Settings& settings = view_->settings;
-    const cluster::CheckoutSettings& file = context_.config.checkout;
+    const cluster::Config& file = context_.config;
     const bool is_prepared =
-        settings.is_saved() && !settings.deliveries.empty() && !file.sell_without_payment;
-    return settings.has_checkout() || settings.paused || file.enabled() || is_prepared ||
+        settings.is_saved() && !settings.deliveries.empty() && !file.checkout.sell_without_payment;
+    return settings.has_checkout() || settings.paused || file.settings.has_checkout() || is_prepared ||
            monitor_.shop_is_closed();
 }
 

@@ -21,7 +21,7 @@ constexpr base::Duration hold = base::seconds(20);
 
 cluster::Config with_stripe() {
     cluster::Config config;
-    config.checkout.payments = {"stripe"};
+    config.settings.payments = {"stripe"};
     config.checkout.url = "https://books.example";
     config.checkout.hold = hold;
     config.stripe.secret_key = StripeStandIn::Options{}.secret_key;
