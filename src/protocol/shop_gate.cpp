@@ -3,7 +3,7 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/protocol/directory.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/replication/protocol.hpp>
 
 namespace bookstore::roles {

@@ -85,10 +85,8 @@ void answer_announcements(const NodeContext& context) {
     };
     context.transport.on_call(announcement_method, std::move(handler));
     auto tell_level = [level = supported_feature_level(context.config)](
-                          std::string, base::TimePoint) -> boost::asio::awaitable<base::result<std::string>> {
-        co_return record::encode(level);
-    };
-    context.transport.on_call(supported_level_method, std::move(tell_level));
+                          NoRequest, base::TimePoint) -> Call<std::uint64_t> { co_return level; };
+    serve(context.transport, method::supported_level, std::move(tell_level));
 }
 
 /// The transport of all nodes. Leases and elections must not wait behind large messages.

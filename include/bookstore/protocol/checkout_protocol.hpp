@@ -11,33 +11,6 @@
 
 namespace bookstore::roles {
 
-namespace method {
-// any process → catalog leader: FindReservations → FoundReservations
-inline constexpr rpc::Method find_reservations{0x1007};
-// frontend → catalog leader: QuoteRequest → shop::CatalogOutcome with Quoted or a refusal
-inline constexpr rpc::Method quote{0x1008};
-// any process → catalog leader: FindStrayPayments → FoundStrayPayments
-inline constexpr rpc::Method find_stray_payments{0x1009};
-// any process → catalog leader: nothing → Overdue. Release 0.1.0 lacks it, and answers protocol_error.
-inline constexpr rpc::Method find_overdue{0x3011};
-// any process → any order replica: ReadOrder → ReadOrderAnswer
-inline constexpr rpc::Method read_order{0x2003};
-// frontend → any order replica: shop::OrderCommand with StoreCustomer → shop::OrderOutcome
-inline constexpr rpc::Method store_customer{0x2004};
-// 0x2010 to 0x201f are in order_queries.hpp.
-// frontend → any order replica: EditCustomer → EditCustomerAnswer. It can be repeated.
-inline constexpr rpc::Method edit_customer{0x2020};
-// The same with `seen`. Release 0.1.0 lacks it, and answers protocol_error.
-inline constexpr rpc::Method edit_seen_customer{0x2021};
-// These need shop::outbox_level, and can be repeated.
-// frontend → any order replica: MailsRequest → UnsentMails
-inline constexpr rpc::Method unsent_mails{0x2040};
-// frontend → any order replica: shop::NoteStripeAccount → shop::OrderOutcome
-inline constexpr rpc::Method note_stripe_account{0x2041};
-// frontend → any order replica: a customer's id → optional shop::Billing
-inline constexpr rpc::Method read_billing{0x206f};
-} // namespace method
-
 /// One reservation by `id` or by `key`. With neither: the open ones that have a session, by id.
 struct FindReservations {
     static constexpr std::size_t count_max = 100;

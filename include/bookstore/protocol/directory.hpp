@@ -23,10 +23,6 @@ namespace bookstore::roles {
 
 /// A group's leader → every process: Announcement → FileReport.
 inline constexpr rpc::Method announcement_method{0x3000};
-/// Every process → every other: nothing → the clock of its host, and the agreed time if it has one.
-inline constexpr rpc::Method clock_method{0x3010};
-/// A group's leader → frontend: nothing → the highest feature level that it supports.
-inline constexpr rpc::Method supported_level_method{0x3030};
 
 /// A leader announces its group at least this often.
 base::Duration announcement_interval(const cluster::Timings& timings);

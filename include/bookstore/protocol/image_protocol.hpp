@@ -7,15 +7,6 @@
 
 namespace bookstore::roles {
 
-namespace method {
-// frontend → any order replica: shop::OrderCommand with StoreImage or RemoveImages → shop::OrderOutcome
-inline constexpr rpc::Method change_images{0x2080};
-// frontend → any order replica: a hash → the file, or no bytes if there is none
-inline constexpr rpc::Method read_image{0x2081};
-// frontend → any order replica: ListImages → ImageList
-inline constexpr rpc::Method list_images{0x2082};
-} // namespace method
-
 struct ListImages {
     static constexpr std::uint64_t limit_max = 1'000;
 

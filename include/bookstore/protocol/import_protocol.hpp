@@ -7,13 +7,6 @@
 
 namespace bookstore::roles {
 
-namespace method {
-// FindImports → FoundImports
-inline constexpr rpc::Method find_imports{0x1030};
-// FindDescriptions → FoundDescriptions
-inline constexpr rpc::Method find_descriptions{0x1031};
-} // namespace method
-
 struct FindImports {
     shop::EntryNumber id{}; ///< 0: all
     static constexpr auto fields() { return list(&FindImports::id); }

@@ -12,15 +12,6 @@
 
 namespace bookstore::roles {
 
-namespace method {
-// frontend → any order replica: ListOrders → OrderList
-inline constexpr rpc::Method list_orders{0x2010};
-// frontend → any order replica: ReadSales → SalesPage
-inline constexpr rpc::Method read_sales{0x2011};
-// frontend → any order replica: ReadLedger → LedgerPage. Needs shop::account_level.
-inline constexpr rpc::Method read_ledger{0x2068};
-} // namespace method
-
 /// An empty text selects all orders. Linearizable for each order.
 struct ListOrders {
     static constexpr std::size_t examined_max = 2'000;      ///< orders in one call

@@ -1,7 +1,6 @@
 #pragma once
 /// \file
-/// The messages between roles. Replicas of one group have methods of their own:
-/// bookstore/replication/protocol.hpp.
+/// The messages between roles. methods.hpp has the calls that carry them.
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -9,15 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include <boost/asio/awaitable.hpp>
-
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/base/error.hpp>
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/time.hpp>
 #include <bookstore/protocol/cache.hpp>
 #include <bookstore/record/codec.hpp>
-#include <bookstore/rpc/transport.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/shop/order.hpp>
 
@@ -30,29 +26,6 @@ using record::list;
 /// First method numbers of the two groups' own messages.
 inline constexpr std::uint16_t catalog_group_methods = 0x0100;
 inline constexpr std::uint16_t order_group_methods = 0x0200;
-
-namespace method {
-// frontend → any catalog replica: Query → QueryAnswer
-inline constexpr rpc::Method query{0x1000};
-// order leader → catalog leader: UnconfirmedRequest → UnconfirmedAnswer
-inline constexpr rpc::Method unconfirmed{0x1001};
-// frontend → catalog leader: LeaseRequest → LeaseAnswer
-inline constexpr rpc::Method lease{0x1002};
-// catalog leader → frontend: Invalidation → InvalidationAnswer
-inline constexpr rpc::Method invalidate{0x1003};
-// catalog leader → frontend, one-way: NewLeader
-inline constexpr rpc::Method new_leader{0x1004};
-// order replica → catalog leader: FetchJournal → FetchJournalAnswer
-inline constexpr rpc::Method fetch_journal{0x1005};
-// frontend → catalog leader: shop::CatalogCommand with ImportBooks → shop::CatalogOutcome
-inline constexpr rpc::Method preview_import{0x1006};
-// frontend → any order replica: Purchases → PurchaseAnswers
-inline constexpr rpc::Method purchase{0x2000};
-// frontend → any order replica: FindOrderRequest → FindOrderAnswer
-inline constexpr rpc::Method find_order{0x2001};
-// frontend → any order replica: ReadJournal → ReadJournalAnswer
-inline constexpr rpc::Method read_journal{0x2002};
-} // namespace method
 
 /// A read of the catalogue. Equal requests have the same cache_key().
 struct Query {
@@ -339,27 +312,6 @@ template <record::Record Message>
              !std::is_convertible_v<Message, shop::OrderCommand>)
 std::string encode(const Message& message) {
     return record::encode(message);
-}
-
-/// The answer to a call, or why there is none.
-template <typename Answer>
-base::result<Answer> decode_answer(const base::result<std::string>& bytes) {
-    if (!bytes) return bytes.error();
-    return decode<Answer>(*bytes);
-}
-
-/// Answers calls of `method` with the result of `handler(request, deadline)`, a coroutine.
-template <typename Request, typename Handler>
-void serve(rpc::Transport& transport, rpc::Method method, Handler handler) {
-    transport.on_call(method,
-                      [handler = std::move(handler)](std::string bytes, base::TimePoint deadline)
-                          -> boost::asio::awaitable<base::result<std::string>> {
-                          auto request = decode<Request>(bytes);
-                          if (!request) co_return request.error();
-                          const auto answer = co_await handler(std::move(*request), deadline);
-                          if (!answer) co_return answer.error();
-                          co_return encode(*answer);
-                      });
 }
 
 } // namespace bookstore::roles

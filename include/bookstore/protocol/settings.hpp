@@ -8,18 +8,6 @@
 
 namespace bookstore::roles {
 
-namespace method {
-// frontend → any catalog member: ReadSettings → SavedSettings. Release 0.1.0 lacks it, and answers
-// protocol_error.
-inline constexpr rpc::Method read_settings{0x1010};
-// frontend → catalog leader: FindPerson → FoundPerson. Releases before 0.3.0 answer protocol_error.
-inline constexpr rpc::Method find_person{0x1011};
-// any process → catalog leader, from shop::window_level on: ReadPages → FoundPages
-inline constexpr rpc::Method read_pages{0x1040};
-// frontend → catalog leader, from shop::window_level on: FindUsedImages → UsedImages
-inline constexpr rpc::Method find_used_images{0x1041};
-} // namespace method
-
 struct ReadSettings {
     std::uint64_t minimum_version = 0; ///< of the catalog
     static constexpr auto fields() { return list(&ReadSettings::minimum_version); }

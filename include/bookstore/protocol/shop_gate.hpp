@@ -10,10 +10,6 @@
 
 namespace bookstore::roles {
 
-/// The order group's leader → the catalog's leader: a shop::ShopId for a catalog that has none → the
-/// catalog's.
-inline constexpr rpc::Method offer_shop_id_method{0x3021};
-
 /// A process belongs to the shop of its data. Without such data it belongs to the shop whose leaders call it,
 /// until they are silent for Directory::announcement_lifetime. Thread: the loop.
 class ShopGate final : public rpc::Gate {

@@ -9,7 +9,7 @@
 #include <boost/json/parse.hpp>
 
 #include <bookstore/base/text.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/replication/identity.hpp>
 #include <bookstore/replication/protocol.hpp>
 

@@ -133,27 +133,22 @@ replication::ReplicaOptions CatalogNode::options() {
 
 void CatalogNode::start() {
     // The tie-breaker answers these as well: while it leads, no other member can.
-    serve<shop::ShopId>(context_.transport, offer_shop_id_method,
-                        std::bind_front(&CatalogNode::offer_shop_id, this));
-    serve<LeaseRequest>(context_.transport, method::lease, std::bind_front(&CatalogNode::grant_lease, this));
-    serve<UnconfirmedRequest>(context_.transport, method::unconfirmed,
-                              std::bind_front(&CatalogNode::list_unconfirmed, this));
-    serve<ReadSettings>(context_.transport, method::read_settings,
-                        std::bind_front(&CatalogNode::read_settings, this));
-    serve<FindPerson>(context_.transport, method::find_person,
-                      std::bind_front(&find_person, std::ref(replica_)));
-    serve<ReadPages>(
-        context_.transport, method::read_pages,
-        std::bind_front(&read_latest<catalog::find_pages, ReadPages, FoundPages>, std::ref(replica_)));
-    serve<FindUsedImages>(context_.transport, method::find_used_images,
-                          std::bind_front(&read_latest<catalog::find_used_images, FindUsedImages, UsedImages>,
-                                          std::ref(replica_)));
-    serve<FetchJournal>(context_.transport, method::fetch_journal,
-                        std::bind_front(&catalog::JournalSource::answer, &journal_));
+    serve(context_.transport, method::offer_shop_id, std::bind_front(&CatalogNode::offer_shop_id, this));
+    serve(context_.transport, method::lease, std::bind_front(&CatalogNode::grant_lease, this));
+    serve(context_.transport, method::unconfirmed, std::bind_front(&CatalogNode::list_unconfirmed, this));
+    serve(context_.transport, method::read_settings, std::bind_front(&CatalogNode::read_settings, this));
+    serve(context_.transport, method::find_person, std::bind_front(&find_person, std::ref(replica_)));
+    serve(context_.transport, method::read_pages,
+          std::bind_front(&read_latest<catalog::find_pages, ReadPages, FoundPages>, std::ref(replica_)));
+    serve(context_.transport, method::find_used_images,
+          std::bind_front(&read_latest<catalog::find_used_images, FindUsedImages, UsedImages>,
+                          std::ref(replica_)));
+    serve(context_.transport, method::fetch_journal,
+          std::bind_front(&catalog::JournalSource::answer, &journal_));
     catalog::serve_imports(context_.transport, replica_);
     if (serving_)
-        serve<Query>(context_.transport, method::query,
-                     std::bind_front(&catalog::QueryService::answer, &serving_->queries));
+        serve(context_.transport, method::query,
+              std::bind_front(&catalog::QueryService::answer, &serving_->queries));
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     replica_.start();
     keeper_.start();

@@ -57,10 +57,9 @@ awaitable<base::result<FoundDescriptions>> find_descriptions(CatalogReplica& rep
 } // namespace
 
 void serve_imports(rpc::Transport& transport, CatalogReplica& replica) {
-    transport.on_call(method::preview_import, std::bind_front(&preview_batch, std::ref(replica)));
-    serve<FindImports>(transport, method::find_imports, std::bind_front(&find_imports, std::ref(replica)));
-    serve<FindDescriptions>(transport, method::find_descriptions,
-                            std::bind_front(&find_descriptions, std::ref(replica)));
+    serve(transport, method::preview_import, std::bind_front(&preview_batch, std::ref(replica)));
+    serve(transport, method::find_imports, std::bind_front(&find_imports, std::ref(replica)));
+    serve(transport, method::find_descriptions, std::bind_front(&find_descriptions, std::ref(replica)));
 }
 
 } // namespace bookstore::roles::catalog

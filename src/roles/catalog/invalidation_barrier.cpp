@@ -119,10 +119,10 @@ void InvalidationBarrier::probe(cluster::FrontendSession frontend) {
 /// The probe is an invalidation of nothing, so it takes the same way as a real one.
 boost::asio::awaitable<void> InvalidationBarrier::send_probe(cluster::FrontendSession frontend) {
     const net::Endpoint endpoint = context_.directory->address(cluster::Role::frontend, frontend.frontend);
-    const std::string nothing = encode(Invalidation{0, 0, frontend.session, {}});
+    const Invalidation nothing{0, 0, frontend.session, {}};
     const base::TimePoint sent = context_.scheduler.now();
-    const auto answer = co_await context_.transport.call(endpoint, method::invalidate, nothing,
-                                                         sent + context_.config.timings.lease / 2);
+    const auto answer = co_await call_process(context_.transport, endpoint, method::invalidate, nothing,
+                                              sent + context_.config.timings.lease / 2);
     const base::TimePoint now = context_.scheduler.now();
     probed_.erase(frontend.frontend);
     leases_.probed(frontend, answer ? std::optional(now - sent) : std::nullopt, now);
@@ -223,17 +223,15 @@ boost::asio::awaitable<bool> InvalidationBarrier::send(cluster::FrontendSession 
                                                        Invalidation message, std::uint64_t batch) {
     message.session = frontend.session;
     const net::Endpoint endpoint = context_.directory->address(cluster::Role::frontend, frontend.frontend);
-    const std::string bytes = encode(message);
+    const std::string bytes = method::invalidate.encode(message);
     const base::Duration attempt_time = context_.config.timings.lease / 2; // as for a request for a lease
     while (is_pending(batch)) {
         sent_.Increment();
-        const auto answer = co_await context_.transport.call(endpoint, method::invalidate, bytes,
-                                                             context_.scheduler.now() + attempt_time);
+        auto answer = co_await context_.transport.call(endpoint, method::invalidate, bytes,
+                                                       context_.scheduler.now() + attempt_time);
         if (!is_pending(batch)) break;
-        if (answer) {
-            const auto decoded = decode<InvalidationAnswer>(*answer);
-            if (decoded && decoded->session == frontend.session) co_return true;
-        }
+        const auto decoded = method::invalidate.decode(std::move(answer));
+        if (decoded && decoded->session == frontend.session) co_return true;
         co_await net::sleep_until(context_.scheduler, context_.scheduler.now() + retry_pause);
     }
     co_return false;

@@ -13,7 +13,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/cluster/lease.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/catalog_state.hpp>

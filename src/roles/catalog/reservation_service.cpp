@@ -30,12 +30,10 @@ ReservationService::ReservationService(const NodeContext& context, CatalogReplic
 
 void ReservationService::start() {
     rpc::Transport& transport = context_.transport;
-    serve<FindReservations>(transport, method::find_reservations,
-                            std::bind_front(&ReservationService::find, this));
-    serve<FindStrayPayments>(transport, method::find_stray_payments,
-                             std::bind_front(&ReservationService::find_payments, this));
-    serve<QuoteRequest>(transport, method::quote, std::bind_front(&ReservationService::quote, this));
-    transport.on_call(method::find_overdue, std::bind_front(&ReservationService::find_overdue, this));
+    serve(transport, method::find_reservations, std::bind_front(&ReservationService::find, this));
+    serve(transport, method::find_stray_payments, std::bind_front(&ReservationService::find_payments, this));
+    serve(transport, method::quote, std::bind_front(&ReservationService::quote, this));
+    serve(transport, method::find_overdue, std::bind_front(&ReservationService::find_overdue, this));
     schedule(expiry_interval);
 }
 
@@ -86,11 +84,11 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
     co_return replica_.state().quote(wanted.lines, wanted.tariff);
 }
 
-awaitable<base::result<std::string>> ReservationService::find_overdue(std::string, base::TimePoint deadline) {
+Call<Overdue> ReservationService::find_overdue(NoRequest, base::TimePoint deadline) {
     const auto reached = co_await confirm_leadership(deadline);
     if (!reached) co_return reached.error();
     has_deadlines_ = true; // a shop that has given up its checkout still erases customers
-    co_return encode(find_due().overdue);
+    co_return find_due().overdue;
 }
 
 ReservationService::Due ReservationService::find_due() {

@@ -31,7 +31,7 @@ private:
     boost::asio::awaitable<base::result<shop::CatalogOutcome>> quote(QuoteRequest wanted,
                                                                      base::TimePoint deadline);
 
-    boost::asio::awaitable<base::result<std::string>> find_overdue(std::string, base::TimePoint deadline);
+    Call<Overdue> find_overdue(NoRequest, base::TimePoint deadline);
 
     struct Due {
         Overdue overdue;

@@ -74,9 +74,8 @@ boost::asio::awaitable<void> Reconciler::continue_orders(shop::OrderNumber last_
 
 boost::asio::awaitable<base::result<UnconfirmedAnswer>> Reconciler::fetch_unconfirmed() {
     const shop::OrderNumber until{clock_.old_number(numbers_.clock.now())};
-    const std::string request = encode(UnconfirmedRequest{until, UnconfirmedAnswer::sales_max});
-    auto answer = decode_answer<UnconfirmedAnswer>(co_await numbers_.catalog.call(
-        method::unconfirmed, request, numbers_.deadline(), cluster::Repeat::always));
+    const UnconfirmedRequest request{until, UnconfirmedAnswer::sales_max};
+    auto answer = co_await call_leader(numbers_.catalog, method::unconfirmed, request, numbers_.deadline());
     if (answer) clock_.record(shop::number(answer->last), numbers_.clock.now());
     co_return answer;
 }

@@ -78,10 +78,13 @@ private:
     frontend::LeasedStaff staff_{context_, settings_, catalog_};
     frontend::ReadHandler reads_;
     frontend::ShopPages pages_{context_, cache_, lease_, reads_, settings_, selector_};
+    cluster::RetryBudget order_budget_ = frontend::request_budget();
+    ShopLink link_{context_, catalog_,
+                   frontend::OrderCaller{context_, selector_, order_budget_, metrics_.read_retries},
+                   [this] { return selector_.shop_feature_level(); }};
     frontend::PurchaseHandler purchases_;
     frontend::JournalHandler journal_;
     frontend::BookFileHandler files_;
-    ShopLink link_;
     ChangeContext changes_;
     payments::Cashier cashier_{link_};
     frontend::RouteContext checkout_;
@@ -98,11 +101,9 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
              context.config.timings.lease),
       lease_(context, catalog_, cache_, metrics_, events_),
       reads_(context, cache_, lease_, selector_, metrics_),
-      purchases_(context, selector_, settings_, metrics_, events_),
+      purchases_(link_, selector_, order_budget_, settings_, metrics_, events_),
       journal_(context, selector_),
       files_(context.scheduler, context.config.currency),
-      link_(context, catalog_, std::bind_front(&frontend::PurchaseHandler::ask_orders, &purchases_),
-            [this] { return selector_.shop_feature_level(); }),
       changes_{link_, [this] { return selector_.full_disks(); },
                std::bind_front(&frontend::ReadHandler::answer, &reads_)},
       checkout_{link_, cashier_, selector_, settings_} {}
@@ -214,8 +215,7 @@ http::CachedResponder FrontendNode::cached_responder() {
 }
 
 void FrontendNode::start() {
-    serve<Invalidation>(context_.transport, method::invalidate,
-                        std::bind_front(&FrontendNode::invalidate, this));
+    serve(context_.transport, method::invalidate, std::bind_front(&FrontendNode::invalidate, this));
     context_.transport.on_message(method::new_leader,
                                   [this](std::string message) { on_new_leader(message); });
     monitor_.on_change([this](const cluster::ReplicaView& replica) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include <prometheus/counter.h>
+
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
@@ -171,6 +173,32 @@ bool ReplicaAttempts::failed(const Attempt& attempt, boost::system::error_code w
     retry_.record(why);
     if (why == Errc::overloaded && asked_ >= selector_.up(role_)) return false; // all of them are
     return retry_.may_repeat(why);
+}
+
+Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
+                                          base::TimePoint deadline) const {
+    // Every release has this read of a recorded order, and only this one waits for no election.
+    const bool finds_order = called.number == method::find_order.number;
+    ReplicaAttempts attempts(context, selector, budget, Role::order, deadline,
+                             finds_order ? read_retries : purchase_retries);
+    auto attempt = attempts.try_next(called.callee == Callee::order_leader ? selector.leader(Role::order)
+                                                                           : std::nullopt);
+    if (!attempt) attempt = co_await attempts.next();
+    for (; attempt; attempt = co_await attempts.next()) {
+        auto answer = co_await context.transport.call(*attempt->endpoint, called, request, attempt->deadline);
+        if (answer || (lacks_method(answer) && !finds_order)) {
+            attempts.answered(*attempt);
+            // An earlier attempt may have made this correction. Starting it again could undo a later one.
+            if (called.number == method::edit_seen_customer.number &&
+                base::outcome_is_unknown(attempts.failure()))
+                if (const auto edit = method::edit_seen_customer.decode(answer); edit && edit->outdated)
+                    break;
+            co_return answer;
+        }
+        if (!attempts.failed(*attempt, answer.error())) break;
+        retries.Increment();
+    }
+    co_return attempts.failure();
 }
 
 } // namespace bookstore::roles::frontend

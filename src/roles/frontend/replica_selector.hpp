@@ -11,6 +11,7 @@
 #include <bookstore/base/error.hpp>
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/cluster/retry.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles::frontend {
@@ -137,6 +138,18 @@ private:
     base::TimePoint wait_until_; ///< for a replica that gets ready
     std::size_t asked_ = 0;      ///< in this round
     std::optional<unsigned> last_failed_;
+};
+
+/// A frontend's way to the order group, for ShopLink. Thread: the loop. References outlive this and its
+/// calls.
+struct OrderCaller {
+    const NodeContext& context;
+    ReplicaSelector& selector;
+    cluster::RetryBudget& budget;
+    prometheus::Counter& retries;
+
+    /// Asks replica after replica, until one answers.
+    Call<std::string> operator()(MethodId called, std::string request, base::TimePoint deadline) const;
 };
 
 } // namespace bookstore::roles::frontend

@@ -4,10 +4,9 @@
 
 #include <prometheus/gauge.h>
 
-#include <bookstore/base/bytes.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/shop/commands.hpp>
+#include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles {
 namespace {
@@ -27,14 +26,14 @@ public:
     Readiness readiness() const override { return {true, ""}; }
 
     void start() override {
-        auto tell = [&host = context_.scheduler, time = context_.time](
-                        std::string, base::TimePoint) -> boost::asio::awaitable<base::result<std::string>> {
-            base::ByteWriter out;
-            out.u64(static_cast<std::uint64_t>(host.wall_now()));
-            out.u64(time->holds_agreed_time() ? static_cast<std::uint64_t>(time->wall_now()) : 0);
-            co_return out.take();
+        auto tell = [&host = context_.scheduler,
+                     time = context_.time](NoRequest, base::TimePoint) -> Call<ClockReading> {
+            const ClockReading reading{
+                static_cast<std::uint64_t>(host.wall_now()),
+                time->holds_agreed_time() ? static_cast<std::uint64_t>(time->wall_now()) : 0};
+            co_return reading;
         };
-        context_.transport.on_call(clock_method, std::move(tell));
+        serve(context_.transport, method::read_clock, std::move(tell));
         tick();
     }
 
@@ -88,22 +87,19 @@ private:
 
     boost::asio::awaitable<void> ask(net::Endpoint address, Peer& peer) {
         const base::TimePoint asked = now();
-        const auto answer =
-            co_await context_.transport.call(address, clock_method, std::string(), asked + round_trip_max);
+        const auto answer = co_await call_process(context_.transport, address, method::read_clock, no_request,
+                                                  asked + round_trip_max);
         peer.asking = false;
         const base::Duration took = now() - asked;
         ClockVote vote;
         if (answer) {
-            base::ByteReader in(*answer);
-            const std::uint64_t clock_ms = in.u64();
-            const std::uint64_t held_ms = in.u64();
-            if (!in.complete() || std::max(clock_ms, held_ms) > clock_ms_max || took > round_trip_max)
-                co_return;
+            const auto [clock_ms, held_ms] = *answer;
+            if (std::max(clock_ms, held_ms) > clock_ms_max || took > round_trip_max) co_return;
             vote.offset = clock_offset(static_cast<base::WallTime>(clock_ms), asked + took / 2);
             if (held_ms != 0)
                 vote.held = clock_offset(static_cast<base::WallTime>(held_ms), asked + took / 2);
         } else {
-            vote.abstains = answer.error() == base::Errc::protocol_error;
+            vote.abstains = lacks_method(answer);
             if (!vote.abstains) co_return;
         }
         peer.vote = std::move(vote);

@@ -6,7 +6,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/base/error.hpp>
-#include <bookstore/cluster/leader_client.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/catalog_state.hpp>

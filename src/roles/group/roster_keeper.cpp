@@ -56,12 +56,9 @@ boost::asio::awaitable<void> RosterKeeper::find_old_frontend() {
     for (std::size_t id = 0; id < frontends.size() && found.empty(); ++id) {
         const std::string name = process_name(Role::frontend, id);
         if (cluster::is_retired(frontends[id]) || name == context_.config.name()) continue;
-        const auto answer =
-            co_await context_.transport.call(frontends[id], supported_level_method, std::string(),
-                                             context_.scheduler.now() + file_report_timeout);
-        if (answer ? base::ByteReader(*answer).varint() <= replica_.feature_level()
-                   : answer.error() == base::Errc::protocol_error)
-            found = name;
+        const auto answer = co_await call_process(context_.transport, frontends[id], method::supported_level,
+                                                  no_request, context_.scheduler.now() + file_report_timeout);
+        if (answer ? *answer <= replica_.feature_level() : lacks_method(answer)) found = name;
     }
     if (!found.empty() && found != old_frontend_)
         base::log::info("keeping the feature level: a frontend runs an earlier release",
@@ -215,7 +212,7 @@ boost::asio::awaitable<void> RosterKeeper::ask(std::string process, net::Endpoin
         // A mistyped address may lead to another process.
         if (report && report->process == process)
             leadership_.answers[process] = {std::move(report->lines), asked_at};
-    } else if (answer.error() == base::Errc::protocol_error) {
+    } else if (lacks_method(answer)) {
         leadership_.answers[process] = {std::nullopt, asked_at};
     } else if (answer.error() != base::Errc::timed_out) {
         leadership_.answers.erase(process);

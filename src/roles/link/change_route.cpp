@@ -60,15 +60,6 @@ void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
         shop::fit_below_imports_level(row, import.update);
 }
 
-boost::asio::awaitable<http::Response> preview_import(const ChangeContext& context, std::string command,
-                                                      base::TimePoint deadline) {
-    const auto bytes =
-        co_await context.link.ask_catalog(method::preview_import, std::move(command), deadline);
-    if (!bytes) co_return http::problem_from(bytes.error());
-    const auto outcome = shop::decode_catalog_outcome(*bytes);
-    co_return outcome ? change_response(*outcome, 0) : http::problem_from(outcome.error());
-}
-
 /// An outcome has only the hash of a description. The text is in the command, or else it is read. It stays
 /// out when the read fails, or when a later change has replaced it.
 boost::asio::awaitable<void> add_description(const ChangeContext& context,
@@ -94,16 +85,16 @@ boost::asio::awaitable<void> add_description(const ChangeContext& context,
 
 /// Proposes a batch of an import, and meanwhile waits a moment for the order group to copy the earlier ones.
 /// On a narrow link that group would otherwise fall ever further behind, and no order could be read.
-ShopLink::Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base::TimePoint deadline,
-                                                cluster::Repeat repeat) {
+Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base::TimePoint deadline,
+                                      cluster::Repeat repeat) {
     constexpr base::Duration patience = base::seconds(1);
     const NodeContext& node = link.context();
     net::Promise<bool> copied;
     const auto timer = node.scheduler.at(std::min(deadline, node.scheduler.now() + patience),
                                          [copied] { copied.set(false); });
     auto wait = [&link, copied, deadline]() -> boost::asio::awaitable<void> {
-        const std::string head = encode(ReadJournal{shop::EntryNumber{shop::entry_number_max}, 1});
-        const auto answer = co_await link.ask_orders(method::read_journal, head, deadline);
+        const ReadJournal head{shop::EntryNumber{shop::entry_number_max}, 1};
+        const auto answer = co_await link.ask(method::read_journal, head, deadline);
         copied.set(answer.has_value());
     };
     if (MUTANT("outruns-order-group"))
@@ -145,7 +136,11 @@ boost::asio::awaitable<http::Response> propose_change(ChangeContext context, htt
     for (bool first = true;; first = false) {
         std::string bytes = shop::encode(*command.value);
         if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
-        if (dry_run == "true") co_return co_await preview_import(context, std::move(bytes), request.deadline);
+        if (dry_run == "true") {
+            const auto outcome =
+                co_await context.link.ask(method::preview_import, *command.value, request.deadline);
+            co_return outcome ? change_response(*outcome, 0) : http::problem_from(outcome.error());
+        }
 
         auto decision = imports ? decide_batch(context.link, std::move(bytes), request.deadline, repeat)
                                 : context.link.decide(std::move(bytes), request.deadline, repeat);

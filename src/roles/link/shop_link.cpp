@@ -32,8 +32,8 @@ public:
     Proposer(cluster::LeaderClient& catalog, base::Scheduler& scheduler)
         : catalog_(catalog), scheduler_(scheduler) {}
 
-    ShopLink::Call<replication::CommandResult> operator()(std::string command, base::TimePoint deadline,
-                                                          cluster::Repeat repeat) {
+    Call<replication::CommandResult> operator()(std::string command, base::TimePoint deadline,
+                                                cluster::Repeat repeat) {
         static const char reserve_kind = shop::encode(shop::CatalogCommand(shop::Reserve())).front();
         if (command.starts_with(reserve_kind) && repeat == cluster::Repeat::always)
             return propose_together(std::move(command), deadline);
@@ -61,8 +61,7 @@ private:
     };
 
     /// The caller with the first command of a batch sends it.
-    ShopLink::Call<replication::CommandResult> propose_together(std::string command,
-                                                                base::TimePoint deadline) {
+    Call<replication::CommandResult> propose_together(std::string command, base::TimePoint deadline) {
         std::shared_ptr<Batch> batch = latest_.lock();
         if (batch && batch->takes(command, deadline)) {
             batch->commands.add(command);
@@ -102,12 +101,12 @@ private:
 } // namespace
 
 ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, Ask orders, Level level)
-    : ask_catalog([&catalog](rpc::Method method, std::string request, base::TimePoint deadline) {
+    : feature_level(std::move(level)),
+      context_(context),
+      ask_catalog_([&catalog](rpc::Method method, std::string request, base::TimePoint deadline) {
           return catalog.call(method, std::move(request), deadline, cluster::Repeat::always);
       }),
-      ask_orders(std::move(orders)),
-      feature_level(std::move(level)),
-      context_(context),
+      ask_orders_(std::move(orders)),
       send_(Proposer(catalog, context.scheduler)) {}
 
 std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) const {
@@ -117,8 +116,8 @@ std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) c
     return needed > used ? needed : std::nullopt;
 }
 
-ShopLink::Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint deadline,
-                                                    cluster::Repeat repeat) {
+Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint deadline,
+                                          cluster::Repeat repeat) {
     // A leader of an earlier release would put a command into its log that it cannot decode.
     if (missing_level(command)) co_return base::Errc::not_ready;
     const auto applied = co_await send_(std::move(command), deadline, repeat);
@@ -128,8 +127,8 @@ ShopLink::Call<ShopLink::Decision> ShopLink::decide(std::string command, base::T
     co_return Decision{std::move(*outcome), applied->version};
 }
 
-ShopLink::Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
-                                                       cluster::Repeat repeat) {
+Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
+                                             cluster::Repeat repeat) {
     auto decided = co_await decide(shop::encode(command), deadline, repeat);
     if (!decided) co_return decided.error();
     shop::CatalogOutcome& outcome = decided->outcome;
@@ -141,16 +140,13 @@ ShopLink::Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand comm
     co_return std::move(outcome);
 }
 
-ShopLink::Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted,
-                                                              base::TimePoint deadline) {
-    auto found = decode_answer<FoundReservations>(
-        co_await ask_catalog(method::find_reservations, encode(wanted), deadline));
+Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted, base::TimePoint deadline) {
+    auto found = co_await ask(method::find_reservations, wanted, deadline);
     if (!found) co_return found.error();
     co_return std::move(found->reservations);
 }
 
-ShopLink::Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command,
-                                                   base::TimePoint deadline) {
+Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::TimePoint deadline) {
     shop::CatalogCommand proposed = std::move(command);
     auto outcome = co_await propose(std::move(proposed), deadline);
     if (!outcome) co_return outcome.error();
@@ -159,13 +155,12 @@ ShopLink::Call<shop::Reservation> ShopLink::change(shop::ChangeReservation comma
     co_return std::move(reserved->reservation);
 }
 
-ShopLink::Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
+Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
     wanted.with_account = feature_level() >= shop::account_level;
-    co_return decode_answer<ReadOrderAnswer>(
-        co_await ask_orders(method::read_order, encode(wanted), deadline));
+    return ask(method::read_order, wanted, deadline);
 }
 
-ShopLink::Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
+Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {
     const auto repeat = command.is_repeatable() ? cluster::Repeat::always : cluster::Repeat::if_refused;
     const ReadOrder wanted{command.order};
     for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
@@ -182,16 +177,15 @@ ShopLink::Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command,
     co_return base::Errc::not_ready;
 }
 
-ShopLink::Call<shop::Settings> ShopLink::settings_for(shop::OrderView order, shop::Settings current,
-                                                      base::TimePoint deadline) {
+Call<shop::Settings> ShopLink::settings_for(shop::OrderView order, shop::Settings current,
+                                            base::TimePoint deadline) {
     shop::Seller& seller = current;
     if (order.settings.seller) seller = *order.settings.seller;
     const shop::EntryNumber version = order.settings.version;
     if (version == shop::EntryNumber{} || version == current.version) co_return current;
     // If a gap in the journal has taken that entry, the next one restates the settings.
     const ReadJournal wanted{shop::EntryNumber{number(version) - 1}, 1};
-    const auto found =
-        decode_answer<ReadJournalAnswer>(co_await ask_orders(method::read_journal, encode(wanted), deadline));
+    const auto found = co_await ask(method::read_journal, wanted, deadline);
     if (!found) co_return found.error();
     if (found->entries.empty()) co_return current;
     const auto entry = record::parse_json<EntrySettings>(found->entries.front().json, record::Source::own);
@@ -204,18 +198,17 @@ ShopLink::Call<shop::Settings> ShopLink::settings_for(shop::OrderView order, sho
     co_return current;
 }
 
-ShopLink::Call<base::WallTime> ShopLink::expiry_of(shop::EntryNumber id, base::TimePoint deadline) {
+Call<base::WallTime> ShopLink::expiry_of(shop::EntryNumber id, base::TimePoint deadline) {
     const ReadJournal wanted{shop::EntryNumber{number(id) - 1}, 1};
-    const auto found =
-        decode_answer<ReadJournalAnswer>(co_await ask_orders(method::read_journal, encode(wanted), deadline));
+    const auto found = co_await ask(method::read_journal, wanted, deadline);
     if (!found) co_return found.error();
     if (found->entries.empty() || found->entries.front().number != id) co_return base::WallTime{};
     const auto entry = record::parse_json<EntryDeadline>(found->entries.front().json, record::Source::own);
     co_return entry.value.value_or(EntryDeadline()).expires_at;
 }
 
-ShopLink::Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallTime expires_at,
-                                       base::TimePoint deadline) {
+Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallTime expires_at,
+                             base::TimePoint deadline) {
     const FindReservations reservation{payment.reservation};
     const ReadOrder history{{}, payment.payment_id};
     const base::result<void> confirmed;

@@ -6,8 +6,7 @@
 
 #include <functional>
 
-#include <bookstore/cluster/leader_client.hpp>
-#include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 
@@ -16,10 +15,7 @@ namespace bookstore::roles {
 /// Thread: the loop. References outlive this, and this its calls. Calls are repeated until their deadline.
 class ShopLink {
 public:
-    template <typename T>
-    using Call = boost::asio::awaitable<base::result<T>>;
-    /// Calls a method that can be repeated.
-    using Ask = std::function<Call<std::string>(rpc::Method, std::string request, base::TimePoint)>;
+    using Ask = std::function<Call<std::string>(MethodId, std::string request, base::TimePoint)>;
     using Send = std::function<Call<replication::CommandResult>(std::string command, base::TimePoint,
                                                                 cluster::Repeat)>;
     using Level = std::function<std::uint64_t()>;
@@ -31,9 +27,15 @@ public:
 
     const NodeContext& context() const { return context_; }
 
-    const Ask ask_catalog;     ///< its leader
-    const Ask ask_orders;      ///< any replica
     const Level feature_level; ///< that the shop uses; 0: unknown
+
+    /// Calls the group that serves `method`. Encodes the request before it returns.
+    template <typename M>
+    Call<typename M::Answer> ask(M method, const typename M::Request& request, base::TimePoint deadline) {
+        INVARIANT(method.callee != Callee::process);
+        const Ask& group = method.callee == Callee::catalog ? ask_catalog_ : ask_orders_;
+        return M::answer_to(group(method, M::encode(request), deadline));
+    }
 
     /// The feature level that the encoded `command` needs, if the shop is known to use a lower one.
     std::optional<std::uint64_t> missing_level(std::string_view command) const;
@@ -70,6 +72,7 @@ private:
     Call<base::WallTime> expiry_of(shop::EntryNumber id, base::TimePoint deadline);
 
     NodeContext context_;
+    Ask ask_catalog_, ask_orders_;
     Send send_;
 };
 

@@ -50,17 +50,16 @@ shop::Author StripeLink::author() const {
     return {"", shop_.context().scheduler.wall_now()};
 }
 
-StripeLink::Call<shop::JournalStatus> StripeLink::journal_status(base::TimePoint deadline) {
-    std::string request = encode(FetchJournal{});
-    const auto answer = decode_answer<FetchJournalAnswer>(
-        co_await shop_.ask_catalog(method::fetch_journal, std::move(request), deadline));
+Call<shop::JournalStatus> StripeLink::journal_status(base::TimePoint deadline) {
+    const FetchJournal head;
+    const auto answer = co_await shop_.ask(method::fetch_journal, head, deadline);
     if (!answer) co_return answer.error();
     if (answer->waiting || answer->level < shop::checkout_level) co_return Errc::not_ready;
     accounts_ = std::min(answer->level, shop_.feature_level()) >= shop::account_level;
     co_return answer->journal;
 }
 
-StripeLink::Call<void> StripeLink::receive(stripe::Event event, base::TimePoint deadline) {
+Call<void> StripeLink::receive(stripe::Event event, base::TimePoint deadline) {
     if (!event.related_id.empty()) {
         stripe::Request request = stripe::read_related(event);
         const auto body = co_await client_.send(std::move(request), deadline);
@@ -76,7 +75,7 @@ StripeLink::Call<void> StripeLink::receive(stripe::Event event, base::TimePoint 
 
 // Sessions
 
-StripeLink::Call<State> StripeLink::check(shop::Reservation checkout, bool expire, base::TimePoint deadline) {
+Call<State> StripeLink::check(shop::Reservation checkout, bool expire, base::TimePoint deadline) {
     base::result<stripe::Session> session = Errc::invalid_argument;
     if (expire) {
         stripe::Request request = stripe::expire_session(checkout.session);
@@ -95,7 +94,7 @@ StripeLink::Call<State> StripeLink::check(shop::Reservation checkout, bool expir
     co_return session->state;
 }
 
-StripeLink::Call<void> StripeLink::record(stripe::Session session, base::TimePoint deadline) {
+Call<void> StripeLink::record(stripe::Session session, base::TimePoint deadline) {
     if (session.state == State::paid) {
         if (session.amount == 0 || session.payment_id.empty()) co_return base::result<void>();
         const auto journal = co_await journal_status(deadline);
@@ -126,8 +125,8 @@ StripeLink::Call<void> StripeLink::record(stripe::Session session, base::TimePoi
 
 // Refunds and disputes
 
-StripeLink::Call<std::optional<stripe::Session>> StripeLink::find_session(std::string payment_id,
-                                                                          base::TimePoint deadline) {
+Call<std::optional<stripe::Session>> StripeLink::find_session(std::string payment_id,
+                                                              base::TimePoint deadline) {
     const stripe::Filter filter{std::move(payment_id)};
     const auto sessions = co_await client_.page<stripe::Session>(filter, deadline);
     if (!sessions && sessions.error() != Errc::invalid_argument) co_return sessions.error();
@@ -138,7 +137,7 @@ StripeLink::Call<std::optional<stripe::Session>> StripeLink::find_session(std::s
 }
 
 /// The event of a refund may come before that of its payment, so an unknown payment is confirmed first.
-StripeLink::Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_id, base::TimePoint deadline) {
+Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_id, base::TimePoint deadline) {
     const ReadOrder wanted{.payment_id = payment_id};
     auto known = co_await shop_.read(wanted, deadline);
     if (!known || known->payment_known) co_return known;
@@ -150,9 +149,8 @@ StripeLink::Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_i
     co_return co_await shop_.read(wanted, deadline);
 }
 
-StripeLink::Call<std::int64_t> StripeLink::money_left(std::string payment_id,
-                                                      std::vector<stripe::Refund> refunds,
-                                                      base::TimePoint deadline) {
+Call<std::int64_t> StripeLink::money_left(std::string payment_id, std::vector<stripe::Refund> refunds,
+                                          base::TimePoint deadline) {
     const auto session = co_await find_session(std::move(payment_id), deadline);
     if (!session) co_return session.error();
     std::int64_t left = session->value_or(stripe::Session()).amount;
@@ -161,8 +159,7 @@ StripeLink::Call<std::int64_t> StripeLink::money_left(std::string payment_id,
     co_return left;
 }
 
-StripeLink::Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id,
-                                                             base::TimePoint deadline) {
+Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id, base::TimePoint deadline) {
     const auto known = co_await find_payment(payment_id, deadline);
     if (!known || !known->payment_known) co_return known;
     if (!accounts_ && shop_.feature_level() >= shop::account_level) {
@@ -193,7 +190,7 @@ StripeLink::Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment
     co_return current;
 }
 
-StripeLink::Call<void> StripeLink::review_stray(std::string payment_id, base::TimePoint deadline) {
+Call<void> StripeLink::review_stray(std::string payment_id, base::TimePoint deadline) {
     const stripe::Filter filter{payment_id};
     const auto disputes = co_await client_.all<stripe::Dispute>(filter, deadline);
     if (!disputes) co_return disputes.error();
@@ -209,7 +206,7 @@ StripeLink::Call<void> StripeLink::review_stray(std::string payment_id, base::Ti
     co_return outcome ? base::result<void>() : outcome.error();
 }
 
-StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
+Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
     const auto known = co_await review_refunds(payment_id, deadline);
     if (!known) co_return known.error();
     const std::optional<shop::OrderView>& order = known->order;
@@ -236,8 +233,8 @@ StripeLink::Call<void> StripeLink::review(std::string payment_id, base::TimePoin
     co_return base::result<void>();
 }
 
-StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
-                                               base::TimePoint deadline) {
+Call<void> StripeLink::note_refund(std::optional<shop::OrderView> order, stripe::Refund refund,
+                                   base::TimePoint deadline) {
     if (!order) {
         if (!refund.failed) co_return base::result<void>();
         shop::CatalogCommand command = shop::ChangeStrayPayment{
@@ -263,7 +260,7 @@ StripeLink::Call<void> StripeLink::note_refund(std::optional<shop::OrderView> or
 }
 
 /// A refusal is final, so it counts as done. `audit` shows the difference.
-StripeLink::Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint deadline) {
+Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint deadline) {
     const shop::OrderNumber order = command.order;
     command.terms.author = author();
     command.opens_account = accounts_;
@@ -275,7 +272,7 @@ StripeLink::Call<void> StripeLink::change_order(shop::ChangeOrder command, base:
     co_return base::result<void>();
 }
 
-StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
+Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
     const ReadOrder wanted{.payment_id = entry.payment_id};
     const auto known = co_await shop_.read(wanted, deadline);
     if (!known) co_return known.error();
@@ -296,9 +293,8 @@ StripeLink::Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint dea
                                                                      : reviewed.error();
 }
 
-StripeLink::Call<std::int64_t> StripeLink::uncovered(shop::Entry entry, std::optional<shop::OrderView> order,
-                                                     std::vector<stripe::Refund> earlier,
-                                                     base::TimePoint deadline) {
+Call<std::int64_t> StripeLink::uncovered(shop::Entry entry, std::optional<shop::OrderView> order,
+                                         std::vector<stripe::Refund> earlier, base::TimePoint deadline) {
     if (!order || !order->has_account()) co_return entry.refund;
     shop::OrderView current = std::move(*order);
     const auto covers = [&](const stripe::Refund& one) {
@@ -320,8 +316,8 @@ StripeLink::Call<std::int64_t> StripeLink::uncovered(shop::Entry entry, std::opt
     co_return refund == nullptr ? 0 : refund->amount;
 }
 
-StripeLink::Call<stripe::Refund>
-StripeLink::make_refund(shop::Entry entry, std::optional<shop::OrderView> order, base::TimePoint deadline) {
+Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, std::optional<shop::OrderView> order,
+                                             base::TimePoint deadline) {
     const bool is_stray = entry.order == shop::OrderNumber{};
     stripe::Refund refund{};
     refund.id = std::to_string(number(entry.number));

@@ -15,9 +15,6 @@ namespace stripe = outside::stripe;
 /// Thread: the loop. `shop` outlives this, and this its calls.
 class StripeLink {
 public:
-    template <typename T>
-    using Call = ShopLink::Call<T>;
-
     /// Whether the process has what a StripeLink needs.
     static bool is_configured(const NodeContext& context);
 

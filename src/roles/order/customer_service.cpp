@@ -100,7 +100,7 @@ private:
 
     awaitable<base::result<std::string>> store(std::string command, base::TimePoint deadline);
     awaitable<base::result<EditCustomerAnswer>> edit(EditCustomer request, base::TimePoint deadline);
-    awaitable<base::result<std::string>> read_billing(std::string request, base::TimePoint deadline);
+    Call<std::optional<shop::Billing>> read_billing(std::uint64_t id, base::TimePoint deadline);
     /// As far as this replica has applied the journal.
     awaitable<base::result<OrderOfCustomer>> order_of(std::uint64_t id, base::TimePoint deadline);
     bool needs_confirmation(const std::optional<shop::Customer>& before,
@@ -140,10 +140,10 @@ private:
 };
 
 void CustomerService::start() {
-    node_.transport.on_call(method::store_customer, std::bind_front(&CustomerService::store, this));
-    for (const rpc::Method call : {method::edit_customer, method::edit_seen_customer})
-        serve<EditCustomer>(node_.transport, call, std::bind_front(&CustomerService::edit, this));
-    node_.transport.on_call(method::read_billing, std::bind_front(&CustomerService::read_billing, this));
+    serve(node_.transport, method::store_customer, std::bind_front(&CustomerService::store, this));
+    for (const auto call : {method::edit_customer, method::edit_seen_customer})
+        serve(node_.transport, call, std::bind_front(&CustomerService::edit, this));
+    serve(node_.transport, method::read_billing, std::bind_front(&CustomerService::read_billing, this));
     schedule({});
 }
 
@@ -213,15 +213,12 @@ awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer r
     co_return Errc::timed_out;
 }
 
-awaitable<base::result<std::string>> CustomerService::read_billing(std::string request,
-                                                                   base::TimePoint deadline) {
-    const auto id = record::decode<std::uint64_t>(request);
-    if (!id) co_return Errc::protocol_error;
+Call<std::optional<shop::Billing>> CustomerService::read_billing(std::uint64_t id, base::TimePoint deadline) {
     const auto reached = co_await replica_.read_barrier(deadline);
     if (!reached) co_return reached.error();
-    const auto found = co_await read_customer(replica_, *id, deadline);
+    const auto found = co_await read_customer(replica_, id, deadline);
     if (!found) co_return found.error();
-    co_return record::encode(found->value_or(shop::Customer()).billing);
+    co_return found->value_or(shop::Customer()).billing;
 }
 
 awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t id,
@@ -273,10 +270,9 @@ awaitable<void> CustomerService::erase_when_due() {
 }
 
 awaitable<base::result<void>> CustomerService::erase_by_age() {
-    const auto answer = co_await link_.ask_catalog(method::find_overdue, std::string(), step_deadline());
-    const auto catalog = decode_answer<Overdue>(answer);
+    const auto catalog = co_await link_.ask(method::find_overdue, no_request, step_deadline());
     base::result<void> done;
-    if (!catalog && catalog.error() == Errc::protocol_error) co_return done; // until its leader is upgraded
+    if (lacks_method(catalog)) co_return done; // until its leader is upgraded
     if (!catalog) co_return catalog.error();
     if (std::exchange(paused_, catalog->waits()) != catalog->waits()) next_search_ = {};
     // The catalog has checked this time for jumps. The clocks may jump again during the search.

@@ -141,9 +141,7 @@ awaitable<bool> Follower::share_shop_id(std::uint64_t catalog_level) {
     // The lineage is random, and all leaders have the same. So late and repeated offers agree.
     if (offer.value == 0)
         offer = {base::hash64(std::to_string(replica_.status().lineage)) | 1U, cursor_.number};
-    const auto answer =
-        co_await catalog_.call(offer_shop_id_method, encode(offer), deadline(), cluster::Repeat::always);
-    const auto agreed = decode_answer<shop::ShopId>(answer);
+    const auto agreed = co_await call_leader(catalog_, method::offer_shop_id, offer, deadline());
     if (!agreed || agreed->value == 0) co_return false;
     if (replica_.state().shop_id().value == 0) {
         std::string command = shop::encode(shop::OrderCommand{shop::SetShopId{*agreed}});

@@ -13,15 +13,15 @@ public:
     explicit ImageService(const ServiceContext& context) : node_(context.node), replica_(context.replica) {}
 
     void start() override {
-        node_.transport.on_call(method::change_images, std::bind_front(&ImageService::change, this));
-        node_.transport.on_call(method::read_image, std::bind_front(&ImageService::read, this));
-        serve<ListImages>(node_.transport, method::list_images, std::bind_front(&ImageService::page, this));
+        serve(node_.transport, method::change_images, std::bind_front(&ImageService::change, this));
+        serve(node_.transport, method::read_image, std::bind_front(&ImageService::read, this));
+        serve(node_.transport, method::list_images, std::bind_front(&ImageService::page, this));
     }
 
 private:
     const shop::ImageStore& images() const { return replica_.state().images(); }
 
-    ShopLink::Call<std::string> change(std::string command, base::TimePoint deadline) {
+    Call<std::string> change(std::string command, base::TimePoint deadline) {
         if (const auto decoded = shop::decode_order_command(command);
             !decoded || !(std::holds_alternative<shop::StoreImage>(*decoded) ||
                           std::holds_alternative<shop::RemoveImages>(*decoded)))
@@ -32,7 +32,7 @@ private:
         co_return std::move(applied->outcome);
     }
 
-    ShopLink::Call<std::string> read(std::string hash, base::TimePoint deadline) {
+    Call<std::string> read(std::string hash, base::TimePoint deadline) {
         // A name always means the same bytes, so a replica without a majority can show what it has.
         if (replica_.phase() == replication::Phase::resyncing) {
             if (!images().contains(hash)) co_return base::Errc::not_ready;
@@ -52,7 +52,7 @@ private:
         co_return file;
     }
 
-    ShopLink::Call<ImageList> page(ListImages wanted, base::TimePoint deadline) {
+    Call<ImageList> page(ListImages wanted, base::TimePoint deadline) {
         const auto reached = co_await replica_.read_barrier(deadline);
         if (!reached) co_return reached.error();
         ImageList found{images().size(), images().bytes()};

@@ -14,13 +14,11 @@ using shop::OrderState;
 
 awaitable<base::result<FetchJournalAnswer>>
 fetch_journal(cluster::LeaderClient& catalog, std::optional<shop::Cursor> after, base::TimePoint deadline) {
-    const std::string request = encode(FetchJournal{after});
-    co_return decode_answer<FetchJournalAnswer>(
-        co_await catalog.call(method::fetch_journal, request, deadline, cluster::Repeat::always));
+    return call_leader(catalog, method::fetch_journal, {after}, deadline);
 }
 
 bool lacks_journal(const base::result<FetchJournalAnswer>& answer) {
-    return answer ? answer->level < shop::journal_level : answer.error() == Errc::protocol_error;
+    return answer ? answer->level < shop::journal_level : lacks_method(answer);
 }
 
 bool is_next(const shop::Entry& entry, shop::EntryNumber before) {

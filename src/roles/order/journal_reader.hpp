@@ -3,8 +3,6 @@
 /// \file
 /// Reads of the journal at an order replica, and the wait that makes every read there linearizable.
 
-#include <bookstore/protocol/protocol.hpp>
-
 #include "roles/group/group_member.hpp"
 
 namespace bookstore::roles::order {

@@ -63,7 +63,7 @@ base::TimePoint LedgerCache::read_deadline() const {
 
 // ---- Answers ----
 
-LedgerCache::Call<SalesPage> LedgerCache::sales(ReadSales wanted, base::TimePoint deadline) {
+Call<SalesPage> LedgerCache::sales(ReadSales wanted, base::TimePoint deadline) {
     if (!wanted.scope.is_valid()) co_return Errc::invalid_argument;
     if (wanted.rest) co_return Errc::not_ready; // only the release that began this report can finish it
     const auto reached = co_await context_.journal.catch_up(deadline);
@@ -77,7 +77,7 @@ LedgerCache::Call<SalesPage> LedgerCache::sales(ReadSales wanted, base::TimePoin
     co_return std::move(*page);
 }
 
-LedgerCache::Call<LedgerPage> LedgerCache::ledger(ReadLedger wanted, base::TimePoint deadline) {
+Call<LedgerPage> LedgerCache::ledger(ReadLedger wanted, base::TimePoint deadline) {
     const auto reached = co_await context_.journal.catch_up(deadline);
     if (!reached) co_return reached.error();
     const auto page = std::make_shared<LedgerPage>(LedgerPage{{}, wanted.after});
@@ -87,10 +87,9 @@ LedgerCache::Call<LedgerPage> LedgerCache::ledger(ReadLedger wanted, base::TimeP
     co_return std::move(*page);
 }
 
-LedgerCache::Call<std::vector<shop::OrderNumber>> LedgerCache::orders(OrderIndex index,
-                                                                      shop::OrderNumber after,
-                                                                      std::size_t limit, bool falling,
-                                                                      base::TimePoint deadline) {
+Call<std::vector<shop::OrderNumber>> LedgerCache::orders(OrderIndex index, shop::OrderNumber after,
+                                                         std::size_t limit, bool falling,
+                                                         base::TimePoint deadline) {
     const auto found = std::make_shared<std::vector<shop::OrderNumber>>();
     const Job read = [=](LedgerStore& store) { *found = store.orders(index, after, limit, falling); };
     const auto asked = co_await ask(read, deadline);
@@ -98,7 +97,7 @@ LedgerCache::Call<std::vector<shop::OrderNumber>> LedgerCache::orders(OrderIndex
     co_return std::move(*found);
 }
 
-LedgerCache::Call<void> LedgerCache::ask(Job job, base::TimePoint deadline) {
+Call<void> LedgerCache::ask(Job job, base::TimePoint deadline) {
     base::Scheduler& clock = context_.node.scheduler;
     const base::TimePoint began = clock.now(), stop = began + (deadline - began) / 2;
     if (context_.replica.phase() != replication::Phase::serving) co_return Errc::not_ready;
@@ -115,7 +114,7 @@ LedgerCache::Call<void> LedgerCache::ask(Job job, base::TimePoint deadline) {
     co_return co_await run(std::move(job));
 }
 
-LedgerCache::Call<void> LedgerCache::run(Job job) {
+Call<void> LedgerCache::run(Job job) {
     if (!store_) co_return Errc::stopping;
     const auto position = std::make_shared<LedgerPosition>();
     auto work = [store = store_, job = std::move(job), position] {
@@ -162,7 +161,7 @@ void LedgerCache::start_round() {
     net::spawn(context_.node.executor, "ledger", task);
 }
 
-LedgerCache::Call<void> LedgerCache::catch_up() {
+Call<void> LedgerCache::catch_up() {
     if (context_.replica.phase() != replication::Phase::serving) co_return Errc::not_ready;
     const LedgerPosition target = applied();
     const Job open = [](LedgerStore&) {};
@@ -189,7 +188,7 @@ LedgerCache::Call<void> LedgerCache::catch_up() {
     co_return step;
 }
 
-LedgerCache::Call<void> LedgerCache::add_entries(shop::Cursor after, shop::EntryNumber last) {
+Call<void> LedgerCache::add_entries(shop::Cursor after, shop::EntryNumber last) {
     if (after.number >= last) co_return Errc::not_found;
     const shop::OrderState& state = context_.replica.state();
     const bool has_entries = after != shop::Cursor{};
@@ -212,8 +211,7 @@ LedgerCache::Call<void> LedgerCache::add_entries(shop::Cursor after, shop::Entry
     co_return co_await std::move(adding);
 }
 
-LedgerCache::Call<void> LedgerCache::add(std::vector<base::Row> entries,
-                                         std::vector<shop::OrderNumber> orders) {
+Call<void> LedgerCache::add(std::vector<base::Row> entries, std::vector<shop::OrderNumber> orders) {
     const LedgerPosition before = stored_;
     auto rows = co_await orders_.rows(std::move(orders), read_deadline());
     if (!rows) co_return rows.error();

@@ -13,9 +13,6 @@ namespace bookstore::roles::order {
 /// does not pay for it. Thread: the loop. References outlive this, and this its executor's handlers.
 class LedgerCache {
 public:
-    template <typename T>
-    using Call = OrderReader::Call<T>;
-
     LedgerCache(const ServiceContext& context, OrderReader& orders, GroupDisk& disk);
     void start();
     /// The disk may be released afterwards.

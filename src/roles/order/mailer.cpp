@@ -82,7 +82,7 @@ private:
     }
 
     /// Without a recipient when the order has no e-mail address, or there is nothing to tell.
-    ShopLink::Call<outside::Mail> write(UnsentMail mail, base::TimePoint deadline) {
+    Call<outside::Mail> write(UnsentMail mail, base::TimePoint deadline) {
         if (mail.entry == shop::EntryNumber{}) co_return write_about_account(mail);
         const base::Selection selection =
             shop::OrderState::select_entries(shop::EntryNumber{number(mail.entry) - 1}, 1);
@@ -122,15 +122,15 @@ private:
     }
 
     /// A confirmation has the legal texts themselves, because a linked page can change.
-    ShopLink::Call<FoundPages> enclosures_of(const shop::Entry& entry, base::TimePoint deadline) {
+    Call<FoundPages> enclosures_of(const shop::Entry& entry, base::TimePoint deadline) {
         const FoundPages none;
         if (entry.type != shop::entry_type::order_placed ||
             context_.link.feature_level() < shop::window_level)
             co_return none;
         static const ReadPages wanted{std::vector<std::string>{"withdrawal", "terms"}};
-        const auto answer = co_await context_.link.ask_catalog(method::read_pages, encode(wanted), deadline);
-        if (!answer && answer.error() == base::Errc::protocol_error) co_return none; // it is not upgraded yet
-        co_return decode_answer<FoundPages>(answer);
+        auto answer = co_await context_.link.ask(method::read_pages, wanted, deadline);
+        if (lacks_method(answer)) co_return none;
+        co_return answer;
     }
 
     outside::Mail write_about_account(const UnsentMail& mail) const {
@@ -161,7 +161,7 @@ public:
                               .queued = &server_}) {}
 
     void start() override {
-        serve<MailsRequest>(node_.transport, method::unsent_mails, std::bind_front(&Mailer::answer, this));
+        serve(node_.transport, method::unsent_mails, std::bind_front(&Mailer::answer, this));
         if (sends_) follower_.start();
         tick();
     }
@@ -407,7 +407,7 @@ private:
                             {"reason", attempt.reason}});
     }
 
-    ShopLink::Call<UnsentMails> answer(MailsRequest request, base::TimePoint deadline) {
+    Call<UnsentMails> answer(MailsRequest request, base::TimePoint deadline) {
         UnsentMails found;
         if (request.action) {
             const shop::ChangeMails command{

@@ -113,14 +113,14 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
 
 void OrderNode::start() {
     if (serving_) {
-        serve<Purchases>(context_.transport, method::purchase,
-                         [&orders = serving_->orders](Purchases batch, base::TimePoint deadline) {
-                             return orders.purchase(std::move(batch), deadline);
-                         });
-        serve<FindOrderRequest>(context_.transport, method::find_order,
-                                std::bind_front(&order::OrderService::find_order, &serving_->orders));
-        serve<ReadJournal>(context_.transport, method::read_journal,
-                           std::bind_front(&order::JournalReader::read, &serving_->orders.journal()));
+        serve(context_.transport, method::purchase,
+              [&orders = serving_->orders](Purchases batch, base::TimePoint deadline) {
+                  return orders.purchase(std::move(batch), deadline);
+              });
+        serve(context_.transport, method::find_order,
+              std::bind_front(&order::OrderService::find_order, &serving_->orders));
+        serve(context_.transport, method::read_journal,
+              std::bind_front(&order::JournalReader::read, &serving_->orders.journal()));
     }
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     context_.directory->on_change([this] {

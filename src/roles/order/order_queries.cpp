@@ -33,17 +33,15 @@ public:
 
     void start() override {
         rpc::Transport& transport = context_.node.transport;
-        serve<ReadOrder>(transport, method::read_order, std::bind_front(&OrderReader::read, &orders_));
-        serve<ListOrders>(transport, method::list_orders, std::bind_front(&OrderQueries::page, this));
-        serve<ReadSales>(transport, method::read_sales, std::bind_front(&LedgerCache::sales, &ledger_));
-        serve<ReadLedger>(transport, method::read_ledger, std::bind_front(&LedgerCache::ledger, &ledger_));
+        serve(transport, method::read_order, std::bind_front(&OrderReader::read, &orders_));
+        serve(transport, method::list_orders, std::bind_front(&OrderQueries::page, this));
+        serve(transport, method::read_sales, std::bind_front(&LedgerCache::sales, &ledger_));
+        serve(transport, method::read_ledger, std::bind_front(&LedgerCache::ledger, &ledger_));
         ledger_.start();
     }
     void stop() override { ledger_.stop(); }
 
 private:
-    template <typename T>
-    using Call = OrderReader::Call<T>;
     using Numbers = std::vector<shop::OrderNumber>;
 
     Call<OrderList> page(ListOrders wanted, base::TimePoint deadline);
@@ -59,7 +57,7 @@ private:
     LedgerCache ledger_;
 };
 
-OrderQueries::Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) {
+Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) {
     constexpr std::size_t rows_at_once = 100;
     if (wanted.limit == 0 || wanted.limit > base::limits::page_orders_max)
         co_return base::Errc::invalid_argument;
@@ -100,8 +98,8 @@ OrderQueries::Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePo
     co_return found;
 }
 
-OrderQueries::Call<OrderQueries::Numbers> OrderQueries::candidates(ListOrders wanted, std::size_t limit,
-                                                                   base::TimePoint deadline) {
+Call<OrderQueries::Numbers> OrderQueries::candidates(ListOrders wanted, std::size_t limit,
+                                                     base::TimePoint deadline) {
     if (!wanted.email.empty() && wanted.newest)
         co_return co_await newest_of_customer(wanted, limit, deadline);
     if (!wanted.email.empty())
@@ -134,8 +132,8 @@ void OrderQueries::add_orders_with_mails(Numbers& numbers, const ListOrders& wan
 }
 
 /// A customer's orders can only be read in rising order, so this reads all that are below `wanted.after`.
-OrderQueries::Call<OrderQueries::Numbers>
-OrderQueries::newest_of_customer(ListOrders wanted, std::size_t limit, base::TimePoint deadline) {
+Call<OrderQueries::Numbers> OrderQueries::newest_of_customer(ListOrders wanted, std::size_t limit,
+                                                             base::TimePoint deadline) {
     Numbers newest;
     for (shop::OrderNumber after{}; after < wanted.after;) {
         const auto some = co_await orders_of_customer(context_.replica, wanted.email, after, limit, deadline);
@@ -150,8 +148,8 @@ OrderQueries::newest_of_customer(ListOrders wanted, std::size_t limit, base::Tim
     co_return newest;
 }
 
-OrderQueries::Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, shop::Order row,
-                                                                   base::TimePoint deadline) {
+Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, shop::Order row,
+                                                     base::TimePoint deadline) {
     auto order = co_await orders_.state(std::move(row), deadline);
     if (!order) co_return order.error();
     std::optional<ShownOrder> shown;

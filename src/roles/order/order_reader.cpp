@@ -57,7 +57,7 @@ shop::OrderView state_after(const shop::Order& row, const std::vector<Entry>& hi
     return order;
 }
 
-OrderReader::Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadline) {
+Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadline) {
     const auto reached = co_await catch_up(wanted, deadline);
     if (!reached) co_return reached.error();
     ReadOrderAnswer answer;
@@ -93,7 +93,7 @@ OrderReader::Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::Tim
 }
 
 /// Below shop::checkout_level an order never changes, so one that is here can be read without the catalog.
-OrderReader::Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadline) {
+Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadline) {
     const auto never_changes = [this] { return replica_.feature_level() < shop::checkout_level; };
     base::result<std::uint64_t> reached = 0;
     if (never_changes()) reached = co_await replica_.read_barrier(deadline);
@@ -108,8 +108,8 @@ OrderReader::Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::Tim
     co_return done;
 }
 
-OrderReader::Call<std::vector<Entry>>
-OrderReader::entries_of_payment(std::string payment_id, EntryNumber last, base::TimePoint deadline) {
+Call<std::vector<Entry>> OrderReader::entries_of_payment(std::string payment_id, EntryNumber last,
+                                                         base::TimePoint deadline) {
     const auto with_hash =
         co_await read_archive(replica_, replica_.state(), OrderState::select_payment(payment_id), deadline);
     if (!with_hash) co_return with_hash.error();
@@ -144,8 +144,7 @@ std::vector<OrderNumber> OrderReader::numbers(OrderNumber after, std::size_t lim
     return found;
 }
 
-OrderReader::Call<std::vector<shop::Order>> OrderReader::rows(std::vector<OrderNumber> numbers,
-                                                              base::TimePoint deadline) {
+Call<std::vector<shop::Order>> OrderReader::rows(std::vector<OrderNumber> numbers, base::TimePoint deadline) {
     std::vector<shop::Order> orders;
     if (numbers.empty()) co_return orders;
     const bool falling = numbers.front() > numbers.back();
@@ -163,7 +162,7 @@ OrderReader::Call<std::vector<shop::Order>> OrderReader::rows(std::vector<OrderN
     co_return orders;
 }
 
-OrderReader::Call<std::vector<Entry>> OrderReader::history(shop::Order row, base::TimePoint deadline) {
+Call<std::vector<Entry>> OrderReader::history(shop::Order row, base::TimePoint deadline) {
     constexpr std::size_t entries_at_once = 256;
     // Both belong to one moment. Entries that are applied during the read are left out.
     const EntryNumber last = replica_.state().cursor().number;
@@ -201,7 +200,7 @@ OrderReader::Call<std::vector<Entry>> OrderReader::history(shop::Order row, base
     co_return entries;
 }
 
-OrderReader::Call<shop::OrderView> OrderReader::state(shop::Order row, base::TimePoint deadline) {
+Call<shop::OrderView> OrderReader::state(shop::Order row, base::TimePoint deadline) {
     const auto entries = co_await history(row, deadline);
     if (!entries) co_return entries.error();
     co_return state_after(row, *entries);

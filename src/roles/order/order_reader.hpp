@@ -13,9 +13,6 @@ namespace bookstore::roles::order {
 /// notices that the disk has lost a row. Scrubbing repairs that; until then another replica must answer.
 class OrderReader {
 public:
-    template <typename T>
-    using Call = boost::asio::awaitable<base::result<T>>;
-
     OrderReader(OrderReplica& replica, JournalReader& journal) : replica_(replica), journal_(journal) {}
 
     /// Answers method::read_order. Linearizable.

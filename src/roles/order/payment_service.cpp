@@ -35,8 +35,8 @@ public:
           account_stuck_seconds_(stuck_gauge(node_.metrics, "stripe")) {}
 
     void start() override {
-        serve<shop::NoteStripeAccount>(node_.transport, method::note_stripe_account,
-                                       std::bind_front(&PaymentService::note_account, this));
+        serve(node_.transport, method::note_stripe_account,
+              std::bind_front(&PaymentService::note_account, this));
         schedule();
     }
 
@@ -151,7 +151,7 @@ private:
         return is_offered && active() ? replica_.state().outbox().stripe_refusal() : "";
     }
 
-    ShopLink::Call<shop::OrderOutcome> note_account(shop::NoteStripeAccount note, base::TimePoint until) {
+    Call<shop::OrderOutcome> note_account(shop::NoteStripeAccount note, base::TimePoint until) {
         const auto current = co_await replica_.read_barrier(until);
         if (!current) co_return current.error();
         if (note.refusal == replica_.state().outbox().stripe_refusal())
@@ -253,12 +253,11 @@ private:
     }
 
     /// Refunds and disputes can stay undecided for longer than a sweep looks back.
-    ShopLink::Call<void> review_undecided() {
+    Call<void> review_undecided() {
         const auto waits = [](const shop::Refund& refund) { return refund.pending && !refund.failed; };
         ListOrders wanted{.flagged = true, .limit = 100};
         for (bool more = replica_.feature_level() >= shop::account_level; more && active();) {
-            const auto page = decode_answer<OrderList>(
-                co_await shop_.ask_orders(method::list_orders, encode(wanted), deadline()));
+            const auto page = co_await shop_.ask(method::list_orders, wanted, deadline());
             if (!page) co_return page.error();
             for (const ShownOrder& order : page->orders) {
                 const bool is_decided =
@@ -307,7 +306,7 @@ private:
     }
 
     /// Takes as long as it needs: each call has a deadline of its own.
-    ShopLink::Call<void> sweep_after_restore(shop::EntryNumber restored, shop::EntryNumber kept) {
+    Call<void> sweep_after_restore(shop::EntryNumber restored, shop::EntryNumber kept) {
         if (restored != swept_restore_) {
             base::WallTime since{};
             if (kept != shop::EntryNumber{}) {

@@ -27,20 +27,20 @@ Sweep::Sweep(const NodeContext& context, StripeLink& link, std::optional<base::W
     sessions_.filter.since = refunds_.filter.since = disputes_.filter.since = since;
 }
 
-ShopLink::Call<void> Sweep::commit(stripe::Session session) {
+Call<void> Sweep::commit(stripe::Session session) {
     if (!link_.is_ours(session)) co_return base::result<void>();
     co_return co_await link_.record(std::move(session), deadline());
 }
 
 template <typename Object>
-ShopLink::Call<void> Sweep::commit(Object of_payment) {
+Call<void> Sweep::commit(Object of_payment) {
     if (of_payment.payment_id.empty()) co_return base::result<void>();
     co_return co_await link_.review(of_payment.payment_id, deadline());
 }
 
 /// The next run begins `seconds_back` before the newest object, or at a slow payment.
 template <typename Object>
-ShopLink::Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::function<bool()> active) {
+Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::function<bool()> active) {
     for (;;) {
         if (!active()) co_return base::Errc::not_leader;
         const auto page = co_await link_.client().page<Object>(list.filter, deadline());
@@ -72,7 +72,7 @@ ShopLink::Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::fun
     }
 }
 
-ShopLink::Call<void> Sweep::run(std::function<bool()> active) {
+Call<void> Sweep::run(std::function<bool()> active) {
     // A session that is older than the newest one by more than its own life cannot be paid any more.
     const std::int64_t life = std::chrono::ceil<base::seconds>(context_.config.checkout.hold).count() +
                               stripe::session_margin_seconds;

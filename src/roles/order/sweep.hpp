@@ -23,7 +23,7 @@ public:
     Sweep(const NodeContext& context, StripeLink& link, std::optional<base::WallTime> since = {});
 
     /// A list that has failed continues at the same page next time. Ends with not_leader unless `active()`.
-    ShopLink::Call<void> run(std::function<bool()> active);
+    Call<void> run(std::function<bool()> active);
 
 private:
     struct List {
@@ -35,10 +35,10 @@ private:
     };
 
     template <typename Object>
-    ShopLink::Call<void> read(List& list, std::int64_t seconds_back, std::function<bool()> active);
-    ShopLink::Call<void> commit(stripe::Session session);
+    Call<void> read(List& list, std::int64_t seconds_back, std::function<bool()> active);
+    Call<void> commit(stripe::Session session);
     template <typename Object>
-    ShopLink::Call<void> commit(Object of_payment);
+    Call<void> commit(Object of_payment);
     base::TimePoint deadline() const { return context_.scheduler.now() + stripe::Client::call_time; }
 
     NodeContext context_;

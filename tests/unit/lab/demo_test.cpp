@@ -10,7 +10,7 @@
 #include <bookstore/base/bytes.hpp>
 #include <bookstore/consensus/message.hpp>
 #include <bookstore/protocol/directory.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/replication/protocol.hpp>
 #include <bookstore/rpc/detour.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>

@@ -1,7 +1,7 @@
 // The bytes of every message of ce5ceac between the roles.
 #include "support/pinned_bytes.hpp"
 
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 
 namespace bookstore::roles::pinned_bytes_test {
 namespace {
@@ -23,11 +23,21 @@ TEST_CASE("the methods between roles keep their numbers", "[roles][pinned]") {
     CHECK(catalog_group_methods == 0x0100);
     CHECK(order_group_methods == 0x0200);
     int expected = 0x1000;
-    for (const rpc::Method each :
-         {method::query, method::unconfirmed, method::lease, method::invalidate, method::new_leader})
+    for (const rpc::Method each : std::initializer_list<rpc::Method>{
+             method::query, method::unconfirmed, method::lease, method::invalidate, method::new_leader})
         CHECK(static_cast<int>(each) == expected++);
-    CHECK(static_cast<int>(method::purchase) == 0x2000);
-    CHECK(static_cast<int>(method::find_order) == 0x2001);
+    CHECK(method::purchase.number == 0x2000);
+    CHECK(method::find_order.number == 0x2001);
+}
+
+TEST_CASE("calls without a record of their own keep their bytes", "[roles][pinned]") {
+    CHECK(method::find_overdue.encode(no_request).empty());
+    CHECK(method::read_billing.encode(300) == "\xac\x02");
+    CHECK(method::read_image.encode("hash") == "hash");
+    base::ByteWriter clock;
+    clock.u64(1'700'000'000'000);
+    clock.u64(0);
+    CHECK(to_wire(ClockReading{1'700'000'000'000, 0}) == clock.view());
 }
 
 TEST_CASE("queries and their answers keep their bytes", "[roles][pinned]") {

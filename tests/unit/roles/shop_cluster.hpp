@@ -10,7 +10,7 @@
 
 #include <catch2/catch.hpp>
 
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/group/group_member.hpp"
@@ -98,26 +98,26 @@ public:
     }
 
     /// One call from outside, until its answer has come.
-    template <typename Answer>
-    base::result<Answer> call(const net::Endpoint& to, rpc::Method method, const std::string& request,
-                              base::Duration time = base::seconds(3)) {
-        const auto answer = test::begin(scheduler, client.call(to, method, request, scheduler.now() + time));
+    template <typename M>
+    base::result<typename M::Answer> call(const net::Endpoint& to, M method,
+                                          const typename M::Request& request,
+                                          base::Duration time = base::seconds(3)) {
+        const auto answer =
+            test::begin(scheduler, call_process(client, to, method, request, scheduler.now() + time));
         REQUIRE(scheduler.run_until([&] { return answer->has_value(); }, base::seconds(30)));
-        if (!**answer) return (*answer)->error();
-        return decode<Answer>(***answer);
+        return **answer;
     }
     /// As a frontend does.
     base::result<PurchaseAnswer> buy(unsigned order_replica, const std::string& key,
                                      std::vector<shop::Line> lines) {
         const Purchase purchase{key, std::move(lines)};
         const auto& order_server = endpoint(cluster::Role::order, order_replica);
-        auto answers = call<PurchaseAnswers>(order_server, method::purchase, encode(Purchases{{purchase}}));
+        auto answers = call(order_server, method::purchase, Purchases{{purchase}});
         if (!answers) return answers.error();
         auto answer = answers->answers.at(0);
         if (!answer || answer->result != PurchaseAnswer::Result::repeated) return answer;
         const FindOrderRequest before{shop::number(answer->order.number)};
-        return answer_repeated(purchase, *answer,
-                               call<FindOrderAnswer>(order_server, method::find_order, encode(before)));
+        return answer_repeated(purchase, *answer, call(order_server, method::find_order, before));
     }
     base::result<replication::BatchResult> propose_to_catalog(replication::PackedStrings commands) {
         return propose(cluster::Role::catalog, catalog_group_methods, std::move(commands));

@@ -30,15 +30,15 @@ base::result<shop::CatalogOutcome> sell_only(ShopCluster& shop, const std::strin
 
 std::vector<shop::Order> unconfirmed(ShopCluster& shop) {
     constexpr shop::OrderNumber any{shop::order_number_max};
-    const auto answer = shop.call<UnconfirmedAnswer>(shop.endpoint(Role::catalog, 0), method::unconfirmed,
-                                                     encode(UnconfirmedRequest{any, 100}));
+    const auto answer =
+        shop.call(shop.endpoint(Role::catalog, 0), method::unconfirmed, UnconfirmedRequest{any, 100});
     REQUIRE(answer);
     return answer->sales;
 }
 
 std::optional<shop::Order> find(ShopCluster& shop, unsigned replica, std::uint64_t number) {
-    const auto answer = shop.call<FindOrderAnswer>(shop.endpoint(Role::order, replica), method::find_order,
-                                                   encode(FindOrderRequest{number}));
+    const auto answer =
+        shop.call(shop.endpoint(Role::order, replica), method::find_order, FindOrderRequest{number});
     REQUIRE(answer);
     return answer->order;
 }
@@ -156,8 +156,7 @@ TEST_CASE("an order that a disk has lost is an error, not an unknown order", "[r
     REQUIRE(shop.buy(0, "k", {line(1)}));
     shop.scheduler.run_for(base::seconds(10));
     REQUIRE(shop.stored_orders(0).written.rows.erase({shop::OrderState::orders_table, std::int64_t{1}}) == 1);
-    const auto answer = shop.call<FindOrderAnswer>(shop.endpoint(Role::order, 0), method::find_order,
-                                                   encode(FindOrderRequest{1}));
+    const auto answer = shop.call(shop.endpoint(Role::order, 0), method::find_order, FindOrderRequest{1});
     CHECK(answer.error() == Errc::storage_failed);
 }
 

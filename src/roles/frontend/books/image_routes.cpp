@@ -7,7 +7,6 @@
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/http_api.hpp>
-#include <bookstore/protocol/image_protocol.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles::frontend {
@@ -19,16 +18,18 @@ using boost::asio::awaitable;
 /// purchases. A call waits only for earlier ones, which end at their deadlines.
 class ImageLane {
 public:
-    ImageLane(ShopLink::Ask ask, std::size_t width) : ask_(std::move(ask)), free_(width) {}
+    explicit ImageLane(std::size_t width) : free_(width) {}
 
-    ShopLink::Call<std::string> ask(rpc::Method method, std::string request, base::TimePoint deadline) {
+    /// Starts `call` when its turn has come.
+    template <typename Answer>
+    Call<Answer> run(Call<Answer> call) {
         if (free_ == 0) {
             net::Promise<bool> turn = waiting_.emplace_back();
             co_await std::move(turn).wait();
         } else {
             --free_;
         }
-        auto answer = co_await ask_(method, std::move(request), deadline);
+        auto answer = co_await std::move(call);
         if (waiting_.empty()) {
             ++free_;
         } else {
@@ -39,7 +40,6 @@ public:
     }
 
 private:
-    ShopLink::Ask ask_;
     std::size_t free_;
     std::deque<net::Promise<bool>> waiting_;
 };
@@ -73,18 +73,14 @@ private:
 
     bool has_order_replica() const { return context_.selector.up(cluster::Role::order) > 0; }
     /// Without a majority no replica is ready, but each can send the images that it has.
-    ShopLink::Call<std::string> ask_any(rpc::Method method, std::string hash, base::TimePoint deadline);
+    Call<std::string> read_anywhere(std::string hash, base::TimePoint deadline);
 
-    ShopLink::Call<shop::OrderOutcome> propose(shop::OrderCommand command, base::TimePoint deadline) {
-        const auto outcome = co_await changes_.ask(method::change_images, shop::encode(command), deadline);
-        if (!outcome) co_return outcome.error();
-        co_return shop::decode_order_outcome(*outcome);
+    Call<shop::OrderOutcome> propose(const shop::OrderCommand& command, base::TimePoint deadline) {
+        return changes_.run(context_.link.ask(method::change_images, command, deadline));
     }
 
-    ShopLink::Call<ImageList> page(std::uint64_t after, std::uint64_t limit, base::TimePoint deadline) {
-        const ListImages wanted{after, limit};
-        co_return decode_answer<ImageList>(
-            co_await context_.link.ask_orders(method::list_images, encode(wanted), deadline));
+    Call<ImageList> page(std::uint64_t after, std::uint64_t limit, base::TimePoint deadline) {
+        return context_.link.ask(method::list_images, {after, limit}, deadline);
     }
 
     http::Response not_changed(boost::system::error_code failure) const {
@@ -93,37 +89,35 @@ private:
         return http::problem_from(failure, failure.message() + "; repeating the request is safe.");
     }
 
-    ShopLink::Call<std::set<std::uint64_t>> find_used(base::TimePoint deadline);
+    Call<std::set<std::uint64_t>> find_used(base::TimePoint deadline);
 
     const RouteContext& context_;
     const NodeContext& node_ = context_.link.context();
-    ImageLane reads_{std::bind_front(&ImageRoutes::ask_any, this), reads_at_once};
-    ImageLane changes_{context_.link.ask_orders, changes_at_once};
+    ImageLane reads_{reads_at_once}, changes_{changes_at_once};
     std::size_t last_sender_ = 0; ///< of the replicas that are not ready; it is asked first
 };
 
-ShopLink::Call<std::string> ImageRoutes::ask_any(rpc::Method method, std::string hash,
-                                                 base::TimePoint deadline) {
+Call<std::string> ImageRoutes::read_anywhere(std::string hash, base::TimePoint deadline) {
     if (!has_order_replica() && context_.selector.any_alive(cluster::Role::order)) {
         const std::vector<net::Endpoint> replicas = node_.directory->of(cluster::Role::order);
         for (std::size_t asked = 0, first = last_sender_; asked < replicas.size(); ++asked) {
             const std::size_t id = (first + asked) % replicas.size();
             if (cluster::is_retired(replicas[id])) continue;
             const base::TimePoint until = std::min(deadline, node_.scheduler.now() + unready_attempt_time);
-            auto file = co_await node_.transport.call(replicas[id], method, hash, until);
+            auto file = co_await call_process(node_.transport, replicas[id], method::read_image, hash, until);
             if (!file) continue;
             last_sender_ = id;
             co_return file;
         }
     }
-    co_return co_await context_.link.ask_orders(method, std::move(hash), deadline);
+    co_return co_await context_.link.ask(method::read_image, hash, deadline);
 }
 
 ImageRoutes::Answer ImageRoutes::read(http::Request& request) {
     const std::string& hash = request.captures.at(0);
     base::result<std::string> file = std::string();
     if (shop::is_image_url(std::string(shop::image_url_prefix) + hash))
-        file = co_await reads_.ask(method::read_image, hash, request.deadline);
+        file = co_await reads_.run(read_anywhere(hash, request.deadline));
     if (!file) co_return http::problem_from(file.error());
     if (file->empty()) co_return http::problem(404, "There is no such image.", "unknown-image");
 
@@ -154,10 +148,10 @@ ImageRoutes::Answer ImageRoutes::upload(http::Request& request) {
     if (terms.expected) co_return http::problem(412, "Images have no versions; send no condition.");
 
     const json::StoredImage stored{std::string(shop::image_url_prefix) + shop::image_hash(request.body)};
-    shop::OrderCommand command =
+    const shop::OrderCommand command =
         shop::StoreImage{std::move(request.body), node_.config.images_bytes_max, now,
                          terms.key.empty() ? 0 : base::hash64(shop::unquoted_key(terms.key))};
-    const auto outcome = co_await propose(std::move(command), request.deadline);
+    const auto outcome = co_await propose(command, request.deadline);
     if (!outcome) co_return not_changed(outcome.error());
     if (std::holds_alternative<shop::KeyReused>(*outcome)) co_return change_response(shop::KeyReused{}, 0);
     if (std::holds_alternative<shop::MemoryFull>(*outcome))
@@ -177,12 +171,11 @@ ImageRoutes::Answer ImageRoutes::usage(http::Request& request) {
     co_return http::json_response(record::to_json(shown));
 }
 
-ShopLink::Call<std::set<std::uint64_t>> ImageRoutes::find_used(base::TimePoint deadline) {
+Call<std::set<std::uint64_t>> ImageRoutes::find_used(base::TimePoint deadline) {
     std::set<std::uint64_t> ids;
     FindUsedImages wanted;
     do {
-        const auto found = decode_answer<UsedImages>(
-            co_await context_.link.ask_catalog(method::find_used_images, encode(wanted), deadline));
+        const auto found = co_await context_.link.ask(method::find_used_images, wanted, deadline);
         if (!found) co_return found.error();
         ids.insert(found->ids.begin(), found->ids.end());
         wanted.after = found->next;
@@ -218,8 +211,8 @@ ImageRoutes::Answer ImageRoutes::remove_unused(http::Request& request) {
             if (bytes >= removed_bytes_at_once) break;
         }
         if (batch.ids.empty()) continue;
-        shop::OrderCommand command = batch;
-        const auto outcome = co_await propose(std::move(command), request.deadline);
+        const shop::OrderCommand command = batch;
+        const auto outcome = co_await propose(command, request.deadline);
         if (!outcome) co_return not_changed(outcome.error());
         if (std::holds_alternative<shop::Done>(*outcome))
             done = {done.removed + batch.ids.size(), done.bytes + bytes, node_.scheduler.now() >= stop};

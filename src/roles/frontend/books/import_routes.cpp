@@ -15,12 +15,6 @@ struct UndoRequest {
     static constexpr auto fields() { return list(); }
 };
 
-ShopLink::Call<FoundImports> ask_for_imports(ShopLink& link, shop::EntryNumber id, base::TimePoint deadline) {
-    const FindImports wanted{id};
-    co_return decode_answer<FoundImports>(
-        co_await link.ask_catalog(method::find_imports, encode(wanted), deadline));
-}
-
 /// Adds the import's entries in `page`, the newest first.
 base::result<void> add_imported_changes(shop::UndoImport& step, const ReadJournalAnswer& page) {
     // The numbers before a shop.restored were skipped.
@@ -38,14 +32,13 @@ base::result<void> add_imported_changes(shop::UndoImport& step, const ReadJourna
 }
 
 /// Reads one page of the journal that ends at `step.pending`.
-ShopLink::Call<void> read_undo_step(ShopLink& link, shop::UndoImport& step, base::TimePoint deadline) {
+Call<void> read_undo_step(ShopLink& link, shop::UndoImport& step, base::TimePoint deadline) {
     const std::uint64_t last = number(step.pending);
     for (auto count = std::min<std::uint64_t>(shop::UndoImport::changes_max, last - number(step.import) + 1);
          count > 0;) {
         step.after = shop::EntryNumber{last - count};
         const ReadJournal wanted{step.after, count};
-        const auto page = decode_answer<ReadJournalAnswer>(
-            co_await link.ask_orders(method::read_journal, encode(wanted), deadline));
+        const auto page = co_await link.ask(method::read_journal, wanted, deadline);
         if (!page) co_return page.error();
         if (page->next >= step.pending) co_return add_imported_changes(step, *page);
         count =
@@ -55,8 +48,7 @@ ShopLink::Call<void> read_undo_step(ShopLink& link, shop::UndoImport& step, base
 }
 
 /// Only the catalog's disk has replaced descriptions. Shortens a step that needs too many.
-ShopLink::Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& step,
-                                             base::TimePoint deadline) {
+Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& step, base::TimePoint deadline) {
     FindDescriptions wanted;
     for (std::size_t i = 0; i < step.changes.size(); ++i) {
         const std::uint64_t version = step.changes[i].mark.description_version;
@@ -70,8 +62,7 @@ ShopLink::Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& s
     }
     const base::result<void> done;
     if (wanted.versions.empty()) co_return done;
-    auto found = decode_answer<FoundDescriptions>(
-        co_await link.ask_catalog(method::find_descriptions, encode(wanted), deadline));
+    auto found = co_await link.ask(method::find_descriptions, wanted, deadline);
     if (!found) co_return found.error();
     if (found->texts.size() != wanted.versions.size()) co_return base::Errc::corrupt;
     auto text = found->texts.begin();
@@ -86,7 +77,8 @@ ShopLink::Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& s
 awaitable<http::Response> list_imports(const ChangeContext& context, http::Request request) {
     if (context.link.feature_level() < shop::imports_level)
         co_return feature_level_response(shop::imports_level);
-    const auto found = co_await ask_for_imports(context.link, shop::EntryNumber{}, request.deadline);
+    const FindImports all;
+    const auto found = co_await context.link.ask(method::find_imports, all, request.deadline);
     co_return found ? http::json_response(record::to_json(*found)) : http::problem_from(found.error());
 }
 
@@ -99,7 +91,8 @@ awaitable<http::Response> undo_import(const ChangeContext& context, http::Reques
     if (context.link.feature_level() < shop::imports_level)
         co_return feature_level_response(shop::imports_level);
 
-    const auto found = co_await ask_for_imports(context.link, id, request.deadline);
+    const FindImports wanted{id};
+    const auto found = co_await context.link.ask(method::find_imports, wanted, request.deadline);
     if (!found) co_return http::problem_from(found.error());
     if (found->imports.empty()) co_return refusal_response(shop::UnknownImport().refusal());
     if (found->imports.front().undone) co_return http::json_response(record::to_json(found->imports.front()));

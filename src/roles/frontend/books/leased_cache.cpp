@@ -137,10 +137,10 @@ void LeaseRenewer::request_lease() {
 boost::asio::awaitable<void> LeaseRenewer::send_request() {
     // The lease counts from here, which is before the leader starts to count.
     const auto asked_at = scheduler_.now();
-    const auto answer = co_await catalog_.call(method::lease, encode(cache_.lease_request()),
-                                               asked_at + timings_.lease / 2, cluster::Repeat::always);
+    const LeaseRequest request = cache_.lease_request();
+    const auto answer = co_await call_leader(catalog_, method::lease, request, asked_at + timings_.lease / 2);
     --pending_;
-    if (running_) on_answer(decode_answer<LeaseAnswer>(answer), asked_at);
+    if (running_) on_answer(answer, asked_at);
 }
 
 void LeaseRenewer::on_answer(const base::result<LeaseAnswer>& grant, base::TimePoint asked_at) {

@@ -16,7 +16,7 @@
 #include <bookstore/cluster/lease.hpp>
 #include <bookstore/net/promise.hpp>
 #include <bookstore/protocol/cache.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/event_feed.hpp"

@@ -152,9 +152,9 @@ awaitable<ReadHandler::FetchResult> ReadHandler::ask_replicas(std::shared_ptr<In
         // a new fence; a newer answer is correct for all waiters.
         if (cache_.live(context_.scheduler.now())) fetch->ticket = cache_.ticket(fetch->query);
         fetch->query.minimum_version = MUTANT("misses-without-fence") ? 0 : fetch->ticket.fence;
-        auto answer = decode_answer<QueryAnswer>(co_await context_.transport.call(
-            *attempt->endpoint, method::query, encode(fetch->query), attempt->deadline));
-        auto result = finish(*fetch, attempt->replica, std::move(answer));
+        auto bytes = co_await context_.transport.call(*attempt->endpoint, method::query,
+                                                      method::query.encode(fetch->query), attempt->deadline);
+        auto result = finish(*fetch, attempt->replica, method::query.decode(std::move(bytes)));
         if (result) {
             attempts.answered(*attempt);
             co_return result;

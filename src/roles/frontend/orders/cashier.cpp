@@ -44,8 +44,8 @@ struct Cashier::Impl {
     }
 
     /// Stripe replays a failure for the same key. Another key is safe: a second session gets no customer.
-    ShopLink::Call<stripe::Session> create_session(shop::Reservation checkout, std::string email,
-                                                   base::TimePoint deadline) {
+    Call<stripe::Session> create_session(shop::Reservation checkout, std::string email,
+                                         base::TimePoint deadline) {
         for (int attempt = 1; attempt <= idempotency_keys_max; ++attempt) {
             std::optional<stripe::Request> request =
                 stripe::create_session(checkout, email, attempt, context.gate->shop_id());
@@ -70,11 +70,10 @@ struct Cashier::Impl {
     /// The next checkout makes up for a lost note.
     boost::asio::awaitable<void> send_account_notes() {
         while (account_note) {
-            std::string note = record::encode(*account_note);
+            const shop::NoteStripeAccount note = *account_note;
             account_note.reset();
             const base::TimePoint deadline = context.scheduler.now() + context.config.http.request_time;
-            static_cast<void>(
-                co_await shop.ask_orders(method::note_stripe_account, std::move(note), deadline));
+            static_cast<void>(co_await shop.ask(method::note_stripe_account, note, deadline));
         }
         noting = false;
     }
@@ -98,8 +97,8 @@ Cashier::Cashier(ShopLink& link) : impl_(std::make_unique<Impl>(link)) {}
 
 Cashier::~Cashier() = default;
 
-ShopLink::Call<shop::Reservation> Cashier::open(shop::Reservation checkout, std::string email,
-                                                base::TimePoint deadline) {
+Call<shop::Reservation> Cashier::open(shop::Reservation checkout, std::string email,
+                                      base::TimePoint deadline) {
     using Action = shop::ChangeReservation::Action;
     if (!checkout.is_open() || !checkout.session.empty()) co_return checkout;
     if (!impl_->stripe_link) co_return Errc::not_ready;
@@ -124,8 +123,7 @@ bool Cashier::account_is_refused() const {
     return impl_->stripe_link && !impl_->stripe_link->client().account_problem().empty();
 }
 
-ShopLink::Call<shop::Reservation> Cashier::check(shop::Reservation checkout, bool give_up,
-                                                 base::TimePoint deadline) {
+Call<shop::Reservation> Cashier::check(shop::Reservation checkout, bool give_up, base::TimePoint deadline) {
     if (!checkout.is_open() || checkout.session.empty()) co_return checkout;
     if (!impl_->stripe_link) co_return Errc::not_ready;
     if (!give_up && (!impl_->may_poll(checkout.id) || MUTANT("trusts-webhooks-alone"))) co_return checkout;

@@ -17,15 +17,13 @@ public:
     /// Creates the session of an open checkout that has none, and commits it. Returns the checkout as it is
     /// then. invalid_argument: Stripe refuses it for good, e.g. below its minimum amount; its copies are
     /// released.
-    ShopLink::Call<shop::Reservation> open(shop::Reservation checkout, std::string email,
-                                           base::TimePoint deadline);
+    Call<shop::Reservation> open(shop::Reservation checkout, std::string email, base::TimePoint deadline);
     /// Whether Stripe has refused the last new session because of the shop's account.
     bool account_is_refused() const;
 
     /// Asks Stripe about an open checkout that has a session, and commits a payment or a release. Returns the
     /// checkout as it is then. `give_up`: expires the session first.
-    ShopLink::Call<shop::Reservation> check(shop::Reservation checkout, bool give_up,
-                                            base::TimePoint deadline);
+    Call<shop::Reservation> check(shop::Reservation checkout, bool give_up, base::TimePoint deadline);
 
     /// POST /v1/stripe/events.
     boost::asio::awaitable<http::Response> receive(http::Request request);

@@ -71,9 +71,7 @@ awaitable<http::Response> quote_under(const RouteContext& context, const shop::S
                                    boost::to_upper_copy(body.value->country, std::locale::classic()));
     if (!tariff.value) co_return http::problem(400, tariff.problem);
     const QuoteRequest wanted{body.value->lines, *tariff.value, settings.version};
-    const auto bytes = co_await context.link.ask_catalog(method::quote, encode(wanted), request.deadline);
-    if (!bytes) co_return http::problem_from(bytes.error());
-    const auto outcome = shop::decode_catalog_outcome(*bytes);
+    const auto outcome = co_await context.link.ask(method::quote, wanted, request.deadline);
     if (!outcome) co_return http::problem_from(outcome.error());
     const auto* quoted = std::get_if<shop::Quoted>(&*outcome);
     co_return quoted != nullptr ? http::json_response(record::to_json(quoted->quote))
@@ -163,9 +161,7 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
 /// Returns the id of the data, or the refusal.
 awaitable<std::variant<std::uint64_t, http::Response>>
 store_customer(ShopLink& link, shop::StoreCustomer command, base::TimePoint deadline) {
-    const auto bytes = co_await link.ask_orders(method::store_customer, shop::encode(command), deadline);
-    if (!bytes) co_return http::problem_from(bytes.error());
-    const auto outcome = shop::decode_order_outcome(*bytes);
+    const auto outcome = co_await link.ask(method::store_customer, command, deadline);
     if (!outcome) co_return http::problem_from(outcome.error());
     if (const auto* stored = std::get_if<shop::CustomerStored>(&*outcome)) co_return stored->id;
     if (const auto* refused = std::get_if<shop::Refused>(&*outcome))
@@ -227,8 +223,8 @@ http::Response no_checkout() {
 
 /// The command that repeats the checkout with `key`, which earlier settings may have allowed. not_found: the
 /// key is new.
-ShopLink::Call<shop::Reserve> repeated_checkout(ShopLink& link, json::NewCheckout wanted, std::string key,
-                                                base::TimePoint deadline) {
+Call<shop::Reserve> repeated_checkout(ShopLink& link, json::NewCheckout wanted, std::string key,
+                                      base::TimePoint deadline) {
     const FindReservations by_key{{}, std::move(key)};
     const auto found = co_await link.find(by_key, deadline);
     if (!found) co_return found.error();

@@ -19,8 +19,7 @@ awaitable<http::Response> erase_recipients(const RouteContext& context, const sh
     for (const shop::Invoice& invoice : order.issued()) {
         if (invoice.is_credit_note() || invoice.billing == order.customer) continue;
         const EditCustomer erasure{invoice.billing};
-        const auto answer =
-            co_await context.link.ask_orders(method::edit_customer, encode(erasure), deadline);
+        const auto answer = co_await context.link.ask(method::edit_customer, erasure, deadline);
         if (!answer) co_return http::problem_from(answer.error());
     }
     co_return no_content();
@@ -65,10 +64,9 @@ awaitable<http::Response> edit_customer_of_order(const RouteContext& context, ht
     EditCustomer edit{found->order->customer, std::move(patch), found->customer};
     base::result<EditCustomerAnswer> answer;
     for (bool again = true; again; edit.seen = answer ? answer->customer : std::nullopt) {
-        const rpc::Method call = edit.seen ? method::edit_seen_customer : method::edit_customer;
-        answer = decode_answer<EditCustomerAnswer>(
-            co_await context.link.ask_orders(call, encode(edit), request.deadline));
-        again = answer ? answer->outdated : edit.seen && answer.error() == base::Errc::protocol_error;
+        const auto call = edit.seen ? method::edit_seen_customer : method::edit_customer;
+        answer = co_await context.link.ask(call, edit, request.deadline);
+        again = answer ? answer->outdated : edit.seen && lacks_method(answer);
     }
     if (!answer) co_return http::problem_from(answer.error());
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above

@@ -234,8 +234,8 @@ awaitable<void> JournalHandler::read(Reader& reader) {
 awaitable<base::result<ReadJournalAnswer>> JournalHandler::ask(ReadJournal wanted, base::TimePoint deadline) {
     ReplicaAttempts attempts(context_, selector_, budget_, cluster::Role::order, deadline, journal_retries);
     for (auto attempt = co_await attempts.next(); attempt; attempt = co_await attempts.next()) {
-        auto answer = decode_answer<ReadJournalAnswer>(co_await context_.transport.call(
-            *attempt->endpoint, method::read_journal, encode(wanted), attempt->deadline));
+        auto answer = co_await call_process(context_.transport, *attempt->endpoint, method::read_journal,
+                                            wanted, attempt->deadline);
         if (answer) {
             attempts.answered(*attempt);
             co_return answer;

@@ -132,8 +132,7 @@ awaitable<OrAnswer<std::uint64_t>> corrected_billing(const RouteContext& context
                                                      const shop::Customer& customer,
                                                      std::string former_country, base::TimePoint deadline) {
     if (order.invoice() == nullptr) co_return std::uint64_t{0};
-    const auto stored = decode_answer<std::optional<shop::Billing>>(co_await context.link.ask_orders(
-        method::read_billing, record::encode(order.invoice()->billing), deadline));
+    const auto stored = co_await context.link.ask(method::read_billing, order.invoice()->billing, deadline);
     if (!stored) co_return http::problem_from(stored.error());
     shop::Billing billing = stored->value_or(shop::Billing());
     if (billing.name != customer.name || !billing.address || billing.address->country != former_country)
@@ -147,8 +146,7 @@ awaitable<http::Response> list_stray_payments(const RouteContext& context, http:
     const auto parsed = parse_page(request, "the id of a payment", FindStrayPayments::count_max);
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
     const FindStrayPayments wanted{shop::EntryNumber{std::get<PageRequest>(parsed).after}};
-    const auto found = decode_answer<FoundStrayPayments>(
-        co_await context.link.ask_catalog(method::find_stray_payments, encode(wanted), request.deadline));
+    const auto found = co_await context.link.ask(method::find_stray_payments, wanted, request.deadline);
     co_return found ? http::json_response(record::to_json(*found)) : http::problem_from(found.error());
 }
 

@@ -66,8 +66,7 @@ awaitable<http::Response> answer_order_list(const RouteContext& context, http::R
     if (has_accounts) wanted.needs = need; // earlier replicas take only the two filters below
     if (need == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
     if (need == "packing" && wanted.status.empty()) wanted.status = shop::order_status::open;
-    auto found = decode_answer<OrderList>(
-        co_await context.link.ask_orders(method::list_orders, encode(wanted), request.deadline));
+    auto found = co_await context.link.ask(method::list_orders, wanted, request.deadline);
     if (!found) co_return http::problem_from(found.error());
     std::erase_if(found->orders,
                   [&](const ShownOrder& order) { return !has_need(order, order.person, need); });
@@ -81,11 +80,8 @@ awaitable<http::Response> answer_order_list(const RouteContext& context, http::R
 }
 
 awaitable<http::Response> answer_overdue(const RouteContext& context, http::Request request) {
-    const auto answer =
-        co_await context.link.ask_catalog(method::find_overdue, std::string(), request.deadline);
-    const auto found = decode_answer<Overdue>(answer);
-    if (!found && found.error() == base::Errc::protocol_error)
-        co_return feature_level_response(shop::NoteTime::feature_level);
+    const auto found = co_await context.link.ask(method::find_overdue, no_request, request.deadline);
+    if (lacks_method(found)) co_return feature_level_response(shop::NoteTime::feature_level);
     if (!found) co_return http::problem_from(found.error());
     co_return http::json_response(record::to_json(*found)).with("Cache-Control", "no-store");
 }
@@ -140,8 +136,7 @@ awaitable<http::Response> compile_report(const RouteContext& context, const Pend
     else if (pending.request.by == "country" || pending.request.by == "method")
         co_return context.selector.level_refusal(shop::account_level);
     for (bool more = true; more;) {
-        auto page = decode_answer<SalesPage>(
-            co_await context.link.ask_orders(method::read_sales, encode(wanted), call_deadline()));
+        auto page = co_await context.link.ask(method::read_sales, wanted, call_deadline());
         if (pending.client_left || node.scheduler.now() >= pending.deadline)
             co_return http::problem_from(base::Errc::timed_out,
                                          "The report took too long. Ask for fewer days.");
@@ -197,9 +192,8 @@ awaitable<http::Response> answer_ledger(const RouteContext& context, http::Reque
     if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
     if (!context.selector.has_level(shop::account_level))
         co_return context.selector.level_refusal(shop::account_level);
-    const std::string wanted = encode(std::get<ReadLedger>(parsed));
-    auto page = decode_answer<LedgerPage>(
-        co_await context.link.ask_orders(method::read_ledger, wanted, request.deadline));
+    auto page =
+        co_await context.link.ask(method::read_ledger, std::get<ReadLedger>(parsed), request.deadline);
     if (!page) co_return http::problem_from(page.error());
     for (LedgerTransaction& posted : page->transactions) {
         posted.day = base::to_iso8601(base::local_time(posted.at, time_zone)).substr(0, 10);

@@ -74,8 +74,8 @@ awaitable<http::Response> print_paper(const RouteContext& context, http::Request
         if (invoice == order.issued().end())
             co_return http::problem(
                 404, "The papers of an order are slip, receipt, and the numbers in its invoices.");
-        const auto billing = decode_answer<std::optional<shop::Billing>>(co_await context.link.ask_orders(
-            method::read_billing, record::encode(invoice->billing), request.deadline));
+        const auto billing =
+            co_await context.link.ask(method::read_billing, invoice->billing, request.deadline);
         if (!billing) co_return http::problem_from(billing.error());
         printer.add_invoice(settings, order, *invoice, *billing);
     }
@@ -103,8 +103,7 @@ awaitable<std::variant<OrderList, http::Response>> orders_to_pack(const RouteCon
                          R"( order numbers with commas between them, and excludes "after".)");
         wanted.after = shop::OrderNumber{std::ranges::min(numbers) - 1};
     }
-    const auto open = decode_answer<OrderList>(
-        co_await context.link.ask_orders(method::list_orders, encode(wanted), request.deadline));
+    const auto open = co_await context.link.ask(method::list_orders, wanted, request.deadline);
     if (!open) co_return http::problem_from(open.error());
     if (numbers.empty()) co_return *open;
 
@@ -172,8 +171,7 @@ awaitable<http::Response> handle_mails(const RouteContext& context, http::Reques
         wanted.key_hash =
             key.empty() ? context.link.context().random.next() : base::hash64(shop::unquoted_key(key));
     }
-    const auto found = decode_answer<UnsentMails>(
-        co_await context.link.ask_orders(method::unsent_mails, encode(wanted), request.deadline));
+    const auto found = co_await context.link.ask(method::unsent_mails, wanted, request.deadline);
     if (!found) co_return http::problem_from(found.error());
     if (found->key_reused) co_return refusal_response(shop::KeyReused().refusal());
     co_return http::json_response(record::to_json(*found)).with("Cache-Control", "no-store");
@@ -213,8 +211,7 @@ awaitable<std::variant<std::uint64_t, http::Response>> store_billing(const Route
         base::hash64(std::to_string(number(order)) + "\n" + record::encode(*given));
     const shop::StoreCustomer command{key_hash, shop::Customer::of(*given),
                                       context.link.context().scheduler.wall_now()};
-    const auto outcome = decode_answer<shop::OrderOutcome>(
-        co_await context.link.ask_orders(method::store_customer, shop::encode(command), deadline));
+    const auto outcome = co_await context.link.ask(method::store_customer, command, deadline);
     if (!outcome) co_return http::problem_from(outcome.error());
     if (const auto* stored = std::get_if<shop::CustomerStored>(&*outcome)) co_return stored->id;
     co_return http::problem_from(base::Errc::overloaded);

@@ -69,9 +69,10 @@ void PurchaseBatcher::send_batches() {
             const auto batch = in_flight_.insert(in_flight_.end(), {replica, {}, context_.scheduler.now()});
             batch->entries.assign(std::make_move_iterator(waiting.begin()), std::make_move_iterator(end));
             waiting.erase(waiting.begin(), end);
-            net::spawn(context_.executor, "purchases", [this, batch, request = encode(message)]() mutable {
-                return send_batch(batch, std::move(request));
-            });
+            net::spawn(context_.executor, "purchases",
+                       [this, batch, request = method::purchase.encode(message)]() mutable {
+                           return send_batch(batch, std::move(request));
+                       });
         }
         any_waiting = any_waiting || !waiting.empty();
     }
@@ -84,14 +85,13 @@ boost::asio::awaitable<void> PurchaseBatcher::send_batch(std::list<Batch>::itera
     for (const BatchEntry& entry : batch->entries)
         deadline = std::max(deadline, entry.deadline);
     const net::Endpoint& replica = context_.directory->address(cluster::Role::order, batch->replica);
-    const auto bytes =
-        co_await context_.transport.call(replica, method::purchase, std::move(request), deadline);
+    auto bytes = co_await context_.transport.call(replica, method::purchase, std::move(request), deadline);
     if (bytes) last_took_ = context_.scheduler.now() - batch->sent;
     const std::vector<BatchEntry> entries = std::move(batch->entries);
     in_flight_.erase(batch);
     send_batches_soon();
 
-    auto decoded = decode_answer<PurchaseAnswers>(bytes);
+    auto decoded = method::purchase.decode(std::move(bytes));
     if (decoded && decoded->answers.size() != entries.size()) decoded = Errc::protocol_error;
     for (std::size_t i = 0; i < entries.size(); ++i) {
         if (i > 0 && i % answers_per_turn == 0)

@@ -14,7 +14,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/base/error.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles::frontend {

@@ -8,7 +8,6 @@
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/protocol/image_protocol.hpp>
 #include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/event_feed.hpp"
@@ -111,7 +110,7 @@ private:
     }
     static awaitable<void> answer_from_order(std::shared_ptr<PurchaseAttempt> self, PurchaseAnswer first) {
         const FindOrderRequest order{shop::number(first.order.number)};
-        const auto found = co_await self->handler_.ask_for_order(order, self->deadline_);
+        const auto found = co_await self->handler_.link_.ask(method::find_order, order, self->deadline_);
         self->complete(answer_repeated(self->purchase, first, found));
     }
     void send(const ReplicaAttempts::Attempt& attempt) {
@@ -139,14 +138,16 @@ private:
     http::Responder responder_;
 };
 
-PurchaseHandler::PurchaseHandler(const NodeContext& context, ReplicaSelector& selector,
+PurchaseHandler::PurchaseHandler(ShopLink& link, ReplicaSelector& selector, cluster::RetryBudget& budget,
                                  SettingsCache& settings, FrontendMetrics& metrics, EventFeed& events)
-    : context_(context),
+    : context_(link.context()),
+      link_(link),
       selector_(selector),
+      budget_(budget),
       settings_(settings),
       metrics_(metrics),
       events_(events),
-      batcher_(context) {}
+      batcher_(context_) {}
 
 void PurchaseHandler::buy(const http::Request& request, http::Responder responder) {
     start(&buy_response, parse_buy(request, context_.random), request, std::move(responder));
@@ -197,11 +198,9 @@ awaitable<http::Response> PurchaseHandler::find_order(http::Request request) {
     const bool with_mails = selector_.has_level(shop::outbox_level) && staff;
     const ReadOrder read{shop::OrderNumber{wanted.number},        "", {}, true, with_mails,
                          selector_.has_level(shop::account_level)};
-    auto answer = decode_answer<ReadOrderAnswer>(
-        co_await ask_orders(method::read_order, encode(read), request.deadline));
-    // A replica of an earlier release does not know the method. No order changes while its group has one.
-    if (!answer && answer.error() == base::Errc::protocol_error) {
-        const auto plain = co_await ask_for_order(wanted, request.deadline);
+    auto answer = co_await link_.ask(method::read_order, read, request.deadline);
+    if (lacks_method(answer)) { // no order changes while its group has such a replica
+        const auto plain = co_await link_.ask(method::find_order, wanted, request.deadline);
         if (!plain) co_return http::problem_from(plain.error());
         answer = ReadOrderAnswer();
         if (plain->order) answer->order = shop::OrderView::of(*plain->order);
@@ -214,38 +213,6 @@ awaitable<http::Response> PurchaseHandler::find_order(http::Request request) {
                             "There is no such order, or it is somebody else's. To read an order, send "
                             "the Idempotency-Key of its purchase or an administrator's credential.",
                             "unknown-order");
-}
-
-awaitable<base::result<FindOrderAnswer>> PurchaseHandler::ask_for_order(FindOrderRequest wanted,
-                                                                        base::TimePoint deadline) {
-    co_return decode_answer<FindOrderAnswer>(
-        co_await ask_orders(method::find_order, encode(wanted), deadline));
-}
-
-awaitable<base::result<std::string>> PurchaseHandler::ask_orders(rpc::Method method, std::string request,
-                                                                 base::TimePoint deadline) {
-    // Only the read of a recorded order waits for no election.
-    const auto& policy = method == method::find_order ? read_retries : purchase_retries;
-    ReplicaAttempts attempts(context_, selector_, budget_, cluster::Role::order, deadline, policy);
-    // Another replica would forward each customer or image to the leader in a call of its own.
-    const bool is_for_leader = method == method::store_customer || method == method::change_images;
-    auto attempt = attempts.try_next(is_for_leader ? selector_.leader(cluster::Role::order) : std::nullopt);
-    if (!attempt) attempt = co_await attempts.next();
-    for (; attempt; attempt = co_await attempts.next()) {
-        auto answer =
-            co_await context_.transport.call(*attempt->endpoint, method, request, attempt->deadline);
-        if (answer || (answer.error() == base::Errc::protocol_error && method != method::find_order)) {
-            attempts.answered(*attempt);
-            // An earlier attempt may have made this correction. Starting it again could undo a later one.
-            if (method == method::edit_seen_customer && base::outcome_is_unknown(attempts.failure()))
-                if (const auto edit = decode_answer<EditCustomerAnswer>(answer); edit && edit->outdated)
-                    break;
-            co_return answer;
-        }
-        if (!attempts.failed(*attempt, answer.error())) break;
-        metrics_.read_retries.Increment();
-    }
-    co_return attempts.failure();
 }
 
 } // namespace bookstore::roles::frontend

@@ -9,13 +9,12 @@
 #include <bookstore/http/handler.hpp>
 #include <bookstore/http/message.hpp>
 #include <bookstore/protocol/http_api.hpp>
-#include <bookstore/protocol/protocol.hpp>
-#include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/orders/purchase_batcher.hpp"
 #include "roles/frontend/replica_selector.hpp"
 #include "roles/frontend/settings/settings_cache.hpp"
 #include "roles/frontend/status.hpp"
+#include "roles/link/shop_link.hpp"
 
 namespace bookstore::roles::frontend {
 
@@ -25,34 +24,30 @@ public:
     /// A purchase takes a few kilobytes; one more is refused as overloaded.
     static constexpr std::size_t in_flight_max = 1'024;
 
-    PurchaseHandler(const NodeContext& context, ReplicaSelector& selector, SettingsCache& settings,
-                    FrontendMetrics& metrics, EventFeed& events);
+    PurchaseHandler(ShopLink& link, ReplicaSelector& selector, cluster::RetryBudget& budget,
+                    SettingsCache& settings, FrontendMetrics& metrics, EventFeed& events);
 
     void buy(const http::Request& request, http::Responder responder); ///< GET, POST /buy?item=N
     /// POST /v1/orders. `reserved` answers a body with the member "reservation".
     void create_order(http::Request& request, http::Responder responder, const http::Handler& reserved);
     boost::asio::awaitable<http::Response> find_order(http::Request request); ///< GET /v1/orders/{number}
-    /// See ShopLink::AskOrders.
-    boost::asio::awaitable<base::result<std::string>> ask_orders(rpc::Method method, std::string request,
-                                                                 base::TimePoint deadline);
 
 private:
     using Answer = base::result<PurchaseAnswer>;
     using ToResponse = http::Response (*)(const Answer&); ///< buy_response or order_response
     class PurchaseAttempt;
 
-    boost::asio::awaitable<base::result<FindOrderAnswer>> ask_for_order(FindOrderRequest wanted,
-                                                                        base::TimePoint deadline);
     void start(ToResponse to_response, PurchaseRequest parsed, const http::Request& request,
                http::Responder responder);
     http::Response response(ToResponse to_response, const Answer& answer, const std::string& key) const;
 
     NodeContext context_;
+    ShopLink& link_;
     ReplicaSelector& selector_;
+    cluster::RetryBudget& budget_;
     SettingsCache& settings_;
     FrontendMetrics& metrics_;
     EventFeed& events_;
-    cluster::RetryBudget budget_ = request_budget();
     PurchaseBatcher batcher_;
     std::size_t in_flight_ = 0;
 };

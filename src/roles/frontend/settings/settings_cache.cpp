@@ -74,15 +74,14 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
     do {
         const Cache::Ticket ticket = cache_.settings_ticket();
         const ReadSettings wanted{ticket.fence};
-        const auto bytes =
-            co_await catalog_.call(method::read_settings, encode(wanted),
-                                   clock.now() + context_.config.timings.lease, cluster::Repeat::always);
-        if (auto saved = decode_answer<SavedSettings>(bytes)) {
+        auto saved = co_await call_leader(catalog_, method::read_settings, wanted,
+                                          clock.now() + context_.config.timings.lease);
+        if (saved) {
             view_ =
                 std::make_shared<const ShopView>(ShopView{saved->settings.value_or(context_.config.settings),
                                                           std::move(saved->staff), saved->has_pages});
             ticket_ = ticket;
-        } else if (!bytes && bytes.error() == base::Errc::protocol_error && !may_have_saved()) {
+        } else if (lacks_method(saved) && !may_have_saved()) {
             ticket_ = ticket; // a member of an earlier release holds the feature level down
         } else {
             co_await net::sleep_until(clock, clock.now() + pause);

@@ -193,11 +193,9 @@ awaitable<base::result<http::Person>> LeasedStaff::find(std::string token, base:
 }
 
 awaitable<base::result<http::Person>> LeasedStaff::confirm(std::string token, base::TimePoint deadline) {
-    const std::string request = encode(FindPerson{stored_hash_of(token)});
-    const auto found = decode_answer<FoundPerson>(
-        co_await catalog_.call(method::find_person, request, deadline, cluster::Repeat::always));
-    const bool is_earlier_release = !found && found.error() == base::Errc::protocol_error;
-    if (is_earlier_release || MUTANT("trusts-cached-token")) co_return co_await find(token, deadline);
+    const FindPerson request{stored_hash_of(token)};
+    const auto found = co_await call_leader(catalog_, method::find_person, request, deadline);
+    if (lacks_method(found) || MUTANT("trusts-cached-token")) co_return co_await find(token, deadline);
     if (!found) co_return base::Errc::not_ready;
     if (found->name.empty()) co_return base::Errc::not_found;
     co_return http::Person{found->name, found->role == shop::staff_role::owner};

@@ -34,15 +34,15 @@ void leave_unconfirmed(ShopCluster& shop, std::size_t sales, std::uint64_t lines
 
 UnconfirmedAnswer ask_unconfirmed(ShopCluster& shop, std::uint64_t limit) {
     constexpr shop::OrderNumber any{shop::order_number_max};
-    const auto answer = shop.call<UnconfirmedAnswer>(shop.endpoint(Role::catalog, 0), method::unconfirmed,
-                                                     encode(UnconfirmedRequest{any, limit}));
+    const auto answer =
+        shop.call(shop.endpoint(Role::catalog, 0), method::unconfirmed, UnconfirmedRequest{any, limit});
     REQUIRE(answer);
     return *answer;
 }
 
 std::optional<shop::Order> order(ShopCluster& shop, unsigned replica, std::uint64_t number) {
-    const auto answer = shop.call<FindOrderAnswer>(shop.endpoint(Role::order, replica), method::find_order,
-                                                   encode(FindOrderRequest{number}));
+    const auto answer =
+        shop.call(shop.endpoint(Role::order, replica), method::find_order, FindOrderRequest{number});
     REQUIRE(answer);
     return answer->order;
 }

@@ -25,7 +25,7 @@ std::string applied(const shop::CatalogOutcome& outcome) {
 }
 
 void leader_says(Shop& shop, Answer answer) {
-    shop.transport.answerers[propose] = [answer](const Call&) { return answer; };
+    shop.transport.answerers[propose] = [answer](const SentCall&) { return answer; };
 }
 
 shop::CatalogCommand proposed(const Shop& shop) {
@@ -111,7 +111,7 @@ TEST_CASE("a change whose outcome is unknown is not sent again", "[frontend][adm
 
 TEST_CASE("a change that was refused goes on to the leader", "[frontend][admin]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[propose] = [&](const Call& call) -> Answer {
+    shop->transport.answerers[propose] = [&](const SentCall& call) -> Answer {
         if (call.to != shop->at(Role::catalog, 2)) return Errc::not_leader;
         return applied(shop::Updated{{shop::ItemId{3}, "T", "gs", 250, 9}});
     };
@@ -143,7 +143,7 @@ TEST_CASE("changes need an administrator's credential and valid JSON", "[fronten
 TEST_CASE("a change with a key is repeated until its outcome is known", "[frontend][admin]") {
     const auto shop = Shop::open();
     bool lost = true;
-    shop->transport.answerers[propose] = [&](const Call&) -> Answer {
+    shop->transport.answerers[propose] = [&](const SentCall&) -> Answer {
         if (std::exchange(lost, false)) return Errc::connection_lost;
         return applied(shop::Updated{{shop::ItemId{8}, "Raft", "ds", 300, 2, 42}});
     };

@@ -11,11 +11,11 @@ TEST_CASE("a correction starts again after another one only if it has had no eff
     shop::Customer first, later;
     first.name = "First";
     later.name = "Later";
-    cluster->transport.answerers[method::read_order] = [&](const Call&) -> Answer {
+    cluster->transport.answerers[method::read_order] = [&](const SentCall&) -> Answer {
         return encode(ReadOrderAnswer{shop::OrderView(), first});
     };
     int calls = 0, applied = 0;
-    cluster->transport.answerers[method::edit_seen_customer] = [&](const Call& call) -> Answer {
+    cluster->transport.answerers[method::edit_seen_customer] = [&](const SentCall& call) -> Answer {
         if (++calls == 1) return answer_lost ? Errc::connection_lost : Errc::not_ready;
         const bool outdated = call.as<EditCustomer>().seen != later;
         applied += outdated ? 0 : 1;

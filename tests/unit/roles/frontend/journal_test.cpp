@@ -12,7 +12,7 @@ struct JournalShop : Shop {
     JournalShop() {
         for (int count = 0; count < 3; ++count)
             add(1);
-        transport.answerers[method::read_journal] = [this](const Call& call) -> Answer {
+        transport.answerers[method::read_journal] = [this](const SentCall& call) -> Answer {
             const auto wanted = call.as<ReadJournal>();
             if (failure) return *failure;
             if (wanted.wait_ms == 0) return holds_reads ? Answer() : encode(select(wanted));
@@ -53,7 +53,7 @@ struct JournalShop : Shop {
         scheduler.run_for({});
     }
 
-    std::vector<std::shared_ptr<Call>> calls(bool polls) const {
+    std::vector<std::shared_ptr<SentCall>> calls(bool polls) const {
         auto made = transport.made(method::read_journal);
         std::erase_if(
             made, [&](const auto& call) { return (call->template as<ReadJournal>().wait_ms > 0) != polls; });

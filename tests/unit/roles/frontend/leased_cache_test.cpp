@@ -266,7 +266,7 @@ TEST_CASE("a new leader is asked at once, even while a request to the old one is
           "[frontend][lease]") {
     const auto shop = Shop::open();
     shop->transport.answerers[method::lease] =
-        [&](const Call& call) -> std::optional<base::result<std::string>> {
+        [&](const SentCall& call) -> std::optional<base::result<std::string>> {
         if (call.to == shop->at(Role::catalog, 2)) return encode(LeaseAnswer{6, 9, 1'000'000});
         return std::nullopt; // stopped
     };
@@ -294,7 +294,7 @@ TEST_CASE("a heartbeat can name the leader", "[frontend][lease]") {
     const auto& endpoint = shop->at(Role::catalog, 2);
     shop->reports.at(endpoint)->leader = true;
     shop->transport.answerers[method::lease] =
-        [&](const Call& call) -> std::optional<base::result<std::string>> {
+        [&](const SentCall& call) -> std::optional<base::result<std::string>> {
         if (call.to == endpoint) return encode(shop->grant);
         return std::nullopt;
     };
@@ -304,7 +304,7 @@ TEST_CASE("a heartbeat can name the leader", "[frontend][lease]") {
 
 TEST_CASE("the lease ends when the leader does not know the frontend", "[frontend][lease]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::lease] = [](const Call&) {
+    shop->transport.answerers[method::lease] = [](const SentCall&) {
         return std::optional<base::result<std::string>>(Errc::not_found);
     };
     shop->scheduler.run_for(milliseconds(260));

@@ -12,7 +12,7 @@ Pending begin_report(Shop& shop) {
 /// Order replicas of release 0.1.0 that have `pages` pages, each with `rows` rows and `books` further books.
 void serve_sales(Shop& shop, std::uint64_t pages, std::uint64_t rows, std::uint64_t books,
                  std::int64_t takings = 1) {
-    shop.transport.answerers[method::read_sales] = [=](const Call& call) -> Answer {
+    shop.transport.answerers[method::read_sales] = [=](const SentCall& call) -> Answer {
         const std::uint64_t done = call.as<ReadSales>().rest.value_or(SalesSpans{}).orders.after;
         SalesPage page{{}, {{done + 1, pages}, {}}, rows};
         for (std::uint64_t book = 1; book <= books; ++book)
@@ -53,7 +53,7 @@ TEST_CASE("a report may take longer than other requests, up to a minute", "[fron
 
 TEST_CASE("a report is never made of some of its pages", "[frontend][sales]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::read_sales] = [](const Call& call) -> Answer {
+    shop->transport.answerers[method::read_sales] = [](const SentCall& call) -> Answer {
         if (call.as<ReadSales>().rest) return Errc::storage_failed;
         return encode(SalesPage{{{.item = shop::ItemId{1}, .figures = {1, 5}}}, {{0, 1}, {}}, 1});
     };

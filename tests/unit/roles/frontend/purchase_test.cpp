@@ -222,13 +222,13 @@ TEST_CASE("an order is read with its purchase's key or by an administrator", "[f
     const shop::Order order{
         shop::OrderNumber{17}, "its-key", base::WallTime{0}, {{shop::ItemId{2}, "T", 1, 200}}, 200};
     const bool of_earlier_release = GENERATE(false, true); // the order replicas
-    shop->transport.answerers[method::read_order] = [=](const Call& call) -> Answer {
+    shop->transport.answerers[method::read_order] = [=](const SentCall& call) -> Answer {
         if (of_earlier_release) return Errc::protocol_error;
         ReadOrderAnswer found;
         if (call.as<ReadOrder>().number == order.number) found.order = shop::OrderView::of(order);
         return encode(found);
     };
-    shop->transport.answerers[method::find_order] = [=](const Call& call) -> Answer {
+    shop->transport.answerers[method::find_order] = [=](const SentCall& call) -> Answer {
         FindOrderAnswer found;
         if (of_earlier_release && call.as<FindOrderRequest>().number == 17) found.order = order;
         return encode(found);
@@ -264,7 +264,7 @@ TEST_CASE("a repeated purchase waits for its order, and the others of its batch 
     const auto buy = [&](std::string item, std::string key) {
         return shop->begin(Verb::post, "/buy?item=" + item, {}, {{"Idempotency-Key", std::move(key)}});
     };
-    const auto answer = [&](const Call& call) {
+    const auto answer = [&](const SentCall& call) {
         PurchaseAnswers answers;
         for (const Purchase& purchase : call.as<Purchases>().purchases) {
             PurchaseAnswer each = bought(purchase.key);
@@ -300,7 +300,7 @@ TEST_CASE("without a configured administrator anybody reads orders", "[frontend]
     const auto shop = std::make_unique<Shop>(std::move(config));
     shop->node->start();
     shop->scheduler.run_for({});
-    shop->transport.answerers[method::read_order] = [](const Call&) -> Answer {
+    shop->transport.answerers[method::read_order] = [](const SentCall&) -> Answer {
         const shop::Order order{
             shop::OrderNumber{17}, "k", base::WallTime{0}, {{shop::ItemId{2}, "T", 1, 200}}, 200};
         return encode(ReadOrderAnswer{shop::OrderView::of(order)});
@@ -310,7 +310,7 @@ TEST_CASE("without a configured administrator anybody reads orders", "[frontend]
 
 TEST_CASE("an order is looked up at another replica when one fails", "[frontend][order]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::read_order] = [first = true](const Call&) mutable -> Answer {
+    shop->transport.answerers[method::read_order] = [first = true](const SentCall&) mutable -> Answer {
         if (std::exchange(first, false)) return Errc::timed_out;
         return encode(ReadOrderAnswer{});
     };

@@ -28,7 +28,7 @@ TEST_CASE("the first read asks a replica, the next is a hit", "[frontend][read]"
 
 TEST_CASE("a client that has the current version gets 304", "[frontend][read]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::query] = [](const Call&) {
+    shop->transport.answerers[method::query] = [](const SentCall&) {
         return encode(QueryAnswer{200, "book three", 7, {"item/3"}, {}, 17});
     };
     const auto get = [&](const std::string& known) {
@@ -130,7 +130,7 @@ TEST_CASE("an announcement drops what it touches and nothing else", "[frontend][
 TEST_CASE("a replica that has not applied the fence is passed over", "[frontend][read]") {
     const auto shop = Shop::open();
     shop->transport.answerers[method::query] =
-        [&](const Call& call) -> std::optional<base::result<std::string>> {
+        [&](const SentCall& call) -> std::optional<base::result<std::string>> {
         if (call.to == shop->at(Role::catalog, 0)) return Errc::not_ready;
         return encode(QueryAnswer{200, "x", 7, {}});
     };
@@ -145,7 +145,7 @@ TEST_CASE("a replica that has not applied the fence is passed over", "[frontend]
 TEST_CASE("an answer below the fence is not shown", "[frontend][read]") {
     const auto shop = Shop::open();
     shop->transport.answerers[method::query] =
-        [&](const Call& call) -> std::optional<base::result<std::string>> {
+        [&](const SentCall& call) -> std::optional<base::result<std::string>> {
         return encode(QueryAnswer{200, "x", call.to == shop->at(Role::catalog, 1) ? 7u : 6u, {}});
     };
     CHECK(header_of(shop->get("/lookup?item=3"), "Bookstore-Source") == "replica 1");
@@ -154,7 +154,7 @@ TEST_CASE("an answer below the fence is not shown", "[frontend][read]") {
 TEST_CASE("a replica that hangs delays one read only", "[frontend][read]") {
     const auto shop = Shop::open();
     shop->transport.answerers[method::query] =
-        [&](const Call& call) -> std::optional<base::result<std::string>> {
+        [&](const SentCall& call) -> std::optional<base::result<std::string>> {
         if (call.to == shop->at(Role::catalog, 0)) return std::nullopt;
         return encode(QueryAnswer{200, "x", 7, {}});
     };
@@ -187,7 +187,7 @@ TEST_CASE("a refused connection marks the replica as down", "[frontend][read]") 
     const auto& dead = shop->at(Role::catalog, 0);
     shop->reports.at(dead) = Errc::unreachable;
     shop->transport.answerers[method::query] =
-        [&](const Call& call) -> std::optional<base::result<std::string>> {
+        [&](const SentCall& call) -> std::optional<base::result<std::string>> {
         if (call.to == dead) return Errc::unreachable;
         return encode(QueryAnswer{200, "x", 7, {}});
     };
@@ -233,14 +233,14 @@ TEST_CASE("a frontend without a lease serves nothing, not even from its cache", 
 
 TEST_CASE("reads without a lease wait for the same request", "[frontend][read]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::lease] = [](const Call&) {
+    shop->transport.answerers[method::lease] = [](const SentCall&) {
         return std::optional<base::result<std::string>>();
     };
     shop->scheduler.run_for(milliseconds(1'200));
     const auto first = shop->begin(Verb::get, "/lookup?item=3");
     const auto second = shop->begin(Verb::get, "/lookup?item=4");
     CHECK_FALSE(first->has_value());
-    shop->transport.answerers[method::lease] = [&](const Call&) {
+    shop->transport.answerers[method::lease] = [&](const SentCall&) {
         return std::optional<base::result<std::string>>(encode(shop->grant));
     };
     CHECK(shop->finish(first).status == 200);
@@ -354,7 +354,7 @@ TEST_CASE("invalid reads are refused with the allowed values", "[frontend][read]
 
 TEST_CASE("a final refusal is not repeated at another replica", "[frontend][read]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::query] = [](const Call&) {
+    shop->transport.answerers[method::query] = [](const SentCall&) {
         return std::optional<base::result<std::string>>(Errc::too_large);
     };
     CHECK(shop->get("/search?topic=ds").status == 413);
@@ -447,7 +447,7 @@ TEST_CASE("a read after the pause does not wait for a query from before it", "[f
 TEST_CASE("a frontend that cannot reach the leader answers 503", "[frontend][stale]") {
     const auto shop = Shop::open();
     REQUIRE(shop->get("/lookup?item=3").status == 200);
-    shop->transport.answerers[method::lease] = [&](const Call& call) {
+    shop->transport.answerers[method::lease] = [&](const SentCall& call) {
         const bool leader = call.to == shop->at(Role::catalog, 0);
         return std::optional<base::result<std::string>>(leader ? Errc::unreachable : Errc::not_leader);
     };
@@ -462,7 +462,7 @@ TEST_CASE("a frontend that cannot reach the leader answers 503", "[frontend][sta
 TEST_CASE("a search is cached, and dropped when a book that it shows changes or one is added",
           "[frontend][stale]") {
     const auto shop = Shop::open();
-    shop->transport.answerers[method::query] = [&](const Call& call) {
+    shop->transport.answerers[method::query] = [&](const SentCall& call) {
         auto tags = call.as<Query>().tags();
         tags.push_back("item/4");
         return std::optional<base::result<std::string>>(

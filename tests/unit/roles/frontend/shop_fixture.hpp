@@ -15,7 +15,7 @@
 #include <bookstore/net/loop.hpp>
 #include <bookstore/net/promise.hpp>
 #include <bookstore/protocol/cache.hpp>
-#include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/methods.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/roles/group/node.hpp>
 
@@ -31,7 +31,7 @@ using cluster::Role;
 using http::Verb;
 
 /// One call that the frontend made.
-struct Call {
+struct SentCall {
     net::Endpoint to;
     rpc::Method method{};
     std::string request;
@@ -47,7 +47,7 @@ struct Call {
 class FakeTransport final : public rpc::Transport {
 public:
     /// The answer, or nothing to leave the call open until the test or the deadline ends it.
-    using Answerer = std::function<std::optional<base::result<std::string>>(const Call&)>;
+    using Answerer = std::function<std::optional<base::result<std::string>>(const SentCall&)>;
 
     explicit FakeTransport(base::Scheduler& scheduler) : scheduler_(scheduler) {}
 
@@ -63,7 +63,7 @@ public:
     boost::asio::awaitable<base::result<std::string>>
     call(net::Endpoint to, rpc::Method method, std::string request, base::TimePoint deadline) override {
         const auto made =
-            std::make_shared<Call>(Call{std::move(to), method, std::move(request), deadline, {}});
+            std::make_shared<SentCall>(SentCall{std::move(to), method, std::move(request), deadline, {}});
         calls.push_back(made);
         if (closed_) made->answer.set(base::Errc::stopping);
         if (const auto found = answerers.find(method); found != answerers.end())
@@ -73,8 +73,8 @@ public:
         co_return co_await std::move(answer).wait();
     }
 
-    std::vector<std::shared_ptr<Call>> made(rpc::Method method) const {
-        std::vector<std::shared_ptr<Call>> some;
+    std::vector<std::shared_ptr<SentCall>> made(rpc::Method method) const {
+        std::vector<std::shared_ptr<SentCall>> some;
         for (const auto& call : calls)
             if (call->method == method) some.push_back(call);
         return some;
@@ -87,7 +87,7 @@ public:
             call->answer.set(base::Errc::stopping);
     }
 
-    std::vector<std::shared_ptr<Call>> calls;
+    std::vector<std::shared_ptr<SentCall>> calls;
     std::map<rpc::Method, Answerer> answerers;
     std::map<rpc::Method, CallHandler> call_handlers;
     std::map<rpc::Method, MessageHandler> message_handlers;
@@ -118,9 +118,9 @@ struct Shop {
             for (const auto& endpoint : config.of(role))
                 reports[endpoint] = cluster::Heartbeat{
                     .ready = true, .version = 7, .digest = 0xabc, .group_feature_level = shop::feature_level};
-        transport.answerers[method::lease] = [this](const Call& call) { return lease(call); };
-        transport.answerers[method::query] = [this](const Call& call) { return query(call); };
-        transport.answerers[method::read_settings] = [](const Call&) {
+        transport.answerers[method::lease] = [this](const SentCall& call) { return lease(call); };
+        transport.answerers[method::query] = [this](const SentCall& call) { return query(call); };
+        transport.answerers[method::read_settings] = [](const SentCall&) {
             return std::optional<base::result<std::string>>(encode(SavedSettings()));
         };
         const auto probe = [this](net::Endpoint to, base::TimePoint) { return heartbeat(to); };
@@ -170,11 +170,11 @@ struct Shop {
 
     /// Leaves every query open; the test answers them.
     void hold_queries() {
-        transport.answerers[method::query] = [](const Call&) {
+        transport.answerers[method::query] = [](const SentCall&) {
             return std::optional<base::result<std::string>>();
         };
     }
-    void answer(const Call& held, std::uint64_t read_at, std::string with) {
+    void answer(const SentCall& held, std::uint64_t read_at, std::string with) {
         held.answer.set(encode(QueryAnswer{200, std::move(with), read_at, held.as<Query>().tags()}));
         scheduler.run_for({});
     }
@@ -264,11 +264,11 @@ private:
         co_return reports.at(to);
     }
 
-    std::optional<base::result<std::string>> lease(const Call& call) {
+    std::optional<base::result<std::string>> lease(const SentCall& call) {
         if (!leader || call.to != at(Role::catalog, *leader)) return Errc::not_leader;
         return encode(grant);
     }
-    std::optional<base::result<std::string>> query(const Call& call) {
+    std::optional<base::result<std::string>> query(const SentCall& call) {
         const auto asked = call.as<Query>();
         if (asked.minimum_version > version) return Errc::not_ready;
         return encode(QueryAnswer{status, body, version, asked.tags()});
@@ -301,8 +301,8 @@ inline PurchaseAnswer bought(std::string key = "k") {
 
 /// Order replicas that say these to one call after the other.
 inline void orders_say(Shop& shop, std::vector<Says> words) {
-    shop.transport.answerers[method::purchase] = [words,
-                                                  next = std::size_t{0}](const Call& call) mutable -> Answer {
+    shop.transport.answerers[method::purchase] =
+        [words, next = std::size_t{0}](const SentCall& call) mutable -> Answer {
         const Says& said = words.at(std::min(next++, words.size() - 1));
         if (!said.answer) return std::nullopt;
         PurchaseAnswers answers;

@@ -31,11 +31,8 @@ public:
     std::uint64_t store(base::WallTime at = {}) {
         if (at == base::WallTime{}) at = scheduler.wall_now();
         const shop::OrderCommand command = shop::StoreCustomer{++keys_, next_customer, at};
-        const auto answer =
-            test::begin(scheduler, client.call(endpoint(Role::order, 1), method::store_customer,
-                                               encode(command), scheduler.now() + seconds(3)));
-        REQUIRE(scheduler.run_until([&] { return answer->has_value(); }, seconds(5)));
-        return std::get<shop::CustomerStored>(shop::decode_order_outcome(answer->value().value()).value()).id;
+        const auto outcome = call(endpoint(Role::order, 1), method::store_customer, command);
+        return std::get<shop::CustomerStored>(outcome.value()).id;
     }
 
     /// An order that is open until it is cancelled after `open_seconds`. Returns its customer.
@@ -53,9 +50,7 @@ public:
 
     EditCustomerAnswer edit(std::uint64_t id, std::optional<std::string> patch, unsigned replica = 0) {
         const EditCustomer request{id, std::move(patch)};
-        return call<EditCustomerAnswer>(endpoint(Role::order, replica), method::edit_customer,
-                                        encode(request))
-            .value();
+        return call(endpoint(Role::order, replica), method::edit_customer, request).value();
     }
     std::optional<shop::Customer> read(std::uint64_t id, unsigned replica = 0) {
         return edit(id, "{}", replica).customer;
@@ -116,10 +111,7 @@ TEST_CASE("a late copy of a correction does not undo a later one", "[roles][cust
     const std::uint64_t id = shop.order(999);
     const auto send_first = [&] {
         const EditCustomer first{id, R"({"name": "First"})", first_customer};
-        return shop
-            .call<EditCustomerAnswer>(shop.endpoint(Role::order, 1), method::edit_seen_customer,
-                                      encode(first))
-            .value();
+        return shop.call(shop.endpoint(Role::order, 1), method::edit_seen_customer, first).value();
     };
     CHECK(send_first().customer.value().name == "First");
     CHECK_FALSE(send_first().outdated);

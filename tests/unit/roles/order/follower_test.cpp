@@ -21,7 +21,7 @@ struct JournalShop : ShopCluster {
     }
 
     base::result<ReadJournalAnswer> read(ReadJournal request, unsigned replica = 0) {
-        return call<ReadJournalAnswer>(endpoint(Role::order, replica), method::read_journal, encode(request));
+        return call(endpoint(Role::order, replica), method::read_journal, request);
     }
 
     Numbers numbers(const ReadJournal& request) {
@@ -32,8 +32,7 @@ struct JournalShop : ShopCluster {
     }
 
     base::result<FindOrderAnswer> order(std::uint64_t number, unsigned replica = 0) {
-        return call<FindOrderAnswer>(endpoint(Role::order, replica), method::find_order,
-                                     encode(FindOrderRequest{number}));
+        return call(endpoint(Role::order, replica), method::find_order, FindOrderRequest{number});
     }
 };
 

@@ -270,8 +270,7 @@ TEST_CASE("a mail follows a correction or an erasure during the note to the staf
         edit.patch = R"({"email": "right@mail.example"})";
         expected.emplace_back("right@mail.example");
     }
-    REQUIRE(shop.ShopCluster::call<EditCustomerAnswer>(shop.endpoint(Role::order, 0), method::edit_customer,
-                                                       encode(edit)));
+    REQUIRE(shop.ShopCluster::call(shop.endpoint(Role::order, 0), method::edit_customer, edit));
     note_ends.set(true);
     shop.settle();
     CHECK(shop.mails == expected);

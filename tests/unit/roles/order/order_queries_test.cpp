@@ -21,13 +21,12 @@ struct QueriedShop : ShopCluster {
         decide(shop::AddBook{{plenty, std::string(500, 't'), "ds", 100, 1'000'000}});
     }
 
-    template <typename Answer>
-    base::result<Answer> ask(rpc::Method method, const auto& request, base::Duration time = ample_time) {
-        return call<Answer>(endpoint(cluster::Role::order, 0), method, encode(request), time);
+    template <typename M>
+    base::result<typename M::Answer> ask(M method, const typename M::Request& request,
+                                         base::Duration time = ample_time) {
+        return call(endpoint(cluster::Role::order, 0), method, request, time);
     }
-    base::result<ReadOrderAnswer> read(const ReadOrder& wanted) {
-        return ask<ReadOrderAnswer>(method::read_order, wanted);
-    }
+    base::result<ReadOrderAnswer> read(const ReadOrder& wanted) { return ask(method::read_order, wanted); }
 
     shop::CatalogOutcome decide(const shop::CatalogCommand& command) {
         replication::PackedStrings commands;
@@ -63,7 +62,7 @@ struct QueriedShop : ShopCluster {
     OrderNumbers listed(ListOrders wanted, base::Duration time = ample_time) {
         OrderNumbers numbers;
         for (pages = 1;; ++pages) {
-            const OrderList page = ask<OrderList>(method::list_orders, wanted, time).value();
+            const OrderList page = ask(method::list_orders, wanted, time).value();
             for (const ShownOrder& order : page.orders)
                 numbers.push_back(number(order.number));
             if (!page.next) return numbers;
@@ -75,7 +74,7 @@ struct QueriedShop : ShopCluster {
         ReadSales wanted{{{at_hour(from_hour), at_hour(to_hour)}}};
         SalesFigures total;
         for (rows_read = pages = 0; !wanted.rest || !wanted.rest->empty(); ++pages) {
-            const auto page = ask<SalesPage>(method::read_sales, wanted);
+            const auto page = ask(method::read_sales, wanted);
             if (!page) return page.error();
             for (const SalesPart& part : page->parts)
                 total.add(part.figures);
@@ -164,8 +163,7 @@ TEST_CASE("a replica that has lost a row of an order refuses to show it", "[role
     else
         shop.lose_row(shop::OrderState::orders_table, checkout.order);
     CHECK(shop.read({checkout.order}).error() == base::Errc::storage_failed);
-    CHECK(shop.ask<OrderList>(method::list_orders, ListOrders{.limit = 1}).error() ==
-          base::Errc::storage_failed);
+    CHECK(shop.ask(method::list_orders, ListOrders{.limit = 1}).error() == base::Errc::storage_failed);
     const auto sales = shop.sales(-1, 1); // the ledger may have read the row in time
     CHECK((sales ? *sales == SalesFigures{1, 100} : sales.error() == base::Errc::storage_failed));
 }
@@ -196,8 +194,7 @@ TEST_CASE("a list is bounded by examined orders, bytes and time", "[roles][order
         shop.decide(shop::Sell{"large" + std::to_string(i), lines, shop.now().at});
     CHECK(shop.listed({.after = shop::OrderNumber{open}, .limit = 100}).size() == 25);
     CHECK(shop.pages == 2);
-    CHECK(shop.ask<OrderList>(method::list_orders, ListOrders{.limit = 1'001}).error() ==
-          base::Errc::invalid_argument);
+    CHECK(shop.ask(method::list_orders, ListOrders{.limit = 1'001}).error() == base::Errc::invalid_argument);
 }
 
 TEST_CASE("a report reads only its days, also among rows from wrong clocks", "[roles][orders][sales]") {

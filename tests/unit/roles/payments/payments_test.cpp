@@ -104,8 +104,7 @@ struct PayingShop : FaultyStripe, ShopCluster {
         REQUIRE(std::holds_alternative<shop::OrderChanged>(finish(link.change(command, deadline())).value()));
     }
     shop::StrayPayment stray() {
-        auto found = link.ask_catalog(method::find_stray_payments, encode(FindStrayPayments{}), deadline());
-        return decode_answer<FoundStrayPayments>(finish(std::move(found)))->payments.at(0);
+        return finish(link.ask(method::find_stray_payments, {}, deadline()))->payments.at(0);
     }
     std::vector<StripeStandIn::Refund> refunds(const Reservation& checkout) const {
         return stripe.find(checkout.session)->refunds;

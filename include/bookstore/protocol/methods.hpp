@@ -1,0 +1,190 @@
+#pragma once
+
+/// \file
+/// The calls between roles: one table gives each method its number, its callee and its types. Replicas of one
+/// group have methods of their own (bookstore/replication/protocol.hpp), and so has the directory.
+
+#include <bookstore/cluster/leader_client.hpp>
+#include <bookstore/protocol/image_protocol.hpp>
+#include <bookstore/protocol/import_protocol.hpp>
+#include <bookstore/protocol/order_queries.hpp>
+#include <bookstore/protocol/settings.hpp>
+
+namespace bookstore::roles {
+
+template <typename T>
+using Call = boost::asio::awaitable<base::result<T>>;
+
+enum class Callee : std::uint8_t {
+    catalog,      ///< the first member that answers; most methods need the leader
+    orders,       ///< any replica
+    order_leader, ///< the same, but another replica would forward each request in a call of its own
+    process,      ///< one that the caller chooses
+};
+
+/// The part of a method that does not depend on its types.
+struct MethodId {
+    std::uint16_t number = 0; ///< never reused
+    Callee callee = Callee::process;
+
+    constexpr operator rpc::Method() const { return rpc::Method{number}; }
+};
+
+/// The bytes of a request or an answer. A std::string travels as it is.
+template <typename Message>
+std::string to_wire(const Message& message) {
+    if constexpr (std::is_same_v<Message, std::string>)
+        return message;
+    else if constexpr (requires { std::variant_size<Message>::value; })
+        return shop::encode(message);
+    else
+        return record::encode(message);
+}
+
+template <typename RequestType, typename AnswerType>
+struct Method : MethodId {
+    using Request = RequestType;
+    using Answer = AnswerType;
+
+    constexpr Method(std::uint16_t given_number, Callee given_callee)
+        : MethodId{given_number, given_callee} {}
+
+    // Purchases and lookups use these two around Transport::call(), which saves a coroutine's frame.
+    static std::string encode(const Request& request) { return to_wire(request); }
+    /// Errc::corrupt for bytes that are no Answer.
+    static base::result<Answer> decode(base::result<std::string> bytes) {
+        if (!bytes) return bytes.error();
+        if constexpr (std::is_same_v<Answer, std::string>)
+            return bytes;
+        else if constexpr (std::is_same_v<Answer, shop::CatalogOutcome>) // these two are compiled only once
+            return shop::decode_catalog_outcome(*bytes);
+        else if constexpr (std::is_same_v<Answer, shop::OrderOutcome>)
+            return shop::decode_order_outcome(*bytes);
+        else
+            return record::decode<Answer>(*bytes);
+    }
+
+    static Call<Answer> answer_to(Call<std::string> call) {
+        auto bytes = co_await std::move(call);
+        co_return decode(std::move(bytes));
+    }
+};
+
+struct NoRequest {
+    static constexpr auto fields() { return list(); }
+};
+inline constexpr NoRequest no_request;
+
+/// In milliseconds since the epoch.
+struct ClockReading {
+    std::uint64_t host_ms = 0;
+    std::uint64_t agreed_ms = 0; ///< 0: the process holds no agreed time
+    static constexpr auto fields() {
+        return list(field(&ClockReading::host_ms, {.fixed = true}),
+                    field(&ClockReading::agreed_ms, {.fixed = true}));
+    }
+};
+
+/// Every call can be repeated. The header of a request names the feature level that it needs.
+namespace method {
+inline constexpr Method<Query, QueryAnswer> query{0x1000, Callee::catalog};
+inline constexpr Method<UnconfirmedRequest, UnconfirmedAnswer> unconfirmed{0x1001, Callee::catalog};
+inline constexpr Method<LeaseRequest, LeaseAnswer> lease{0x1002, Callee::catalog};
+inline constexpr Method<Invalidation, InvalidationAnswer> invalidate{0x1003, Callee::process};
+/// One-way, from the catalog's leader to a frontend: NewLeader.
+inline constexpr rpc::Method new_leader{0x1004};
+inline constexpr Method<FetchJournal, FetchJournalAnswer> fetch_journal{0x1005, Callee::catalog};
+/// Takes shop::ImportBooks.
+inline constexpr Method<shop::CatalogCommand, shop::CatalogOutcome> preview_import{0x1006, Callee::catalog};
+inline constexpr Method<FindReservations, FoundReservations> find_reservations{0x1007, Callee::catalog};
+/// Answers shop::Quoted or a refusal.
+inline constexpr Method<QuoteRequest, shop::CatalogOutcome> quote{0x1008, Callee::catalog};
+inline constexpr Method<FindStrayPayments, FoundStrayPayments> find_stray_payments{0x1009, Callee::catalog};
+/// Release 0.1.0 lacks it.
+inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
+/// Releases before 0.3.0 lack it.
+inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
+inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
+inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};
+/// These two need shop::window_level.
+inline constexpr Method<ReadPages, FoundPages> read_pages{0x1040, Callee::catalog};
+inline constexpr Method<FindUsedImages, UsedImages> find_used_images{0x1041, Callee::catalog};
+
+inline constexpr Method<Purchases, PurchaseAnswers> purchase{0x2000, Callee::orders};
+inline constexpr Method<FindOrderRequest, FindOrderAnswer> find_order{0x2001, Callee::orders};
+inline constexpr Method<ReadJournal, ReadJournalAnswer> read_journal{0x2002, Callee::orders};
+inline constexpr Method<ReadOrder, ReadOrderAnswer> read_order{0x2003, Callee::orders};
+/// Takes shop::StoreCustomer.
+inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> store_customer{0x2004, Callee::order_leader};
+inline constexpr Method<ListOrders, OrderList> list_orders{0x2010, Callee::orders};
+inline constexpr Method<ReadSales, SalesPage> read_sales{0x2011, Callee::orders};
+inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_customer{0x2020, Callee::orders};
+/// The same with `seen`. Release 0.1.0 lacks it.
+inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_seen_customer{0x2021, Callee::orders};
+/// These two need shop::outbox_level.
+inline constexpr Method<MailsRequest, UnsentMails> unsent_mails{0x2040, Callee::orders};
+inline constexpr Method<shop::NoteStripeAccount, shop::OrderOutcome> note_stripe_account{0x2041,
+                                                                                         Callee::orders};
+/// These two need shop::account_level. The second takes a customer's id.
+inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orders};
+inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
+/// Takes shop::StoreImage or shop::RemoveImages.
+inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> change_images{0x2080, Callee::order_leader};
+/// Takes a hash. Answers the file, or no bytes if there is none.
+inline constexpr Method<std::string, std::string> read_image{0x2081, Callee::orders};
+inline constexpr Method<ListImages, ImageList> list_images{0x2082, Callee::orders};
+
+// directory.hpp has 0x3000; the transport has 0x3020, and 0x3040 to 0x3042.
+inline constexpr Method<NoRequest, ClockReading> read_clock{0x3010, Callee::process};
+/// Release 0.1.0 lacks it.
+inline constexpr Method<NoRequest, Overdue> find_overdue{0x3011, Callee::catalog};
+/// Offers an id to a catalog that has none. Answers the catalog's.
+inline constexpr Method<shop::ShopId, shop::ShopId> offer_shop_id{0x3021, Callee::catalog};
+/// Answers the highest feature level that the process supports.
+inline constexpr Method<NoRequest, std::uint64_t> supported_level{0x3030, Callee::process};
+} // namespace method
+
+/// Whether the callee runs an earlier release, which does not have the method. The feature level cannot tell:
+/// releases have added methods without raising it.
+template <typename Answer>
+bool lacks_method(const base::result<Answer>& answer) {
+    return !answer && answer.error() == base::Errc::protocol_error;
+}
+
+// These encode the request before they return. ShopLink::ask() chooses the group, too.
+
+/// One attempt. Errors as Transport::call().
+template <typename M>
+Call<typename M::Answer> call_process(rpc::Transport& transport, net::Endpoint to, M method,
+                                      const typename M::Request& request, base::TimePoint deadline) {
+    return M::answer_to(transport.call(std::move(to), method, M::encode(request), deadline));
+}
+
+/// Repeats the call until `deadline`.
+template <typename M>
+Call<typename M::Answer> call_leader(cluster::LeaderClient& group, M method,
+                                     const typename M::Request& request, base::TimePoint deadline) {
+    return M::answer_to(group.call(method, M::encode(request), deadline, cluster::Repeat::always));
+}
+
+/// Answers calls of `method` with the result of `handler(request, deadline)`, a coroutine. The handler of a
+/// command takes and returns bytes, as the replicated log does.
+template <typename Request, typename Answer, typename Handler>
+void serve(rpc::Transport& transport, Method<Request, Answer> method, Handler handler) {
+    if constexpr (std::is_same_v<Request, std::string> || std::is_same_v<Request, shop::CatalogCommand> ||
+                  std::is_same_v<Request, shop::OrderCommand>) {
+        transport.on_call(method, std::move(handler));
+    } else {
+        transport.on_call(
+            method,
+            [handler = std::move(handler)](std::string bytes, base::TimePoint deadline) -> Call<std::string> {
+                auto request = decode<Request>(bytes);
+                if (!request) co_return request.error();
+                const auto answer = co_await handler(std::move(*request), deadline);
+                if (!answer) co_return answer.error();
+                co_return to_wire<Answer>(*answer);
+            });
+    }
+}
+
+} // namespace bookstore::roles
