@@ -43,23 +43,25 @@ CatalogMaintenance::CatalogMaintenance(const NodeContext& context, CatalogReplic
                                              "The used part of the memory for entries that wait for the "
                                              "order servers; at 1, purchases and changes are refused")) {}
 
-void CatalogMaintenance::stop() {
-    stopped_ = true;
-    timer_.reset();
+LeaderTask::Options CatalogMaintenance::task_options() {
+    const auto pause = [this] {
+        // The rules for keys should be in place before the first sale.
+        const shop::CatalogState& state = replica_.state();
+        const bool opening =
+            state.open() ? state.waits_for_order_number() && !state.matches_quoted_keys() : problem_.empty();
+        return opening ? interval_until_open : interval;
+    };
+    const auto report = [](const std::string& reason) {
+        base::log::error("catalog maintenance failed", {{"reason", reason}});
+    };
+    return {.name = "catalog maintenance",
+            .pause = pause,
+            .observe = [this] { observe(); },
+            .run = [this] { return replica_.state().open() ? maintain_keys() : load_catalog(); },
+            .report = report};
 }
 
-void CatalogMaintenance::schedule() {
-    if (stopped_) return;
-    // The rules for keys should be in place before the first sale.
-    const shop::CatalogState& state = replica_.state();
-    const bool opening =
-        state.open() ? state.waits_for_order_number() && !state.matches_quoted_keys() : problem_.empty();
-    timer_ = context_.scheduler.after(opening ? interval_until_open : interval, [this] {
-        net::spawn(context_.executor, "catalog maintenance", [this] { return run(); });
-    });
-}
-
-boost::asio::awaitable<void> CatalogMaintenance::run() {
+void CatalogMaintenance::observe() {
     const auto now = context_.scheduler.now();
     const shop::CatalogState& state = replica_.state();
     sale_clock_.record(shop::number(state.last_order()), now);
@@ -72,15 +74,6 @@ boost::asio::awaitable<void> CatalogMaintenance::run() {
         key_age_seen_ = now;
     }
     key_memory_.Set(static_cast<double>(state.sales_bytes()) / static_cast<double>(state.memory_max()));
-    try {
-        if (active() && state.open())
-            co_await maintain_keys();
-        else if (active())
-            co_await load_catalog();
-    } catch (const std::exception& failure) { // the next run is due all the same
-        base::log::error("catalog maintenance failed", {{"reason", failure.what()}});
-    }
-    schedule();
 }
 
 /// An unusable catalogue file is tried again every second: an operator may repair it, or another replica with

@@ -14,6 +14,7 @@
 
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/group_member.hpp"
+#include "roles/group/leader_task.hpp"
 #include "roles/group/number_clock.hpp"
 
 namespace bookstore::roles::catalog {
@@ -24,15 +25,16 @@ public:
     /// References outlive this, and this its executor's handlers.
     CatalogMaintenance(const NodeContext& context, CatalogReplica& replica);
 
-    void start() { schedule(); }
-    void stop();
+    void start() { task_.start(); }
+    void stop() { task_.stop(); }
 
     /// Why the first catalogue cannot be loaded; empty when it can, or is loaded.
     const std::string& problem() const { return problem_; }
 
 private:
-    void schedule();
-    boost::asio::awaitable<void> run();
+    LeaderTask::Options task_options();
+    /// Every replica notes how old its keys are, because it may become the leader.
+    void observe();
     boost::asio::awaitable<void> load_catalog();
     /// Reads the whole catalogue file, a part in each turn of the loop. False when it cannot be used.
     boost::asio::awaitable<bool> check_file();
@@ -49,7 +51,7 @@ private:
     /// Throws std::runtime_error when the file cannot be used.
     shop::LoadCatalog read_part(std::uint64_t number);
     void set_problem(const std::string& problem);
-    bool active() const { return !stopped_ && replica_.leading(); }
+    bool active() const { return task_.leads(); }
 
     NodeContext context_;
     CatalogReplica& replica_;
@@ -63,8 +65,7 @@ private:
     prometheus::Gauge& journal_backlog_;
     std::unique_ptr<CatalogLoader> loader_;
     std::string problem_;
-    std::unique_ptr<base::Timer> timer_;
-    bool stopped_ = false;
+    LeaderTask task_{context_, replica_, task_options()};
 };
 
 } // namespace bookstore::roles::catalog

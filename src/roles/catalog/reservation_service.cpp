@@ -3,7 +3,6 @@
 #include <prometheus/gauge.h>
 
 #include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
 
 namespace bookstore::roles::catalog {
 namespace {
@@ -11,6 +10,7 @@ namespace {
 using boost::asio::awaitable;
 
 constexpr base::Duration expiry_interval = base::milliseconds(250);
+constexpr base::Duration expiry_pause = base::milliseconds(10); ///< between two proposals
 constexpr base::Duration expiry_time = base::seconds(5);
 constexpr std::size_t expiries_at_once_max = 500;
 /// Of expiries that are proposed together. With one more, they still fit an entry of the log.
@@ -26,7 +26,12 @@ ReservationService::ReservationService(const NodeContext& context, CatalogReplic
           context.metrics.gauge("bookstored_deadline_pause_seconds",
                                 "At the leader: how much longer cancellations and erasures by age pause")),
       overdue_orders_(context.metrics.gauge(
-          "bookstored_overdue_orders", "At the leader: unpaid orders whose cancellation waits, up to 500")) {}
+          "bookstored_overdue_orders", "At the leader: unpaid orders whose cancellation waits, up to 500")),
+      task_(context, replica,
+            {.name = "expiry",
+             .pause = [this] { return std::exchange(progressed_, false) ? expiry_pause : expiry_interval; },
+             .is_due = [this] { return has_due_work(); },
+             .run = [this] { return expire(); }}) {}
 
 void ReservationService::start() {
     rpc::Transport& transport = context_.transport;
@@ -34,12 +39,11 @@ void ReservationService::start() {
     serve(transport, method::find_stray_payments, std::bind_front(&ReservationService::find_payments, this));
     serve(transport, method::quote, std::bind_front(&ReservationService::quote, this));
     serve(transport, method::find_overdue, std::bind_front(&ReservationService::find_overdue, this));
-    schedule(expiry_interval);
+    task_.start();
 }
 
 void ReservationService::stop() {
-    stopped_ = true;
-    timer_.reset();
+    task_.stop();
     pause_seconds_.Set(0);
     overdue_orders_.Set(0);
 }
@@ -120,15 +124,11 @@ ReservationService::Due ReservationService::find_due() {
     return due;
 }
 
-void ReservationService::schedule(base::Duration pause) {
-    if (stopped_) return;
-    timer_ = context_.scheduler.after(pause, [this] {
-        const Due due = replica_.leading() ? find_due() : Due{};
-        pause_seconds_.Set(has_deadlines_ ? static_cast<double>(due.overdue.pause_seconds) : 0);
-        overdue_orders_.Set(static_cast<double>(due.overdue.orders.size()));
-        if (!due.note && due.expiries.empty()) return schedule(expiry_interval);
-        net::spawn(context_.executor, "expiry", [this] { return expire(); });
-    });
+bool ReservationService::has_due_work() {
+    const Due due = replica_.leading() ? find_due() : Due{};
+    pause_seconds_.Set(has_deadlines_ ? static_cast<double>(due.overdue.pause_seconds) : 0);
+    overdue_orders_.Set(static_cast<double>(due.overdue.orders.size()));
+    return due.note || !due.expiries.empty();
 }
 
 awaitable<void> ReservationService::expire() {
@@ -147,7 +147,7 @@ awaitable<void> ReservationService::expire() {
             unstored_note_ = *found.note;
     }
     mutated_term_ = replica_.term();
-    if (due.empty()) co_return schedule(expiry_interval);
+    if (due.empty()) co_return;
     replication::PackedStrings commands;
     std::size_t bytes = 0;
     for (auto command = due.begin(); command != due.end() && bytes < expiries_bytes_max; ++command) {
@@ -158,8 +158,7 @@ awaitable<void> ReservationService::expire() {
     const shop::Cursor before = replica_.state().journal().head;
     const auto applied =
         co_await replica_.propose_all(std::move(commands), context_.scheduler.now() + expiry_time);
-    const bool progressed = applied && replica_.state().journal().head != before;
-    schedule(progressed ? base::milliseconds(10) : expiry_interval);
+    progressed_ = applied && replica_.state().journal().head != before;
 }
 
 } // namespace bookstore::roles::catalog

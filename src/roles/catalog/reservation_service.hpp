@@ -5,10 +5,10 @@
 /// and unpaid orders whose time is over. It also keeps the pause for cancellations and erasures.
 
 #include <bookstore/base/log.hpp>
-#include <bookstore/protocol/checkout_protocol.hpp>
 
 #include "roles/catalog/pause_clock.hpp"
 #include "roles/group/group_member.hpp"
+#include "roles/group/leader_task.hpp"
 
 namespace bookstore::roles::catalog {
 
@@ -39,7 +39,8 @@ private:
         std::vector<shop::CatalogCommand> expiries = {}; ///< those that need not wait
     };
     Due find_due();
-    void schedule(base::Duration pause);
+    /// Also sets the gauges.
+    bool has_due_work();
     boost::asio::awaitable<void> expire();
 
     NodeContext context_;
@@ -50,9 +51,9 @@ private:
     prometheus::Gauge& pause_seconds_;
     prometheus::Gauge& overdue_orders_;
     base::LogLimit log_limit_{std::chrono::hours(1)};
-    std::unique_ptr<base::Timer> timer_;
+    bool progressed_ = false;        ///< in the last run, so more may be due
     std::uint64_t mutated_term_ = 0; ///< only for a MUTANT
-    bool stopped_ = false;
+    LeaderTask task_;
 };
 
 } // namespace bookstore::roles::catalog

@@ -9,7 +9,6 @@
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/text.hpp>
-#include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/customer_patch.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/customers.hpp>
@@ -89,10 +88,7 @@ public:
               "bookstored_overdue_customers", "At the leader: customers whose erasure by age pauses")) {}
 
     void start() override;
-    void stop() override {
-        stopped_ = true;
-        timer_.reset();
-    }
+    void stop() override { task_.stop(); }
 
 private:
     const Customers& customers() const { return replica_.state().customers(); }
@@ -111,8 +107,14 @@ private:
     /// Returns Done or Outdated.
     awaitable<base::result<shop::OrderOutcome>> propose(shop::OrderCommand command, base::TimePoint deadline);
 
-    void schedule(base::Duration delay);
-    awaitable<void> erase_when_due();
+    LeaderTask::Options task_options();
+    bool is_erasure_due();
+    awaitable<void> erase();
+    void report(const std::string& cause) const;
+    void set_paused(bool paused) {
+        paused_ = paused;
+        if (!paused) overdue_customers_.Set(0);
+    }
     awaitable<base::result<void>> erase_by_age();
     awaitable<base::result<void>> forget_keys(base::WallTime now);
     /// During a pause it only counts them.
@@ -131,8 +133,8 @@ private:
     prometheus::Gauge& overdue_customers_;
     std::uint64_t series_ = 0; ///< for StoreCustomer; 0 until the first one
 
-    std::unique_ptr<base::Timer> timer_;
-    bool stopped_ = false;
+    LeaderTask task_{node_, replica_, task_options()};
+    bool leads_ = false; ///< at the last check, and with an agreed time
     bool purging_ = false;
     bool paused_ = false;
     base::TimePoint next_search_{};
@@ -144,7 +146,7 @@ void CustomerService::start() {
     for (const auto call : {method::edit_customer, method::edit_seen_customer})
         serve(node_.transport, call, std::bind_front(&CustomerService::edit, this));
     serve(node_.transport, method::read_billing, std::bind_front(&CustomerService::read_billing, this));
-    schedule({});
+    task_.start({});
 }
 
 awaitable<base::result<std::string>> CustomerService::store(std::string command, base::TimePoint deadline) {
@@ -242,31 +244,35 @@ awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t
     co_return found;
 }
 
-void CustomerService::schedule(base::Duration delay) {
-    if (stopped_) return;
-    timer_ = node_.scheduler.after(
-        delay, [this] { net::spawn(node_.executor, "erasure", [this] { return erase_when_due(); }); });
+LeaderTask::Options CustomerService::task_options() {
+    return {.name = "erasure",
+            .pause =
+                [this] {
+                    return std::min(settings_.erase_within / 4,
+                                    leads_ ? erasure_interval_max : leader_check_interval);
+                },
+            .is_due = [this] { return is_erasure_due(); },
+            .run = [this] { return erase(); },
+            .report = [this](const std::string& cause) { report(cause); }};
 }
 
-awaitable<void> CustomerService::erase_when_due() {
+bool CustomerService::is_erasure_due() {
     // A shop that has given up its checkout may still have personal data.
     if ((node_.config.settings.has_checkout() || !customers().empty()) && !std::exchange(purging_, true))
         replica_.purge_within(settings_.erase_within);
-    const bool leads = replica_.leading() && node_.time->is_agreed();
-    if (!leads) paused_ = false;
-    std::string failure;
-    try {
-        if (leads && !customers().empty()) {
-            const auto done = co_await erase_by_age();
-            if (!done) failure = done.error().message();
-        }
-    } catch (const std::runtime_error& invalid_row) {
-        failure = invalid_row.what();
-    }
-    if (!failure.empty() && replica_.leading() && !stopped_)
-        base::log::warning("cannot erase old personal data; will try again", {{"cause", failure}});
-    if (!paused_) overdue_customers_.Set(0);
-    schedule(std::min(settings_.erase_within / 4, leads ? erasure_interval_max : leader_check_interval));
+    leads_ = task_.leads() && node_.time->is_agreed();
+    if (!leads_) set_paused(false);
+    return leads_ && !customers().empty();
+}
+
+awaitable<void> CustomerService::erase() {
+    const auto done = co_await erase_by_age();
+    if (!done) report(done.error().message());
+}
+
+void CustomerService::report(const std::string& cause) const {
+    if (task_.leads())
+        base::log::warning("cannot erase old personal data; will try again", {{"cause", cause}});
 }
 
 awaitable<base::result<void>> CustomerService::erase_by_age() {
@@ -274,7 +280,8 @@ awaitable<base::result<void>> CustomerService::erase_by_age() {
     base::result<void> done;
     if (lacks_method(catalog)) co_return done; // until its leader is upgraded
     if (!catalog) co_return catalog.error();
-    if (std::exchange(paused_, catalog->waits()) != catalog->waits()) next_search_ = {};
+    if (paused_ != catalog->waits()) next_search_ = {};
+    set_paused(catalog->waits());
     // The catalog has checked this time for jumps. The clocks may jump again during the search.
     if (!paused_) done = co_await forget_keys(catalog->at);
     if (done) done = co_await erase_old_rows(catalog->at);
@@ -290,7 +297,7 @@ awaitable<base::result<void>> CustomerService::forget_keys(base::WallTime now) {
     // The entries say which data is in use.
     const auto reached = co_await journal_.catch_up(step_deadline());
     if (!reached) co_return reached.error();
-    while (!stopped_ && replica_.leading() && customers().has_keys_before(command.before)) {
+    while (task_.leads() && customers().has_keys_before(command.before)) {
         const auto applied = co_await propose(command, step_deadline());
         if (!applied) co_return applied.error();
     }
@@ -303,7 +310,7 @@ awaitable<base::result<void>> CustomerService::erase_old_rows(base::WallTime now
     const auto reached = co_await journal_.catch_up(step_deadline());
     if (!reached) co_return reached.error();
     std::size_t overdue = 0;
-    for (std::uint64_t after = erased_until_; !stopped_ && replica_.leading();) {
+    for (std::uint64_t after = erased_until_; task_.leads();) {
         shop::ChangeCustomers command{customers().changes(), {}, now};
         const auto last = co_await find_old_rows(after, command);
         if (!last) co_return last.error();

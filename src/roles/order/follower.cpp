@@ -8,7 +8,6 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
-#include <bookstore/net/loop.hpp>
 
 #include "roles/order/journal_reader.hpp"
 
@@ -35,41 +34,30 @@ Follower::Follower(const NodeContext& context, OrderReplica& replica, cluster::L
       without_journal_(std::move(without_journal)),
       pause_(follower_pause),
       found_behind_(context.metrics.counter("bookstored_orders_behind_total",
-                                            "Times that this leader found that its group had lost entries")) {
-}
-
-void Follower::stop() {
-    stopped_ = true;
-    timer_.reset();
-}
-
-void Follower::schedule() {
-    if (stopped_) return;
-    timer_ = context_.scheduler.after(std::exchange(pause_, follower_pause), [this] {
-        if (replica_.leading()) return net::spawn(context_.executor, "follower", [this] { return run(); });
-        // The groups of a new shop raise their feature level meanwhile, and need no reconciler.
-        next_reconciliation_ = context_.scheduler.now() + follower_interval;
-        schedule();
-    });
-}
+                                            "Times that this leader found that its group had lost entries")),
+      task_(context, replica,
+            {.name = "follower",
+             .pause = [this] { return std::exchange(pause_, follower_pause); },
+             .observe =
+                 [this] {
+                     // The groups of a new shop raise their feature level meanwhile, and need no reconciler.
+                     if (!task_.leads()) next_reconciliation_ = context_.scheduler.now() + follower_interval;
+                 },
+             .run = [this] { return run(); },
+             .report = [this](const std::string& reason) { report(reason); }}) {}
 
 awaitable<void> Follower::run() {
-    if (const std::uint64_t term = replica_.term(); term != term_) {
+    if (applied_term_ != task_.term()) {
         // The catalog sells once it has the cursor, so a new leader must have applied all earlier pages.
         const auto applied = co_await replica_.read_barrier(deadline());
-        if (!applied) co_return schedule();
-        term_ = term;
+        if (!applied) co_return;
+        applied_term_ = task_.term();
         shares_shop_id_ = false;
     }
-    try {
-        for (bool more = active(); more;) {
-            more = co_await step();
-            more = more && active();
-        }
-    } catch (const std::exception& failure) { // the next run is due all the same
-        report(failure.what());
+    for (bool more = active(); more;) {
+        more = co_await step();
+        more = more && active();
     }
-    schedule();
 }
 
 void Follower::report(const std::string& reason) {
@@ -88,10 +76,6 @@ awaitable<void> Follower::note_loss(shop::Cursor confirmed) {
     base::log::error("the order group has lost entries, by an older disk or a recovery; their orders "
                      "return, but their customers do not",
                      {{"orders_at", number(cursor_.number)}, {"confirmed", number(confirmed.number)}});
-}
-
-bool Follower::active() const {
-    return !stopped_ && replica_.leading() && replica_.term() == term_;
 }
 
 awaitable<bool> Follower::step() {

@@ -7,6 +7,7 @@
 
 #include <bookstore/base/log.hpp>
 
+#include "roles/group/leader_task.hpp"
 #include "roles/link/order_numbers.hpp"
 
 namespace bookstore::roles::order {
@@ -20,11 +21,10 @@ public:
     Follower(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
              Step without_journal);
 
-    void start() { schedule(); }
-    void stop();
+    void start() { task_.start(); }
+    void stop() { task_.stop(); }
 
 private:
-    void schedule();
     boost::asio::awaitable<void> run();
 
     // These return false when something failed or nothing is left to do. The follower pauses then.
@@ -50,8 +50,7 @@ private:
     boost::asio::awaitable<void> note_loss(shop::Cursor confirmed);
     /// Logs a failure that may last, and makes the next pause longer.
     void report(const std::string& reason);
-    /// This replica leads in the term in which the step began.
-    bool active() const;
+    bool active() const { return task_.active(); }
     base::TimePoint deadline() const { return numbers_.deadline(); }
 
     NodeContext context_;
@@ -63,12 +62,11 @@ private:
     prometheus::Counter& found_behind_;
     bool is_behind_ = false; ///< and that has been reported
     base::LogLimit log_limit_{};
-    std::uint64_t term_ = 0;
+    std::uint64_t applied_term_ = 0; ///< this leader has applied all entries before this term
     bool shares_shop_id_ = false;
     shop::Cursor cursor_; ///< of the group, when the step began
     base::TimePoint next_reconciliation_{}, next_confirmation_{};
-    std::unique_ptr<base::Timer> timer_;
-    bool stopped_ = false;
+    LeaderTask task_;
 };
 
 } // namespace bookstore::roles::order

@@ -2,26 +2,12 @@
 
 #include <algorithm>
 
-#include <prometheus/gauge.h>
-
 #include <bookstore/base/log.hpp>
 #include <bookstore/net/loop.hpp>
 
 namespace bookstore::roles::order {
 
 using boost::asio::awaitable;
-
-prometheus::Gauge& stuck_gauge(base::Metrics& metrics, const std::string& work) {
-    return metrics.gauge("bookstored_stuck_seconds",
-                         "For how long work of the order group's leader has been failing.", {{"work", work}});
-}
-
-void Backoff::fail(base::TimePoint now, base::Random& random) {
-    if (failures++ == 0) since = now;
-    pause = std::clamp(2 * pause, JournalFollower::pause_min, JournalFollower::pause_max);
-    const auto jitter = random.below(static_cast<std::uint64_t>(pause.count()) / 4);
-    next_attempt = now + pause - base::Duration(static_cast<base::Duration::rep>(jitter));
-}
 
 struct JournalFollower::Impl {
     /// The reason why a step has to be repeated; nothing: it has succeeded.
@@ -35,47 +21,40 @@ struct JournalFollower::Impl {
         : node(context.node),
           replica(context.replica),
           options(std::move(given)),
-          stuck_seconds(stuck_gauge(node.metrics, options.name)) {}
+          task(node, replica,
+               {.name = options.name,
+                .level = shop::checkout_level,
+                .pause = [] { return poll_interval; },
+                .reset = [this] { has_position = false; },
+                .is_due = [this] { return is_due(); },
+                .run = [this] { return run(); },
+                .report = [this](const std::string& why) { failed(why); },
+                .failing_for = [this] { return failing_for(); }}) {}
 
-    bool leads() const {
-        return !stopped && replica.leading() && replica.feature_level() >= shop::checkout_level;
-    }
-    /// This replica leads in the term in which the run began.
-    bool active() const { return leads() && replica.term() == term; }
     shop::EntryNumber head() const { return replica.state().cursor().number; }
     base::TimePoint deadline() const { return node.scheduler.now() + group_call_time; }
 
-    void tick() {
-        timer = node.scheduler.after(poll_interval, [this] { tick(); });
+    bool is_due() const {
+        return node.time->is_known() && (task.backoff.failures > 0 || !has_position || position < head());
+    }
+
+    base::Duration failing_for() const {
         const base::TimePoint now = node.scheduler.now();
-        if (!running && !active()) { // another leader may have continued meanwhile
-            term = replica.term();
-            has_position = false;
-            backoff = {};
-        }
-        const base::Duration queued =
-            options.queued != nullptr ? options.queued->failing_for(now) : base::Duration{};
-        stuck_seconds.Set(std::chrono::duration<double>(std::max(backoff.failing_for(now), queued)).count());
-        if (running || !leads() || !node.time->is_known()) return;
-        if (backoff.failures > 0 ? now < backoff.next_attempt : has_position && position >= head()) return;
-        running = true;
-        net::spawn(node.executor, "journal follower", [this] { return run(); });
+        return std::max(task.backoff.failing_for(now),
+                        options.queued != nullptr ? options.queued->failing_for(now) : base::Duration{});
     }
 
     awaitable<void> run() {
         Failure failure;
-        try {
-            if (!has_position) failure = co_await find_position();
-            if (!failure) failure = co_await store_if_due();
-            // Entries that arrive meanwhile wait for the next tick, so that they are read in pages.
-            for (const shop::EntryNumber end = head(); !failure && active() && position < end;)
-                failure = co_await follow_page();
-        } catch (const std::exception& error) {
-            failure = error.what();
-        }
-        running = false;
-        if (!active()) co_return;
-        failure ? failed(std::move(*failure)) : succeeded();
+        if (!has_position) failure = co_await find_position();
+        if (!failure) failure = co_await store_if_due();
+        // Entries that arrive meanwhile wait for the next check, so that they are read in pages.
+        for (const shop::EntryNumber end = head(); !failure && task.active() && position < end;)
+            failure = co_await follow_page();
+        if (failure)
+            failed(std::move(*failure));
+        else if (task.active())
+            succeeded();
     }
 
     awaitable<Failure> find_position() {
@@ -120,7 +99,7 @@ struct JournalFollower::Impl {
         if (found->entries.empty()) co_return unreadable(base::Errc::storage_failed);
         for (const shop::StoredEntry& stored : found->entries) {
             const shop::Entry& entry = stored.entry;
-            if (!active()) break;
+            if (!task.active()) break;
             // The cursor may be at any of the numbers that a shop.restored skips. Any other gap means that
             // the disk has lost rows, which scrubbing will repair.
             if (entry.kept ? *entry.kept > position : !is_next(entry, position))
@@ -158,8 +137,9 @@ struct JournalFollower::Impl {
     }
 
     void failed(std::string why) {
+        if (!task.active()) return;
         const base::TimePoint now = node.scheduler.now();
-        backoff.fail(now, node.random);
+        task.backoff.fail(now, node.random);
         reason = std::move(why);
         if (log_limit.pass(now))
             base::log::warning("cannot handle an entry of the journal; will try again",
@@ -167,17 +147,14 @@ struct JournalFollower::Impl {
     }
 
     void succeeded() {
-        if (std::exchange(backoff, {}).failures >= stuck_failures)
+        if (std::exchange(task.backoff, {}).is_stuck())
             base::log::info("stuck work continues", {{"work", options.name}});
     }
 
     NodeContext node;
     OrderReplica& replica;
     Options options;
-    prometheus::Gauge& stuck_seconds;
-    std::unique_ptr<base::Timer> timer;
-    bool running = false, stopped = false;
-    std::uint64_t term = 0;
+    LeaderTask task;
     const base::TimePoint started = node.scheduler.now();
 
     bool has_position = false;
@@ -185,7 +162,6 @@ struct JournalFollower::Impl {
     bool store_due = false;
     std::uint64_t passed_entries = 0; ///< since the cursor was stored
 
-    Backoff backoff;
     std::string reason; ///< of the last failure
     base::LogLimit log_limit{base::seconds(60)};
 };
@@ -196,16 +172,15 @@ JournalFollower::JournalFollower(const ServiceContext& context, Options options)
 JournalFollower::~JournalFollower() = default;
 
 void JournalFollower::start() {
-    impl_->timer = impl_->node.scheduler.after(Impl::poll_interval, [this] { impl_->tick(); });
+    impl_->task.start();
 }
 
 void JournalFollower::stop() {
-    impl_->stopped = true;
-    impl_->timer.reset();
+    impl_->task.stop();
 }
 
 std::vector<std::string> JournalFollower::stuck() const {
-    if (impl_->backoff.failures < stuck_failures || !impl_->active()) return {};
+    if (!impl_->task.backoff.is_stuck() || !impl_->task.active()) return {};
     return {impl_->options.name + " is stuck after entry " + std::to_string(number(impl_->position)) + ": " +
             impl_->reason};
 }

@@ -8,21 +8,6 @@
 
 namespace bookstore::roles::order {
 
-/// bookstored_stuck_seconds: for how long `work` has been failing, or 0.
-prometheus::Gauge& stuck_gauge(base::Metrics& metrics, const std::string& work);
-
-/// The failures of one step in a row, and the pause before its next attempt.
-struct Backoff {
-    unsigned failures = 0;
-    base::TimePoint since{}, next_attempt{};
-    base::Duration pause{};
-
-    void fail(base::TimePoint now, base::Random& random);
-    base::Duration failing_for(base::TimePoint now) const {
-        return failures == 0 ? base::Duration{} : now - since;
-    }
-};
-
 /// Thread: the loop. A follower that is stuck delays no other.
 class JournalFollower final : public Service {
 public:
@@ -43,8 +28,6 @@ public:
     };
 
     static constexpr base::Duration handle_time = base::seconds(30); ///< for one attempt
-    static constexpr base::Duration pause_min = base::seconds(1), pause_max = base::seconds(60);
-    static constexpr unsigned stuck_failures = 3; ///< in a row
     /// The cursor is stored after each handled entry, and otherwise after this many.
     static constexpr std::uint64_t passed_entries_max = 10'000;
 

@@ -158,24 +158,27 @@ public:
                               .wants = [this](const shop::Entry& entry) { return !mails_of(entry).empty(); },
                               .handle = std::bind_front(&Mailer::take, this),
                               .only_new = true,
-                              .queued = &server_}) {}
+                              .queued = &server_}),
+          task_(node_, replica_,
+                {.name = "outbox",
+                 .pause = [this] { return base::milliseconds(sends_ ? 100 : 1'000); },
+                 .observe = [this] { look(); }}) {}
 
     void start() override {
         serve(node_.transport, method::unsent_mails, std::bind_front(&Mailer::answer, this));
         if (sends_) follower_.start();
-        tick();
+        task_.start();
+        look();
     }
 
     void stop() override {
-        stopped_ = true;
-        timer_.reset();
+        task_.stop();
         follower_.stop();
     }
 
     std::vector<std::string> stuck() const override {
         std::vector<std::string> all = follower_.stuck();
-        if (server_.failures >= JournalFollower::stuck_failures && leads())
-            all.push_back("mail is stuck in the outbox: " + server_reason_);
+        if (server_.is_stuck() && leads()) all.push_back("mail is stuck in the outbox: " + server_reason_);
         return all;
     }
 
@@ -214,7 +217,7 @@ private:
         return replica_.state().follower("mail").value_or(shop::EntryNumber{});
     }
     const shop::Outbox& outbox() const { return replica_.state().outbox(); }
-    bool leads() const { return !stopped_ && replica_.leading(); }
+    bool leads() const { return task_.leads(); }
     base::TimePoint now() const { return node_.scheduler.now(); }
     base::TimePoint step_deadline() const { return now() + base::seconds(5); }
 
@@ -261,8 +264,7 @@ private:
     // From the outbox
 
     /// Reads the outbox only after a change, or when a mail is due.
-    void tick() {
-        timer_ = node_.scheduler.after(base::milliseconds(sends_ ? 100 : 1'000), [this] { tick(); });
+    void look() {
         const Conditions conditions{outbox().digest(), cursor(), leads(), node_.time->is_known()};
         if (std::exchange(conditions_, conditions) == conditions && now() < next_look_) return;
         next_look_ = base::TimePoint::max();
@@ -386,8 +388,8 @@ private:
         command.mails.push_back(std::move(mail));
         while (replica_.leading()) {
             const auto applied = co_await replica_.propose(shop::encode(command), step_deadline());
-            if (applied || stopped_) break;
-            co_await net::sleep_until(node_.scheduler, now() + JournalFollower::pause_min);
+            if (applied || task_.stopped()) break;
+            co_await net::sleep_until(node_.scheduler, now() + Backoff::pause_min);
         }
     }
 
@@ -440,10 +442,9 @@ private:
     JournalFollower follower_;
     prometheus::Gauge& waiting_ = unsent_gauge(shop::mail_status::waiting);
     prometheus::Gauge& failed_ = unsent_gauge(shop::mail_status::failed);
-    std::unique_ptr<base::Timer> timer_;
-    Conditions conditions_; ///< at the last tick
+    LeaderTask task_;       ///< it has no run, because mails are sent side by side
+    Conditions conditions_; ///< at the last look
     base::TimePoint next_look_{};
-    bool stopped_ = false;
     std::uint64_t sent_directly_ = 0; ///< the id of the last such mail
     std::map<std::uint64_t, Running> running_;
     std::map<std::uint64_t, Retry> retries_;

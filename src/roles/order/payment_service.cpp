@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <map>
 
-#include <prometheus/gauge.h>
-
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/order_queries.hpp>
@@ -29,31 +27,29 @@ public:
           replica_(context.replica),
           shop_(context.link),
           stripe_(context.link, {call_spacing, call_spacing}),
-          refunds_(context, follower_options()),
-          stuck_seconds_(stuck_gauge(node_.metrics, "checkouts")),
-          sweep_stuck_seconds_(stuck_gauge(node_.metrics, "sweep")),
-          account_stuck_seconds_(stuck_gauge(node_.metrics, "stripe")) {}
+          refunds_(context, follower_options()) {}
 
     void start() override {
         serve(node_.transport, method::note_stripe_account,
               std::bind_front(&PaymentService::note_account, this));
-        schedule();
+        for (LeaderTask* task : {&watcher_, &sweeper_, &account_})
+            task->start();
     }
 
     void stop() override {
-        stopped_ = true;
-        timer_.reset();
+        for (LeaderTask* task : {&watcher_, &sweeper_, &account_})
+            task->stop();
         refunds_.stop();
     }
 
     std::vector<std::string> stuck() const override {
         std::vector<std::string> all = refunds_.stuck();
         const auto count =
-            std::ranges::count_if(watched_, [](const auto& one) { return one.second.is_stuck(); });
-        if (count > 0 && active())
+            std::ranges::count_if(watched_, [](const auto& one) { return one.second.failures.is_stuck(); });
+        if (count > 0 && watcher_.active())
             all.push_back("checkouts are stuck: " + std::to_string(count) +
                           " hold copies after their time, until Stripe closes them: " + reason_);
-        if (sweep_failures_ >= stuck_failures && active())
+        if (sweeper_.backoff.is_stuck() && sweeper_.active())
             all.push_back("sweep is stuck: payments and refunds whose events were lost may be missing: " +
                           sweep_reason_);
         if (const std::string refusal = account_refusal(); !refusal.empty())
@@ -68,18 +64,14 @@ private:
     static constexpr base::Duration sweep_pause = std::chrono::minutes(30),
                                     check_pause_max = std::chrono::hours(2),
                                     review_pause = std::chrono::hours(12);
-    static constexpr unsigned stuck_failures = JournalFollower::stuck_failures;
 
     /// An open checkout that can be paid.
     struct Watched {
         base::TimePoint due{};
         base::Duration pause{}; ///< doubles with each check
         bool overdue = false, asking = false;
-        unsigned failures = 0; ///< in a row, since its time is over
-        base::TimePoint failing_since{};
+        Backoff failures = {}; ///< since its time is over
         base::TimePoint since = due;
-
-        bool is_stuck() const { return failures >= stuck_failures; }
     };
 
     /// A shop with short holds does everything sooner.
@@ -88,10 +80,6 @@ private:
     }
     base::TimePoint now() const { return node_.scheduler.now(); }
     base::TimePoint deadline() const { return now() + stripe::Client::call_time; }
-    bool leads() const {
-        return !stopped_ && replica_.leading() && replica_.feature_level() >= shop::checkout_level;
-    }
-    bool active() const { return leads() && replica_.term() == term_; }
 
     /// Stripe allows a small account 10,000 reads a month, so idle work ignores the hold, unless that is too
     /// short for people to pay: tests cannot wait.
@@ -103,52 +91,27 @@ private:
         return std::clamp((now() - since) / 8, interval(usual), idle_pause(longest));
     }
 
-    void schedule() {
-        timer_ = node_.scheduler.after(interval(base::seconds(1)) / 2, [this] { tick(); });
-    }
-
-    void tick() {
-        schedule();
-        if (!active() && !watching_ && !sweeping_) { // another leader may have continued meanwhile
-            term_ = replica_.term();
-            watched_.clear();
-            sweep_.reset();
-            sweep_failures_ = 0;
-            next_sweep_ = next_round_ = next_review_ = now();
-        }
-        base::TimePoint failing_since = now();
-        for (const auto& [id, one] : watched_)
-            if (one.failures > 0) failing_since = std::min(failing_since, one.failing_since);
-        stuck_seconds_.Set(std::chrono::duration<double>(now() - failing_since).count());
-        if (sweep_failures_ == 0) sweep_failing_since_ = now();
-        sweep_stuck_seconds_.Set(std::chrono::duration<double>(now() - sweep_failing_since_).count());
-        if (account_refusal().empty()) account_refused_since_ = now();
-        account_stuck_seconds_.Set(std::chrono::duration<double>(now() - account_refused_since_).count());
-        if (!active()) return;
-        if (!watching_ && now() >= next_round_) run(watching_, &PaymentService::watch_checkouts);
-        if (!sweeping_ && now() >= next_sweep_) run(sweeping_, &PaymentService::sweep);
-    }
-
-    void run(bool& running, awaitable<void> (PaymentService::*work)()) {
-        running = true;
-        net::spawn(node_.executor, "payments", [this, &running, work] { return run_once(running, work); });
-    }
-
-    awaitable<void> run_once(bool& running, awaitable<void> (PaymentService::*work)()) {
-        try {
-            co_await (this->*work)();
-        } catch (const std::exception& failure) { // the next run is due all the same
-            base::log::warning("cannot check payments; will try again", {{"reason", failure.what()}});
-        }
-        running = false;
+    /// Adds what the three tasks have in common.
+    LeaderTask make_task(LeaderTask::Options options) const {
+        options.level = shop::checkout_level;
+        options.pause = [this] { return interval(base::seconds(1)) / 2; };
+        options.report = [](const std::string& reason) {
+            base::log::warning("cannot check payments; will try again", {{"reason", reason}});
+        };
+        return {node_, replica_, std::move(options)};
     }
 
     // The account
 
+    base::Duration refused_for() {
+        if (account_refusal().empty()) account_refused_since_ = now();
+        return now() - account_refused_since_;
+    }
+
     std::string account_refusal() const {
         const bool is_offered =
             settings_of(node_.config, replica_.state().settings()).offers(shop::payment_method::stripe);
-        return is_offered && active() ? replica_.state().outbox().stripe_refusal() : "";
+        return is_offered && account_.active() ? replica_.state().outbox().stripe_refusal() : "";
     }
 
     Call<shop::OrderOutcome> note_account(shop::NoteStripeAccount note, base::TimePoint until) {
@@ -163,6 +126,13 @@ private:
 
     // Open checkouts
 
+    base::Duration longest_failure() const {
+        base::Duration longest{};
+        for (const auto& [id, one] : watched_)
+            longest = std::max(longest, one.failures.failing_for(now()));
+        return longest;
+    }
+
     awaitable<void> watch_checkouts() {
         constexpr base::Duration page_pause = base::milliseconds(50); // spares the catalog in a large sale
         if (MUTANT("trusts-webhooks-alone")) co_return;
@@ -171,7 +141,7 @@ private:
         base::Duration pause{};
         for (FindReservations wanted;; pause += page_pause) {
             auto page = co_await shop_.find(wanted, deadline());
-            if (!page || !active()) co_return;
+            if (!page || !watcher_.active()) co_return;
             const bool is_last = page->size() < FindReservations::count_max;
             forget_closed(wanted.after, *page, is_last);
             for (shop::Reservation& checkout : *page) {
@@ -183,12 +153,12 @@ private:
             if (is_last) break;
         }
         for (const shop::Reservation& checkout : due) {
-            if (!active()) co_return;
+            if (!watcher_.active()) co_return;
             watched_[checkout.id].asking = true;
             net::spawn(node_.executor, "checkout", [this, checkout] { return check(checkout); });
             co_await net::sleep_until(node_.scheduler, now() + call_spacing);
         }
-        next_round_ = now() + pause;
+        watcher_.backoff.next_attempt = now() + pause;
     }
 
     /// `page` has the open checkouts behind `after`.
@@ -221,20 +191,26 @@ private:
         // A slow payment, such as a direct debit, holds its copies for days, which is no fault.
         const bool failed = overdue && (!state || *state == stripe::Session::State::open);
         if (failed) reason_ = state ? "the session is still open" : stripe_.describe(state.error());
-        if (one.failures == 0) one.failing_since = now();
-        one.failures = failed ? one.failures + 1 : 0;
+        one.failures.count(failed, now());
         one.asking = false;
         one.due = now() + one.pause;
-        one.pause = std::min(2 * one.pause, failed ? slowed(base::seconds(60), one.failing_since, sweep_pause)
-                                                   : slowed(base::seconds(600), one.since, check_pause_max));
+        one.pause =
+            std::min(2 * one.pause, failed ? slowed(base::seconds(60), one.failures.since, sweep_pause)
+                                           : slowed(base::seconds(600), one.since, check_pause_max));
     }
 
     // Lost events
 
+    void forget_sweeps() {
+        sweep_.reset();
+        next_review_ = now();
+    }
+
     awaitable<void> sweep() {
-        next_sweep_ = now() + interval(base::seconds(5)); // if this one fails
+        Backoff& backoff = sweeper_.backoff;
+        backoff.next_attempt = now() + interval(base::seconds(5)); // if this one fails
         const auto journal = co_await stripe_.journal_status(deadline());
-        if (!journal || !active()) co_return;
+        if (!journal || !sweeper_.active()) co_return;
         if (!following_since_) {
             following_since_ =
                 journal->restored == shop::EntryNumber{} ? journal->head.number : before(journal->restored);
@@ -242,28 +218,28 @@ private:
         }
         if (MUTANT("trusts-webhooks-alone")) co_return;
         if (!sweep_) sweep_ = std::make_unique<payments::Sweep>(node_, stripe_);
-        const std::function<bool()> goes_on = [this] { return active(); };
+        const std::function<bool()> goes_on = [this] { return sweeper_.active(); };
         auto swept = co_await sweep_->run(goes_on);
         if (swept && now() >= next_review_) swept = co_await review_undecided();
-        sweep_failures_ = swept ? 0 : sweep_failures_ + 1;
+        backoff.count(!swept, now());
         if (!swept) sweep_reason_ = stripe_.describe(swept.error());
-        const base::seconds retry(sweep_failures_ < stuck_failures ? 5 : 60);
-        next_sweep_ =
-            now() + (swept ? idle_pause(sweep_pause) : slowed(retry, sweep_failing_since_, sweep_pause));
+        const base::seconds retry(backoff.is_stuck() ? 60 : 5);
+        backoff.next_attempt =
+            now() + (swept ? idle_pause(sweep_pause) : slowed(retry, backoff.since, sweep_pause));
     }
 
     /// Refunds and disputes can stay undecided for longer than a sweep looks back.
     Call<void> review_undecided() {
         const auto waits = [](const shop::Refund& refund) { return refund.pending && !refund.failed; };
         ListOrders wanted{.flagged = true, .limit = 100};
-        for (bool more = replica_.feature_level() >= shop::account_level; more && active();) {
+        for (bool more = replica_.feature_level() >= shop::account_level; more && sweeper_.active();) {
             const auto page = co_await shop_.ask(method::list_orders, wanted, deadline());
             if (!page) co_return page.error();
             for (const ShownOrder& order : page->orders) {
                 const bool is_decided =
                     std::ranges::none_of(order.refunds, waits) &&
                     std::ranges::all_of(order.disputes, &shop::is_closed_dispute, &shop::Dispute::status);
-                if (is_decided || !active()) continue;
+                if (is_decided || !sweeper_.active()) continue;
                 const auto reviewed = co_await stripe_.review(order.payment_id, deadline());
                 if (!reviewed && reviewed.error() != base::Errc::invalid_argument) co_return reviewed;
             }
@@ -319,7 +295,7 @@ private:
             restore_sweep_ = std::make_unique<payments::Sweep>(node_, stripe_, since);
             swept_restore_ = restored;
         }
-        const std::function<bool()> goes_on = [this] { return leads(); };
+        const std::function<bool()> goes_on = [this] { return sweeper_.leads(); };
         const auto swept = co_await restore_sweep_->run(goes_on);
         if (!swept) co_return swept;
         restore_sweep_.reset();
@@ -334,23 +310,26 @@ private:
     ShopLink& shop_;
     StripeLink stripe_;
     JournalFollower refunds_;
-    prometheus::Gauge &stuck_seconds_, &sweep_stuck_seconds_, &account_stuck_seconds_;
-    base::TimePoint account_refused_since_ = now();
-    std::unique_ptr<base::Timer> timer_;
-    bool stopped_ = false, watching_ = false, sweeping_ = false;
-    std::uint64_t term_ = 0;
-    base::TimePoint next_round_{}, next_sweep_{}, next_review_{};
+    base::TimePoint account_refused_since_ = now(), next_review_{};
 
     std::map<shop::EntryNumber, Watched> watched_;
     std::string reason_; ///< of the last failure for a checkout whose time is over
     std::unique_ptr<payments::Sweep> sweep_, restore_sweep_;
-    unsigned sweep_failures_ = 0; ///< in a row
-    base::TimePoint sweep_failing_since_{};
     std::string sweep_reason_;
     shop::EntryNumber swept_restore_{}; ///< the entry that restore_sweep_ is for
     /// A follower without a cursor begins here at the latest, so that it meets the last restore. Nothing:
     /// the follower has not started.
     std::optional<shop::EntryNumber> following_since_;
+
+    LeaderTask watcher_ = make_task({.name = "checkouts",
+                                     .reset = [this] { watched_.clear(); },
+                                     .run = [this] { return watch_checkouts(); },
+                                     .failing_for = [this] { return longest_failure(); }});
+    LeaderTask sweeper_ = make_task({.name = "sweep",
+                                     .reset = [this] { forget_sweeps(); },
+                                     .run = [this] { return sweep(); },
+                                     .failing_for = [this] { return sweeper_.backoff.failing_for(now()); }});
+    LeaderTask account_ = make_task({.name = "stripe", .failing_for = [this] { return refused_for(); }});
 };
 
 /// For a shop without Stripe.

@@ -4,6 +4,7 @@
 /// The work of an order server for checkouts. Every member of the group has each service, the tie-breaker
 /// too. Their background work is done by the leader.
 
+#include "roles/group/leader_task.hpp"
 #include "roles/link/shop_link.hpp"
 #include "roles/order/journal_reader.hpp"
 

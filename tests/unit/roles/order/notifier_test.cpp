@@ -99,7 +99,7 @@ struct NotifyingShop : Receivers, ShopCluster {
         return reserve.checkout->customer;
     }
     double stuck_seconds(const std::string& work) {
-        return order::stuck_gauge(metrics(Role::order, 0), work).Value();
+        return stuck_gauge(metrics(Role::order, 0), work).Value();
     }
     double mails_that_were(const std::string& outcome) {
         return metrics(Role::order, 0).counter("bookstored_mails_total", "", {{"outcome", outcome}}).Value();
@@ -139,7 +139,7 @@ TEST_CASE("receivers can ask for a pause, or for the end", "[roles][notifier][li
     shop.restock();
     shop.refusals.clear();
     for (int minute = 1; minute < 57; ++minute) {
-        shop.scheduler.pause_for(JournalFollower::pause_max);
+        shop.scheduler.pause_for(Backoff::pause_max);
         shop.scheduler.run_for(base::milliseconds(200));
     }
     CHECK(shop.hooks[first_hook.url] == Numbers{8});

@@ -117,7 +117,7 @@ struct PayingShop : FaultyStripe, ShopCluster {
         return finish(cashier.receive(request)).status;
     }
     double stuck_seconds(const std::string& work) {
-        return order::stuck_gauge(metrics(Role::order, 0), work).Value();
+        return stuck_gauge(metrics(Role::order, 0), work).Value();
     }
 
     cluster::LeaderClient group(Role role) {
