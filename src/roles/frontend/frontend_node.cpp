@@ -192,7 +192,7 @@ std::vector<http::Route> FrontendNode::routes() {
     for (const auto more :
          {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
           &frontend::order_list_routes, &frontend::customer_routes, &frontend::settings_routes,
-          &frontend::staff_routes, &frontend::paper_routes, &frontend::image_routes})
+          &frontend::staff_routes, &frontend::paper_routes, &frontend::mail_routes, &frontend::image_routes})
         std::ranges::move(more(checkout_), std::back_inserter(routes));
     std::ranges::move(frontend::page_routes(checkout_, reads_), std::back_inserter(routes));
     std::ranges::move(pages_.routes(), std::back_inserter(routes));

@@ -3,7 +3,7 @@
 /// \file
 /// /v1/images and /images/{hash} (docs/architecture/images.md).
 
-#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/route_context.hpp"
 
 namespace bookstore::roles::frontend {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// A frontend's routes for papers and unsent mails, and the parts of other routes that serve papers.
+/// A frontend's routes for papers, and the parts of other routes that serve papers.
 
 #include "roles/frontend/orders/checkout_routes.hpp"
 

@@ -4,7 +4,7 @@
 #include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/books/read_handler.hpp"
-#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/route_context.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

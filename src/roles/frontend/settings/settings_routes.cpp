@@ -12,7 +12,7 @@
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/record/json_reader.hpp>
 
-#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/route_context.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {

@@ -4,7 +4,7 @@
 /// Invitations, sign-ins and the tokens of the staff. Codes and tokens never leave the frontend, except in
 /// the answer that hands them out: the catalog gets their hashes.
 
-#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/route_context.hpp"
 
 namespace bookstore::roles::frontend {
 
