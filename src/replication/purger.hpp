@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Removes old commands and erased rows from a replica's files (docs/architecture/personal-data.md).
+/// Removes old commands and erased rows from a replica's files (docs/design/personal-data.md).
 #include <cstdint>
 #include <memory>
 

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Tells the first host of a shop that the shop exists, so that it opens no second one with an outdated file.
-/// See "No second shop" in docs/architecture/membership.md.
+/// See "No second shop" in docs/design/membership.md.
 #include <memory>
 
 #include <boost/asio/io_context.hpp>

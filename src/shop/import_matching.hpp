@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// Finds the book that a row of a file means. docs/import.md has the rules.
+/// Finds the book that a row of a file means. docs/use/file-formats.md has the rules.
 
 #include "shop/catalog.hpp"
 

@@ -1,4 +1,4 @@
-// The decisions about an order that exists (docs/architecture/accounts.md). checkout.cpp makes their changes.
+// The decisions about an order that exists (docs/design/checkout.md). checkout.cpp makes their changes.
 // An order without an account keeps the rules from below account_level, because logs have such commands.
 
 #include "shop/accounts.hpp"

@@ -8,7 +8,7 @@
 namespace bookstore::base {
 
 /// The highest feature level of this program. A group uses the highest level that all its members support, so
-/// hosts can be upgraded one by one. docs/architecture/replication.md says what a higher level needs.
+/// hosts can be upgraded one by one. docs/design/replication.md says what a higher level needs.
 ///   2: the catalog can be asked for its topics
 ///   3: the command KeyAge
 ///   4: the command HashKeys

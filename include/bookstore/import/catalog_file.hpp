@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Reads files of books (CSV, JSON, xlsx and ONIX, recognised by their content), and writes CSV that reads
-/// back unchanged. docs/file-formats.md describes the formats, columns and limits. One thread at a time.
+/// back unchanged. docs/use/file-formats.md describes the formats, columns and limits. One thread at a time.
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The files of `backup --follow` (docs/architecture/replication.md). Its folder has *sets*: each is a folder
+/// The files of `backup --follow` (docs/design/replication.md). Its folder has *sets*: each is a folder
 /// with a backup, and a log of the order group's commands since that backup. Everything here blocks. Failures
 /// throw std::runtime_error (or derived) that names the file.
 #include <cstdint>

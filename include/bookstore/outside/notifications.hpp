@@ -1,8 +1,8 @@
 #pragma once
 
 /// \file
-/// The mails and webhooks for an entry of the journal (docs/notifications.md). Pure: the same arguments give
-/// the same bytes.
+/// The mails and webhooks for an entry of the journal (docs/use/notifications.md). Pure: the same arguments
+/// give the same bytes.
 
 #include <optional>
 

@@ -2,7 +2,7 @@
 
 /// \file
 /// The part of Stripe's API that the shop uses: requests, objects and signed events
-/// (docs/architecture/payments.md). Pure. Amounts in structs are the shop's, not Stripe's.
+/// (docs/design/payments.md). Pure. Amounts in structs are the shop's, not Stripe's.
 
 #include <bookstore/outside/network.hpp>
 #include <bookstore/shop/checkout.hpp>

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// Slips, receipts, invoices, credit notes and mails (docs/architecture/papers.md). Pure: the same arguments
+/// Slips, receipts, invoices, credit notes and mails (docs/design/web.md). Pure: the same arguments
 /// give the same bytes.
 
 #include <span>

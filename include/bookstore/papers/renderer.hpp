@@ -2,7 +2,7 @@
 
 /// \file
 /// Fills the Mustache templates of src/papers/templates with JSON, and with the texts of
-/// src/papers/languages. docs/architecture/papers.md describes both formats.
+/// src/papers/languages. docs/design/web.md describes both formats.
 
 #include <map>
 #include <memory>

@@ -5,7 +5,7 @@
 /// Before the catalog's leader proposes a change, it invalidates the affected tags at every frontend with a
 /// lease. Each frontend drops the responses that depend on them, and raises the tags' fences: the lowest log
 /// index at which a replacement may be read. So a response read before the change is never cached after it.
-/// docs/architecture/cache.md explains the protocol, tests/model/sharing.pml proves it.
+/// docs/design/cache.md explains the protocol, tests/model/sharing.pml proves it.
 #include <cstddef>
 #include <cstdint>
 #include <memory>

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// The processes of the shop and their addresses, as one process knows them: from its configuration, and from
-/// the rosters of both groups. docs/architecture/membership.md has the whole protocol.
+/// the rosters of both groups. docs/design/membership.md has the whole protocol.
 #include <array>
 #include <cstdint>
 #include <deque>

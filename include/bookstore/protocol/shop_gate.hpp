@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The shop that a process belongs to. docs/architecture/shop-id.md has the rules.
+/// The shop that a process belongs to. docs/design/membership.md has the rules.
 #include <array>
 
 #include <bookstore/base/log.hpp>

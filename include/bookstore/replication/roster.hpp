@@ -2,7 +2,7 @@
 /// \file
 /// The roster of a group: the processes that belong to it, and their addresses. It is a part of the group's
 /// Raft configuration, so each leader knows every roster that was committed before it. The leader adds and
-/// removes voters until they match it. docs/architecture/membership.md has the whole protocol.
+/// removes voters until they match it. docs/design/membership.md has the whole protocol.
 #include <cstdint>
 #include <optional>
 #include <string>

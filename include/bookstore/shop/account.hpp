@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The records that make an order an account (docs/architecture/accounts.md). ledger.hpp has their sums.
+/// The records that make an order an account (docs/design/checkout.md). ledger.hpp has their sums.
 
 #include <bookstore/shop/pricing.hpp>
 

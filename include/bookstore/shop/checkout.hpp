@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// Reservations, orders with their state, and payments without an order (docs/architecture/checkout.md).
+/// Reservations, orders with their state, and payments without an order (docs/design/checkout.md).
 /// None of them has personal data.
 
 #include <span>

@@ -25,7 +25,7 @@ using base::feature_level;
 
 // ---- A command of both groups ----
 
-/// Tells a shop from all others: see docs/architecture/shop-id.md.
+/// Tells a shop from all others: see docs/design/membership.md.
 struct ShopId {
     std::uint64_t value = 0; ///< 0: the shop has no id yet
     EntryNumber after{};     ///< the entries up to this one are older than the id
@@ -205,8 +205,8 @@ struct ChosenMatch {
     bool operator==(const ChosenMatch&) const = default;
 };
 
-/// Adds the books that the shop does not have, so a repetition adds nothing. docs/import.md tells how a book
-/// is recognised.
+/// Adds the books that the shop does not have, so a repetition adds nothing. docs/use/file-formats.md tells
+/// how a book is recognised.
 struct ImportBooks {
     static constexpr std::uint64_t feature_level = details_level;
     static constexpr std::int64_t books_max = 500;

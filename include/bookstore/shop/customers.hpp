@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The order group's tables for personal data (docs/architecture/personal-data.md).
+/// The order group's tables for personal data (docs/design/personal-data.md).
 
 #include <set>
 #include <unordered_map>

@@ -2,7 +2,7 @@
 
 /// \file
 /// Uploaded images, which are named by their SHA-256, and the order group's commands for them
-/// (docs/architecture/images.md).
+/// (docs/design/books.md).
 
 #include <bookstore/base/time.hpp>
 #include <bookstore/record/fields.hpp>

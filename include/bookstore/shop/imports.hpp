@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The records that let the shop undo an import (docs/architecture/imports.md).
+/// The records that let the shop undo an import (docs/design/books.md).
 
 #include <bookstore/shop/checkout.hpp>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The journal: one numbered entry for each decision of the catalog (docs/architecture/journal.md).
+/// The journal: one numbered entry for each decision of the catalog (docs/design/purchase.md).
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/shop/checkout.hpp>

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The order group's tables `outbox`, `outbox_keys` and `stripe_account` (docs/notifications.md).
+/// The order group's tables `outbox`, `outbox_keys` and `stripe_account` (docs/use/notifications.md).
 
 #include <set>
 

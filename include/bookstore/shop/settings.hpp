@@ -2,7 +2,7 @@
 
 /// \file
 /// The settings, the staff and the pages that the owner keeps in the back office
-/// (docs/architecture/settings.md).
+/// (docs/design/checkout.md).
 
 #include <bookstore/record/json.hpp>
 #include <bookstore/shop/checkout.hpp>

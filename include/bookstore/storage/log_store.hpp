@@ -95,7 +95,7 @@ struct LogOptions {
 
 /// Opens the folder `log` in `directory`, creating it if it is missing, and locks `directory` against a
 /// second store. Compaction removes whole segments, so up to one more than asked for stays on disk.
-/// docs/architecture/storage.md explains how interrupted writes are told from damage.
+/// docs/design/replication.md explains how interrupted writes are told from damage.
 std::unique_ptr<LogStore> open_log(const std::string& directory, const LogOptions& options = {});
 
 /// Returns what load() would, for a log that no process has open. Changes and locks nothing. Throws

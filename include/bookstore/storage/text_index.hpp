@@ -1,7 +1,7 @@
 #pragma once
 /// \file
 /// Full-text search over short texts, with SQLite's FTS5 in memory: always as current as the state it
-/// indexes, and independent of the disk. docs/architecture/search.md explains the methods.
+/// indexes, and independent of the disk. docs/design/books.md explains the methods.
 #include <cstdint>
 #include <functional>
 #include <memory>

@@ -413,7 +413,7 @@ void check_certificates(const Facts& facts, Check& check) {
                 remedy = "get a new one from its authority, and replace public-cert-file and public-key-file";
             } else if (file != "cert-file") {
                 subject = "the authority of its certificate";
-                remedy = "replace the authority, see TLS in operations.md";
+                remedy = "replace the authority, see docs/operate/credentials.md#tls";
             }
             check.findings.push_back(
                 {left > 0 ? Severity::warning : Severity::error, place_of(process),
@@ -568,8 +568,8 @@ void check_stuck_work(const Facts& facts, Check& check) {
             for (const auto& stuck : roles::member_or_default<std::vector<std::string>>(replica, "stuck"))
                 check.findings.push_back({Severity::error, name + " (" + text(replica, "address") + ")",
                                           stuck,
-                                          "remove the cause; the shop keeps trying. See Stuck work in "
-                                          "operations.md"});
+                                          "remove the cause; the shop keeps trying. See "
+                                          "docs/operate/monitor.md#stuck-work"});
         }
         if (!check.findings.empty()) break;
     }

@@ -125,7 +125,7 @@ std::string single_entrance(const EntranceFacts& facts) {
 Check judge_entrance(const EntranceFacts& facts) {
     const std::string& domain = facts.entrance.domain;
     const std::string set_up =
-        "bookstorectl host entrance --domain=" + domain + "; see operations/entrance.md";
+        "bookstorectl host entrance --domain=" + domain + "; see docs/operate/entrance.md";
     Check check{"entrance", domain + " leads to " + boost::join(facts.domain_addresses, ", ")};
     std::vector<std::string> names, working;
     for (const EntranceHost& host : facts.hosts) {

@@ -1,5 +1,5 @@
 // The part of Cluster that does an operator's job: it writes the configuration, adds and retires replicas,
-// and stops a replica that has left. docs/architecture/membership.md describes the shop's part.
+// and stops a replica that has left. docs/design/membership.md describes the shop's part.
 #include <algorithm>
 #include <csignal>
 #include <fstream>

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The indexes that searches and sorted lists need beside the state. docs/architecture/search.md explains
+/// The indexes that searches and sorted lists need beside the state. docs/design/books.md explains
 /// them.
 #include <array>
 #include <cstdint>

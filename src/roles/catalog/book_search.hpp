@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The pages of GET /v1/books: search, filters and orders. docs/architecture/search.md explains the methods.
+/// The pages of GET /v1/books: search, filters and orders. docs/design/books.md explains the methods.
 #include <cstddef>
 #include <optional>
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Cache invalidation before a write (docs/architecture/cache.md): every frontend whose lease may be live
+/// Cache invalidation before a write (docs/design/cache.md): every frontend whose lease may be live
 /// drops the keys of a batch before the batch is proposed. tests/model/coherence.pml is this protocol.
 #include <cstdint>
 #include <functional>

@@ -2,7 +2,7 @@
 
 /// \file
 /// The catalog leader gives the journal to the order group, and learns from that group's cursor whether the
-/// catalog has lost entries (docs/architecture/journal.md).
+/// catalog has lost entries (docs/design/purchase.md).
 
 #include <optional>
 

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Purchases while the shop has no journal (docs/architecture/journal.md): each records its own order. The
+/// Purchases while the shop has no journal (docs/design/purchase.md): each records its own order. The
 /// order leader tells the catalog which sales have an order, and records the sales that have none because
 /// their replica failed.
 

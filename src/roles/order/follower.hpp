@@ -2,7 +2,7 @@
 
 /// \file
 /// The order group's leader copies the catalog's journal into its group, and makes the two groups agree after
-/// a restore or a recovery. docs/architecture/journal.md explains the protocol, tests/model/journal.pml
+/// a restore or a recovery. docs/design/purchase.md explains the protocol, tests/model/journal.pml
 /// checks it.
 
 #include <bookstore/base/log.hpp>

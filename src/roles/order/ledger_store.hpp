@@ -2,7 +2,7 @@
 
 /// \file
 /// `ledger.db`: the postings, sums and indexes that follow from an order replica's journal. It is not
-/// replicated, and can be deleted (docs/accounts.md).
+/// replicated, and can be deleted (docs/use/accounts.md).
 
 #include <bookstore/base/state_machine.hpp>
 #include <bookstore/protocol/order_queries.hpp>

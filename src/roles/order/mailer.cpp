@@ -1,5 +1,5 @@
-// Mail (docs/notifications.md). A follower of the journal puts each mail into the replicated outbox, and the
-// leader sends them from there, so that no mail has to wait for another recipient's.
+// Mail (docs/use/notifications.md). A follower of the journal puts each mail into the replicated outbox, and
+// the leader sends them from there, so that no mail has to wait for another recipient's.
 
 #include <algorithm>
 #include <map>

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Purchases, exactly once each (docs/architecture/shop.md): the catalog group takes the copies from stock,
+/// Purchases, exactly once each (docs/design/purchase.md): the catalog group takes the copies from stock,
 /// and the order group gets the order from the journal. Until there is one, each purchase records its order.
 
 #include <algorithm>

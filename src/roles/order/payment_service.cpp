@@ -1,4 +1,4 @@
-// The order leader's work for payments (docs/architecture/payments.md): it watches open checkouts, makes
+// The order leader's work for payments (docs/design/payments.md): it watches open checkouts, makes
 // refunds, and looks for what events or a restore have lost.
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 /** Turning the cart into one checkout, and following its payment. The request is stored with its key before it is sent, and
- *  repeated until the shop itself answers: see "One checkout, whatever happens" in docs/architecture/web.md. */
+ *  repeated until the shop itself answers: see "One checkout, whatever happens" in docs/design/web.md. */
 import type {Book, Checkout, Problem, Quote} from '../common/api';
 import {tidy} from '../common/customer';
 import {full_title} from '../common/order';

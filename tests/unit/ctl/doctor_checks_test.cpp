@@ -64,7 +64,7 @@ TEST_CASE("stuck work is named once, although every frontend reports it", "[ctl]
     facts.processes.push_back(facts.processes.back());
     CHECK(findings(facts) ==
           Texts{"error stuck work: order-0 (shop-1:12): mail is stuck -> remove the cause; "
-                "the shop keeps trying. See Stuck work in operations.md"});
+                "the shop keeps trying. See docs/operate/monitor.md#stuck-work"});
 }
 
 TEST_CASE("unsent mails are a warning", "[ctl][doctor]") {
@@ -220,7 +220,7 @@ TEST_CASE("certificates that expire within two weeks, or have expired", "[ctl][d
                 "bookstorectl init --renew HOST..., and copy the files to the hosts"});
     CHECK(findings(shop(expires("trusted-ca-file", -1))) ==
           Texts{"error certificates: catalog-1 (shop-1:21): the authority of its certificate has expired on "
-                "2027-01-14 -> replace the authority, see TLS in operations.md"});
+                "2027-01-14 -> replace the authority, see docs/operate/credentials.md#tls"});
 }
 
 TEST_CASE("a public certificate that expires, and files that are refused", "[ctl][doctor]") {

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// The time on which the shop's hosts agree (docs/architecture/time.md).
+/// The time on which the shop's hosts agree (docs/design/partial-faults.md).
 #include <atomic>
 #include <optional>
 #include <string>

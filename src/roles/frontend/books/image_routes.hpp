@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// /v1/images and /images/{hash} (docs/architecture/images.md).
+/// /v1/images and /images/{hash} (docs/design/books.md).
 
 #include "roles/frontend/route_context.hpp"
 

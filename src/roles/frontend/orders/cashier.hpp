@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The steps between a checkout and Stripe (docs/architecture/payments.md). Each can be repeated, by any
+/// The steps between a checkout and Stripe (docs/design/payments.md). Each can be repeated, by any
 /// process and at the same time.
 
 #include "roles/link/shop_link.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// Serves the shop's pages and sitemaps, and keeps them in the leased cache (docs/architecture/pages.md).
+/// Serves the shop's pages and sitemaps, and keeps them in the leased cache (docs/design/cache.md).
 
 #include <bookstore/http/request_scheduler.hpp>
 #include <bookstore/http/router.hpp>
