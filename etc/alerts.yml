@@ -147,7 +147,7 @@ groups:
       - alert: BookstoredCertificateExpires
         expr: bookstored_certificate_expires_timestamp_seconds - time() < 14 * 86400
         annotations:
-          summary: "The {{ $labels.file }} of {{ $labels.instance }} expires within two weeks. Renew it, see TLS in docs/operate/credentials.md."
+          summary: "The {{ $labels.file }} of {{ $labels.instance }} expires within two weeks. Renew it, see docs/operate/credentials.md#tls."
       - alert: BookstoredBackupFailed
         # A running backup looks the same. Raise the time if yours takes longer.
         expr: max by (group) (bookstored_backup_attempt_timestamp_seconds) > max by (group) (bookstored_backup_timestamp_seconds)
