@@ -69,6 +69,7 @@ void Stream::deliver_due(unsigned from_end) {
         direction.in_transit.pop_front();
         if (open_[to_end] && !is_closed && deliver(from_end, std::move(message))) continue;
         direction.in_transit.clear();
+        if (is_closed && to_end == 0) return close_end(0, true); // the opener runs, and gets a reset
         open_[to_end] = false;
         return close_other_end(to_end);
     }
