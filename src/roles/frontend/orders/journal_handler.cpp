@@ -24,8 +24,9 @@ constexpr std::uint64_t journal_wait_seconds_max = 60;
 constexpr std::uint32_t journal_poll_ms = 1'000;
 constexpr base::Duration journal_pause = base::milliseconds(50);
 
-/// A replica asks the catalog's leader and reads up to a thousand entries from its disk.
-constexpr cluster::RetryPolicy journal_retries{.attempt_min = base::milliseconds(200),
+/// A replica asks the catalog's leader and reads up to a thousand entries from its disk. On a narrow
+/// link such a page takes over a second, and ever shorter attempts would only add to the link's load.
+constexpr cluster::RetryPolicy journal_retries{.attempt_min = base::milliseconds(1'500),
                                                .attempt_max = base::seconds(2),
                                                .pause_max = base::milliseconds(100)};
 
