@@ -11,6 +11,7 @@
 #include <bookstore/base/text.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/cluster/secret_file.hpp>
+#include <bookstore/shop/pricing.hpp>
 
 #include "cluster/config_text.hpp"
 
@@ -107,7 +108,10 @@ void set_deliveries(Config& config, const Values& values) {
 void set_taxes(Config& config, const Values& values) {
     for (const std::string& value : given_lines(values)) {
         const PriceLine line = price_line(value);
-        config.settings.taxes.push_back({line.name, printable_text(line.number), line.countries});
+        const auto rate = base::parse_amount(line.number, 3); // the file may pad it with any number of zeros
+        config.settings.taxes.push_back(
+            {line.name, rate && *rate >= 0 ? shop::percent_text(*rate) : printable_text(line.number),
+             line.countries});
     }
 }
 

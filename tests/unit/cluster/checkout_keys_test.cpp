@@ -58,7 +58,7 @@ TEST_CASE("a whole checkout is read, and printed without its secrets", "[cluster
                                     "delivery = post 3.90 DE at\n"
                                     "delivery = post 12 FR\n"
                                     "tax      = books 7\n"
-                                    "tax      = books 5.125 FR\n"
+                                    "tax      = books 5.12500000000000000000000 FR\n"
                                     "url      = https://books.example/\n"
                                     "seller   = Pygmy, Ltd.\n"
                                     "seller   = \"Unit #2\"\n"
