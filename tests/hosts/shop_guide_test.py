@@ -1,4 +1,5 @@
-"""docs/use/open-a-shop.md, word for word, on one fresh host. The domain, the mail server and Stripe are on its loopback.
+"""docs/use/open-a-shop.md, word for word, on one fresh host. The domain, the mail server and Stripe are on its
+loopback.
 The shop then grows to three hosts, of which one misses a change of settings and staff.
 
 SHOP_PACKAGES names a folder that has both packages already."""
