@@ -7,23 +7,24 @@ import {Notice} from '../common/parts';
 import {go, link} from '../common/route';
 import {Explained, PageHead} from './parts';
 import {staff_request} from './session';
-import {Form, Member, area_name, discard, draft, form_of, limits, load_settings, save, saving} from './settings_draft';
+import {Form, Member, area_name, discard, draft, form_of, load_settings, save, saving} from './settings_draft';
 import {Deliveries, Details, Holidays, Limits, Payments, Section, Taxes} from './settings_parts';
 import {OwnersPages, ShopWindow} from './shop_window';
 import {StaffPage} from './staff';
 import {t} from './texts';
 
 const words = t.settings;
-const sections: {name: keyof typeof words.sections; Fields?: ComponentType<Section>; members: readonly string[]}[] = [
-    {name: 'details', Fields: Details, members: ['name', 'seller', 'email', 'phone', 'locale', 'time_zone', 'terms_url', 'privacy_url']},
-    {name: 'window', Fields: ShopWindow, members: ['logo', 'colour', 'welcome', 'picks', 'new_arrivals']},
-    {name: 'pages', members: []},
-    {name: 'delivery', Fields: Deliveries, members: ['deliveries', 'pickup']},
-    {name: 'tax', Fields: Taxes, members: ['taxes', 'tax_number', 'invoices']},
-    {name: 'payments', Fields: Payments, members: ['payments', 'bank_details', 'unpaid_days']},
-    {name: 'limits', Fields: Limits, members: limits},
-    {name: 'notice', Fields: Holidays, members: ['notice', 'paused']},
-    {name: 'staff', members: []},
+/** `members` are the settings that a section has fields for. */
+const sections: {name: keyof typeof words.sections; Fields?: ComponentType<Section> & {members: readonly string[]}}[] = [
+    {name: 'details', Fields: Details},
+    {name: 'window', Fields: ShopWindow},
+    {name: 'pages'},
+    {name: 'delivery', Fields: Deliveries},
+    {name: 'tax', Fields: Taxes},
+    {name: 'payments', Fields: Payments},
+    {name: 'limits', Fields: Limits},
+    {name: 'notice', Fields: Holidays},
+    {name: 'staff'},
 ];
 
 function as_text(form: Form, member: Member) {
@@ -41,7 +42,7 @@ async function save_and_show_mistake(event: SubmitEvent) {
     event.preventDefault();
     await save();
     const wrong = Object.keys(saving.value.mistakes ?? {}).map(path => path.split('.')[0]!);
-    const section = sections.find(({members}) => members.some(member => wrong.includes(member)));
+    const section = sections.find(({Fields}) => Fields?.members.some(member => wrong.includes(member)));
     if (!section) return;
     go(link({settings: section.name}), {replace: true});
     setTimeout(() => document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus());

@@ -8,12 +8,10 @@ import {make, new_key, persist, staff_request} from './session';
 import {reload_shop} from './shop';
 import {t} from './texts';
 
-const texts = ['name', 'email', 'phone', 'tax_number', 'locale', 'time_zone', 'terms_url', 'privacy_url', 'notice', 'invoices', 'logo', 'colour', 'welcome'] as const;
-const line_lists = ['seller', 'bank_details', 'pickup'] as const;
-export const limits = ['copies_max', 'unpaid_per_client_max', 'unpaid_max', 'open_per_client_max', 'open_max', 'mails_per_address_max'] as const;
-const counts = ['unpaid_days', 'new_arrivals', ...limits] as const;
+/** All other members are typed as text: a string, a number, or a list with one line for each string. */
+const not_typed = ['version', 'services', 'paused', 'payments', 'picks', 'deliveries', 'taxes'] as const;
 
-export type TextMember = (typeof texts | typeof line_lists | typeof counts)[number];
+export type TextMember = Exclude<keyof Settings, typeof not_typed[number]>;
 export type DeliveryText = 'label' | 'days' | 'tracking_url' | 'price' | 'per_further_copy' | 'free_from';
 /** A new row has no `name` until it is saved. */
 export type DeliveryRow = Record<DeliveryText, string> & {name: string; is_shipped: boolean; countries: string[]};
@@ -43,7 +41,7 @@ export function delivery_row({name, price, countries = [], label = '', days = ''
 }
 
 export function form_of(settings: Settings): Form {
-    const typed = Object.fromEntries([...texts, ...line_lists, ...counts].map(member => [member, [settings[member]].flat().join('\n')]));
+    const typed = Object.fromEntries(Object.entries(settings).filter(([member]) => !is_in(not_typed, member)).map(([member, value]) => [member, [value].flat().join('\n')]));
     const {paused, payments, picks = [], deliveries, taxes} = settings;
     return {
         ...typed as Record<TextMember, string>, paused, payments, picks, deliveries: deliveries.map(delivery_row),
@@ -79,12 +77,12 @@ function deliveries_of(rows: DeliveryRow[], mistakes: Mistakes) {
     return deliveries;
 }
 
-function value_of(member: Member, form: Form, mistakes: Mistakes) {
+function value_of(member: Member, form: Form, base: Settings, mistakes: Mistakes) {
     if (member === 'deliveries') return deliveries_of(form.deliveries, mistakes);
     if (member === 'taxes') return form.taxes.map(tax => ({...tax, class: tidy(tax.class), rate: tax.rate.replace(',', '.').replace('%', '').trim()}));
-    if (is_in(line_lists, member)) return form[member].split('\n').map(tidy).filter(Boolean);
-    if (is_in(texts, member)) return form[member].trim();
-    if (!is_in(counts, member)) return form[member];
+    if (is_in(not_typed, member)) return form[member];
+    if (Array.isArray(base[member])) return form[member].split('\n').map(tidy).filter(Boolean);
+    if (typeof base[member] !== 'number') return form[member].trim();
     if (!/^\d{1,9}$/.test(form[member].trim())) mistakes[member] = t.settings.bad_number;
     return Number(form[member]);
 }
@@ -128,7 +126,7 @@ export function discard() {
 
 async function send({base, edits}: Draft): Promise<Saving> {
     const members = Object.keys(edits) as Member[], mistakes: Mistakes = {};
-    const body = Object.fromEntries(members.map(member => [member, value_of(member, {...form_of(base), ...edits}, mistakes)]));
+    const body = Object.fromEntries(members.map(member => [member, value_of(member, {...form_of(base), ...edits}, base, mistakes)]));
     if (Object.keys(mistakes).length > 0) return {mistakes};
     const outcome = await make<Settings>({method: 'PATCH', path: 'v1/settings', body, version: base.version}, new_key(), 'version');
     if (!outcome.problem) {

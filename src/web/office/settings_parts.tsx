@@ -7,12 +7,13 @@ import {translations} from '../common/language';
 import {locale} from '../common/settings';
 import {Card, Field, Switch} from './parts';
 import {staff_request} from './session';
-import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, edit, limits} from './settings_draft';
+import {DeliveryRow, DeliveryText, Form, TextMember, area_name, delivery_row, edit} from './settings_draft';
 import {t} from './texts';
 
 export interface Section { form: Form; mistakes: Record<string, string>; services: Settings['services'] }
 
 const words = t.settings;
+const limits = ['copies_max', 'unpaid_per_client_max', 'unpaid_max', 'open_per_client_max', 'open_max', 'mails_per_address_max'] as const;
 const hints = words.hints as Record<string, string>;
 const changed_at = <T,>(rows: T[], index: number, change: Partial<T>) => rows.map((row, at) => at === index ? {...row, ...change} : row);
 export const Mistake = ({text}: {text?: string}) => text ? <p class="small invalid" role="alert">{text}</p> : null;
@@ -114,6 +115,7 @@ export function Details(section: Section) {
         </>
     );
 }
+Details.members = ['name', 'seller', 'email', 'phone', 'locale', 'time_zone', 'terms_url', 'privacy_url'];
 
 function DeliveryCard({index, ...section}: Section & {index: number}) {
     const {form: {deliveries}, mistakes} = section, row = deliveries[index]!, path = `deliveries.${index}`;
@@ -156,6 +158,7 @@ export function Deliveries(section: Section) {
         </>
     );
 }
+Deliveries.members = ['deliveries', 'pickup'];
 
 export function Taxes(section: Section) {
     const {form: {taxes}, mistakes} = section;
@@ -189,6 +192,7 @@ export function Taxes(section: Section) {
         </>
     );
 }
+Taxes.members = ['taxes', 'tax_number', 'invoices'];
 
 export function Payments(section: Section) {
     const {form: {payments}, mistakes, services} = section;
@@ -211,10 +215,12 @@ export function Payments(section: Section) {
         </>
     );
 }
+Payments.members = ['payments', 'bank_details', 'unpaid_days'];
 
 export function Limits(section: Section) {
     return <Card><p class="soft">{words.about_limits}</p><div class="row limits">{limits.map(member => <Text key={member} member={member} inputMode="numeric" {...section} />)}</div></Card>;
 }
+Limits.members = limits;
 
 export function Holidays(section: Section) {
     return (
@@ -224,3 +230,4 @@ export function Holidays(section: Section) {
         </Card>
     );
 }
+Holidays.members = ['notice', 'paused'];

@@ -100,6 +100,7 @@ export function ShopWindow(section: Section) {
         </>
     );
 }
+ShopWindow.members = ['logo', 'colour', 'welcome', 'picks', 'new_arrivals'];
 
 /** A new page has no `version`. */
 interface Draft extends Pick<Page, 'title' | 'markdown'> { name: string; version?: number }
