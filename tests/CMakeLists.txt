@@ -96,7 +96,7 @@ set_target_properties(make_orders PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BI
 
 # For tests/tools/update-openapi.
 add_executable(print_schemas tools/print_schemas.cpp)
-target_link_libraries(print_schemas PRIVATE bookstore_shop Boost::json test_options)
+target_link_libraries(print_schemas PRIVATE bookstore_server Boost::json test_options)
 set_target_properties(print_schemas PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 add_custom_target(openapi COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/update-openapi $<TARGET_FILE:print_schemas>)
 add_test(NAME openapi_schemas COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tools/update-openapi $<TARGET_FILE:print_schemas> --check)

@@ -228,6 +228,13 @@ base::TimePoint HealthMonitor::awaited_until(Role role) const {
     return impl_->awaited_until[static_cast<std::size_t>(role)];
 }
 
+std::size_t HealthMonitor::up(Role role) const {
+    std::size_t count = 0;
+    for (unsigned id = 0; id < ids(role); ++id)
+        if (view(role, id).state == ReplicaState::up) ++count;
+    return count;
+}
+
 bool HealthMonitor::shop_is_closed() const {
     // The last heartbeat of a retired process counts only while no order replica can tell.
     const bool current = std::ranges::any_of(impl_->of(Role::order), [](const auto& order) {

@@ -21,10 +21,7 @@ Commands shop_commands() {
     return {
         CommandGroup{"to find and buy books",
                      {&search_command, &lookup_command, &buy_command, &order_command}},
-        CommandGroup{"to work on orders",
-                     {&orders_command, &sell_command, &paid_command, &ready_command, &ship_command,
-                      &cancel_command, &return_command, &slip_command, &receipt_command, &invoice_command,
-                      &customer_command, &erase_command, &sales_command, &payments_command, &mails_command}},
+        CommandGroup{"to work on orders", order_commands()},
         CommandGroup{"to keep the catalogue",
                      {&import_command, &export_command, &set_command, &price_command, &unlist_command,
                       &restock_command, &count_command, &images_command, &journal_command}},

@@ -169,15 +169,13 @@ Response credential_wrong() {
 
 namespace {
 
-/// The names behind the '?' of a pattern.
-std::vector<std::string> listed_parameters(std::string_view pattern) {
-    std::vector<std::string> names;
-    for (auto at = pattern.find('?'); at != std::string_view::npos;) {
-        pattern.remove_prefix(at + 1);
-        at = pattern.find('&');
-        names.emplace_back(pattern.substr(0, at));
+/// Turns the names behind the '?' of the pattern into parameters.
+void take_listed_parameters(Route& route) {
+    for (auto at = route.pattern.find_last_of("?&"); at != std::string::npos;
+         at = route.pattern.find_last_of("?&")) {
+        route.parameters.insert(route.parameters.begin(), {route.pattern.substr(at + 1)});
+        route.pattern.resize(at);
     }
-    return names;
 }
 
 std::string_view take_segment(std::string_view& path) {
@@ -236,15 +234,15 @@ bool is_prefetch(const Request& request) {
 }
 
 /// The refusal of a query with other parameters than `allowed`, or with one that is repeated.
-std::optional<Response> refuse_parameters(const std::vector<std::string>& allowed, const Request& request) {
+std::optional<Response> refuse_parameters(const std::vector<Parameter>& allowed, const Request& request) {
     constexpr std::size_t quoted_bytes_max = 40;
     for (auto given = request.query.begin(); given != request.query.end(); ++given) {
         const auto& name = given->first;
         const auto quoted = '"' + name.substr(0, quoted_bytes_max) + '"';
-        if (std::find(allowed.begin(), allowed.end(), name) == allowed.end()) {
+        if (std::ranges::count(allowed, name, &Parameter::name) == 0) {
             std::string names;
             for (const auto& known : allowed)
-                names.append(names.empty() ? "allowed: \"" : ", \"").append(known).append("\"");
+                names.append(names.empty() ? "allowed: \"" : ", \"").append(known.name).append("\"");
             if (names.empty()) names = "none is allowed";
             return problem(400, "There is no query parameter " + quoted + " here; " + names + ".");
         }
@@ -276,16 +274,14 @@ std::vector<Route> public_routes(std::vector<Route> routes, bool with_staff) {
     return routes;
 }
 
-Router::Router(std::vector<Route> routes, Credentials credentials) : credentials_(std::move(credentials)) {
-    for (Route& route : routes) {
+Router::Router(std::vector<Route> routes, Credentials credentials)
+    : routes_(std::move(routes)), credentials_(std::move(credentials)) {
+    for (Route& route : routes_) {
         if (route.staff != nullptr) staff_ = route.staff;
-        auto parameters = listed_parameters(route.pattern);
-        route.pattern.resize(std::min(route.pattern.size(), route.pattern.find('?')));
-        routes_.push_back({std::move(route), std::move(parameters)});
+        take_listed_parameters(route);
+        std::erase_if(route.parameters, [](const Parameter& parameter) { return parameter.in_path; });
     }
-    const auto is_exact = [](const Entry& entry) {
-        return entry.route.pattern.find('{') == std::string::npos;
-    };
+    const auto is_exact = [](const Route& route) { return route.pattern.find('{') == std::string::npos; };
     const auto first = std::stable_partition(routes_.begin(), routes_.end(), is_exact);
     exact_count_ = static_cast<std::size_t>(first - routes_.begin());
 }
@@ -294,9 +290,9 @@ void Router::limit_wrong_tokens(base::Scheduler& scheduler) {
     guard_ = std::make_shared<TokenGuard>(scheduler);
 }
 
-const Router::Entry* Router::find(Request& request) const {
+const Route* Router::find(Request& request) const {
     for (std::size_t at = 0; at < routes_.size(); ++at) {
-        const auto& route = routes_[at].route;
+        const auto& route = routes_[at];
         if (at < exact_count_) {
             if (route.pattern == request.path && serves(route, request.verb)) return &routes_[at];
         } else if (serves(route, request.verb)) {
@@ -310,7 +306,7 @@ const Router::Entry* Router::find(Request& request) const {
 /// The value of Allow for `path`; empty when no route serves it.
 std::string Router::allowed(std::string_view path) const {
     std::vector<std::string_view> verbs;
-    for (const auto& [route, parameters] : routes_) {
+    for (const Route& route : routes_) {
         if (path != "*" && !matches(route.pattern, path, nullptr)) continue;
         verbs.push_back(to_string(route.verb));
         if (serves(route, Verb::head)) verbs.push_back(to_string(Verb::head));
@@ -349,8 +345,7 @@ Response Router::not_admitted(const Route& route, const Request& request) const 
 
 bool Router::serves_in_reserve(const Request& request) const {
     const auto end = routes_.begin() + static_cast<std::ptrdiff_t>(exact_count_);
-    return std::any_of(routes_.begin(), end, [&](const Entry& entry) {
-        const Route& route = entry.route;
+    return std::any_of(routes_.begin(), end, [&](const Route& route) {
         return route.in_reserve && serves(route, request.verb) && route.pattern == request.path;
     });
 }
@@ -364,14 +359,12 @@ Response Router::not_served(const Request& request) const {
 }
 
 /// The response to a request that must not reach the handler.
-std::optional<Response> Router::refuse(const Entry& entry, const Request& request) const {
-    const Route& route = entry.route;
-    const bool takes_any_query = !entry.parameters.empty() && entry.parameters.front() == "*";
-    if (!takes_any_query && has_malformed_query(request))
+std::optional<Response> Router::refuse(const Route& route, const Request& request) const {
+    if (!route.any_query && has_malformed_query(request))
         return problem(400, "The query holds a bad percent sequence; write a percent sign as %25.");
     if (!admits(route, request)) return not_admitted(route, request);
     if (route.pattern.starts_with("/v1/")) {
-        if (auto refusal = refuse_parameters(entry.parameters, request)) return refusal;
+        if (auto refusal = refuse_parameters(route.parameters, request)) return refusal;
     }
     if (!route.safe && request.verb == Verb::head) return text_response("");
     if (changes(route) && is_prefetch(request))
@@ -380,19 +373,19 @@ std::optional<Response> Router::refuse(const Entry& entry, const Request& reques
 }
 
 Router::BodyAllowance Router::allow_body(Request& head) const {
-    const Entry* found = find(head);
-    if (found == nullptr || found->route.body_bytes_max == 0) return {};
+    const Route* found = find(head);
+    if (found == nullptr || found->body_bytes_max == 0) return {};
     if (const auto token = staff_token(head)) {
         const auto person = staff_->find_now(*token);
         if (person)
             head.person = *person;
         else if (person.error() != base::Errc::not_found)
-            return {found->route.body_bytes_max, {}, true}; // a stranger's upload, until handle() decides
+            return {found->body_bytes_max, {}, true}; // a stranger's upload, until handle() decides
     }
     if (auto refusal = guard_ ? guard_->check(credentials_, head) : std::nullopt)
         return {0, std::move(refusal)};
-    if (!admits(found->route, head)) return {0, not_admitted(found->route, head)};
-    return {found->route.body_bytes_max, {}, found->route.access == Access::open};
+    if (!admits(*found, head)) return {0, not_admitted(*found, head)};
+    return {found->body_bytes_max, {}, found->access == Access::open};
 }
 
 /// The request's token, if only the directory can know it.
@@ -417,7 +410,7 @@ void Router::handle(Request& request, Responder responder) const {
 
 boost::asio::awaitable<void> Router::identify(std::string token, Request request, Responder responder) const {
     auto person = co_await staff_->find(token, request.deadline);
-    if (const Entry* found = find(request); person && found != nullptr && changes(found->route))
+    if (const Route* found = find(request); person && found != nullptr && changes(*found))
         person = co_await staff_->confirm(std::move(token), request.deadline);
     if (person) request.person = *person;
     if (person || person.error() == base::Errc::not_found)
@@ -439,10 +432,10 @@ void Router::dispatch(Request& request, Responder responder) const {
             });
         }
     }
-    const Entry* found = find(request);
+    const Route* found = find(request);
     if (found == nullptr) return std::move(responder).send(not_served(request));
     if (auto refusal = refuse(*found, request)) return std::move(responder).send(std::move(*refusal));
-    const Route& route = found->route;
+    const Route& route = *found;
     if (guard_ && route.access == Access::invited) {
         if (auto refusal = guard_->refuse(request.client, TokenGuard::Limit::of_client))
             return std::move(responder).send(std::move(*refusal));

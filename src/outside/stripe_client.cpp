@@ -61,9 +61,8 @@ Errc Client::fail(const Reply& reply) {
 }
 
 Client::Call<Session> Client::session(Request request, base::TimePoint deadline) {
-    const auto body = co_await send(std::move(request), deadline);
-    if (!body) co_return body.error();
-    auto parsed = parse_session(*body);
+    CO_TRY(body, co_await send(std::move(request), deadline));
+    auto parsed = parse_session(body);
     if (!parsed) co_return fail(Errc::unreachable, "Stripe's answer is not a session");
     co_return std::move(*parsed);
 }
@@ -71,9 +70,8 @@ Client::Call<Session> Client::session(Request request, base::TimePoint deadline)
 template <typename Object>
 Client::Call<Page<Object>> Client::page(Filter filter, base::TimePoint deadline) {
     Request request = list(Object::path, filter);
-    const auto body = co_await send(std::move(request), deadline);
-    if (!body) co_return body.error();
-    auto parsed = parse_page<Object>(*body);
+    CO_TRY(body, co_await send(std::move(request), deadline));
+    auto parsed = parse_page<Object>(body);
     if (!parsed) co_return fail(Errc::unreachable, "Stripe's answer is not a list");
     co_return std::move(*parsed);
 }
@@ -83,10 +81,9 @@ Client::Call<std::vector<Object>> Client::all(Filter filter, base::TimePoint dea
     std::vector<Object> objects;
     for (;;) {
         const base::TimePoint until = std::min(deadline, scheduler_.now() + call_time);
-        const auto next = co_await page<Object>(filter, until);
-        if (!next) co_return next.error();
-        objects.insert(objects.end(), next->objects.begin(), next->objects.end());
-        if (!next->more) co_return objects;
+        CO_TRY(next, co_await page<Object>(filter, until));
+        objects.insert(objects.end(), next.objects.begin(), next.objects.end());
+        if (!next.more) co_return objects;
         filter.after = objects.back().id;
     }
 }

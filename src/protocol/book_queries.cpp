@@ -9,7 +9,6 @@
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/text.hpp>
-#include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/json.hpp>
 
 #include <bookstore/protocol/page_position.hpp>
@@ -20,174 +19,100 @@ namespace limits = base::limits;
 
 namespace {
 
-/// Sets the limit if there is one, or returns the error.
-std::optional<http::Response> read_limit(const http::Request& request, std::size_t limit_max,
-                                         std::optional<std::uint64_t>& limit) {
-    const auto text = request.parameter("limit");
-    if (!text) return std::nullopt;
-    limit = json::parse_positive(*text);
-    if (limit && *limit <= limit_max) return std::nullopt;
-    return http::problem(400, "The parameter \"limit\" must be 1 to " + std::to_string(limit_max) + ".");
-}
-
-} // namespace
-
-std::variant<PageRequest, http::Response> parse_page(const http::Request& request, std::string_view number,
-                                                     std::size_t limit_max) {
-    PageRequest page;
-    if (const auto after = request.parameter("after"); after && *after != "0") {
-        const auto parsed = json::parse_positive(*after);
-        if (!parsed)
-            return http::problem(400, "The parameter \"after\" must be " + std::string(number) + ", or 0.");
-        page.after = *parsed;
-    }
-    if (auto refusal = read_limit(request, limit_max, page.limit)) return std::move(*refusal);
-    return page;
-}
-
-namespace {
-
-/// Sets the topic from a parameter, or returns the error.
-std::optional<http::Response> read_topic(std::string_view parameter, std::string_view topic, Query& query) {
-    query.topic = json::parse_topic(topic);
-    if (!query.topic)
-        return http::problem(400, "The parameter \"" + std::string(parameter) + "\" must be text of 1 to " +
-                                      std::to_string(limits::topic_bytes_max) + " bytes in UTF-8.");
-    return std::nullopt;
-}
-
-std::optional<http::Response> read_sort(const http::Request& request, Query& query) {
-    // In the order of Query::Sort.
-    constexpr std::array<std::string_view, 5> names{"id", "relevance", "title", "price", "newest"};
-    const auto* found = std::ranges::find(names, request.parameter("sort").value_or("id"));
-    if (found == names.end())
-        return http::problem(400, "The parameter \"sort\" must be id, relevance, title, price or newest.");
-    query.sort = static_cast<Query::Sort>(found - names.begin());
-    return std::nullopt;
-}
+constexpr std::array<std::string_view, 5> sort_names{"id", "relevance", "title", "price",
+                                                     "newest"}; // Query::Sort
 
 /// `query` has its sort already.
-std::optional<http::Response> read_paging(const http::Request& request, Query& query) {
-    if (const auto after = request.parameter("after"); after && *after != "0") {
-        if (query.sort == Query::Sort::id)
-            query.after = json::parse_positive(*after).value_or(0);
-        else if (PagePosition::parse(*after, query.sort))
-            query.cursor = *after;
-        if (query.after == 0 && query.cursor.empty())
-            return http::problem(400,
-                                 "The parameter \"after\" must be the \"next\" of the page before, or 0.");
-    }
-    std::optional<std::uint64_t> limit;
-    auto refusal = read_limit(request, limits::page_books_max, limit);
-    query.limit = limit.value_or(limits::page_books_default);
-    return refusal;
-}
-
-std::optional<http::Response> read_filters(const http::Request& request, Query& query) {
-    for (const std::string name : {"in_stock", "listed"})
-        if (const auto text = request.parameter(name); text && *text != "true" && *text != "false")
-            return http::problem(400, "The parameter \"" + name + "\" must be true or false.");
-    query.in_stock = request.parameter("in_stock") == "true";
-    query.unlisted = request.parameter("listed") == "false";
-    if (const auto name = request.parameter("author")) {
-        query.author = base::normalise(*name).value_or("");
-        if (const auto problem = record::check(query.author, "The parameter \"author\"", shop::author_rules))
-            return http::problem(400, *problem + ".");
-    }
-    if (const auto text = request.parameter("stock_max")) {
-        const auto copies = json::parse_positive(*text);
-        if (!copies && *text != "0")
-            return http::problem(400, "The parameter \"stock_max\" must be a number of copies, 0 or more.");
-        query.stock_max = static_cast<std::int64_t>(copies.value_or(0));
-    }
-    return std::nullopt;
+void set_position(http::Parameters& given, std::string_view after, Query& query) {
+    if (query.sort == Query::Sort::id)
+        query.after = json::parse_positive(after).value_or(0);
+    else if (PagePosition::parse(after, query.sort))
+        query.cursor = after;
+    if (query.after == 0 && query.cursor.empty())
+        given.refuse("after", "must be the \"next\" of the page before, or 0");
 }
 
 /// ?ids=1,2,3 or ?isbn=...,...
-ReadRequest parse_lookups(const http::Request& request, bool by_id) {
-    const std::string name = by_id ? "ids" : "isbn";
-    if (request.query.size() > 1)
-        return http::problem(400, "The parameter \"" + name + "\" cannot be combined with another one.");
+void read_lookups(http::Parameters& given, const std::string& name, Query& query) {
+    if (given.count() > 1) return given.refuse(name, "cannot be combined with another one");
     std::vector<std::string> texts;
-    const std::string given(request.parameter(name).value_or(""));
-    boost::algorithm::split(texts, given, [](char c) { return c == ','; });
+    const std::string whole(given.peek(name).value_or(""));
+    boost::algorithm::split(texts, whole, [](char c) { return c == ','; });
     if (texts.size() > limits::lookup_books_max)
-        return http::problem(400, "The parameter \"" + name + "\" may name at most " +
-                                      std::to_string(limits::lookup_books_max) + " books.");
-    Query query;
+        return given.refuse(name, "may name at most " + std::to_string(limits::lookup_books_max) + " books");
     query.shape = Query::Shape::books;
+    const bool by_id = name == "ids";
     for (const std::string& text : texts) {
         if (const auto id = by_id ? json::parse_positive(text) : std::nullopt)
             query.ids.push_back(*id);
         else if (auto isbn = by_id ? std::nullopt : shop::parse_isbn(text))
             query.isbns.push_back(std::move(*isbn));
         else
-            return http::problem(400, "The parameter \"" + name + "\" must list " +
-                                          (by_id ? "positive integers" : "ISBNs with the right check digit") +
-                                          ", separated by commas.");
+            given.refuse(name, by_id ? "must list positive integers, separated by commas"
+                                     : "must list ISBNs with the right check digit, separated by commas");
     }
-    return query;
 }
 
 } // namespace
 
-ReadRequest parse_search(const http::Request& request) {
-    const auto topic = request.parameter("topic");
-    if (!topic) return http::problem(400, "The parameter \"topic\" is missing: /search?topic=T.");
-    Query query;
-    query.shape = Query::Shape::search;
-    if (auto refusal = read_topic("topic", *topic, query)) return std::move(*refusal);
-    return query;
+void read_topic(http::Parameters& given, const std::string& name, Query& query, bool required) {
+    const auto text = given.text({.name = name, .required = required, .max = limits::topic_bytes_max});
+    if (text) query.topic = json::parse_topic(*text);
+    if (!text && required) given.refuse(name, "is missing: /search?topic=T");
+    if (text && !query.topic)
+        given.refuse(name,
+                     "must be text of 1 to " + std::to_string(limits::topic_bytes_max) + " bytes in UTF-8");
 }
 
-ReadRequest parse_lookup(const http::Request& request) {
-    const auto text = request.parameter("item");
-    if (!text) return http::problem(400, "The parameter \"item\" is missing: /lookup?item=N.");
-    const auto item = json::parse_positive(*text);
-    if (!item) return http::problem(400, "The parameter \"item\" must be a positive integer.");
-    Query query;
-    query.shape = Query::Shape::lookup;
-    query.item = *item;
-    return query;
+void SearchQuery::read(http::Parameters& given) {
+    shape = Shape::search;
+    read_topic(given, "topic", *this, true);
 }
 
-ReadRequest parse_books(const http::Request& request) {
-    if (request.parameter("ids") || request.parameter("isbn"))
-        return parse_lookups(request, request.parameter("ids").has_value());
-    Query query;
-    query.shape = Query::Shape::page;
-    if (auto refusal = read_sort(request, query)) return std::move(*refusal);
-    if (auto refusal = read_paging(request, query)) return std::move(*refusal);
-    if (auto refusal = read_filters(request, query)) return std::move(*refusal);
-    if (const auto topic = request.parameter("topic"))
-        if (auto refusal = read_topic("topic", *topic, query)) return std::move(*refusal);
-    if (const auto words = request.parameter("q")) {
-        if (words->empty() || words->size() > limits::query_bytes_max)
-            return http::problem(400, "The parameter \"q\" must be words of 1 to " +
-                                          std::to_string(limits::query_bytes_max) + " bytes together.");
-        query.words = *words;
+void LookupQuery::read(http::Parameters& given) {
+    given.number("item", item, {.example = "/lookup?item=N"});
+}
+
+void BookListQuery::read(http::Parameters& given) {
+    for (const std::string name : {"ids", "isbn"})
+        if (given.peek(name)) return read_lookups(given, name, *this);
+    shape = Shape::page;
+    read_topic(given, "topic", *this);
+    words = given.text({.name = "q", .max = limits::query_bytes_max});
+    if (words && (words->empty() || words->size() > limits::query_bytes_max))
+        given.refuse("q",
+                     "must be words of 1 to " + std::to_string(limits::query_bytes_max) + " bytes together");
+    limit = limits::page_books_default;
+    given.number("limit", limit, {.max = limits::page_books_max});
+    const auto position = given.text({.name = "after", .type = "integer string", .min = 0});
+    given.text({"ids"}); // these two are read above, and only listed here
+    given.text({"isbn"});
+    std::string sort_name = "id";
+    given.choice("sort", sort_name, sort_names);
+    sort = static_cast<Sort>(std::ranges::find(sort_names, sort_name) - sort_names.begin());
+    if (position && position != "0") set_position(given, *position, *this);
+    given.flag("in_stock", in_stock);
+    given.number("stock_max", stock_max, {.min = 0, .must = "a number of copies, 0 or more"});
+    bool listed = true;
+    given.flag("listed", listed);
+    unlisted = !listed;
+    if (const auto name = given.text({"author"})) {
+        author = base::normalise(*name).value_or("");
+        if (const auto problem = record::check(author, "The parameter \"author\"", shop::author_rules))
+            given.refuse(*problem + ".");
     }
-    return query;
 }
 
-ReadRequest parse_book(const http::Request& request) {
-    const auto item = json::parse_positive(request.captures.at(0));
-    if (!item) return http::problem(400, "A book's id is a positive integer.");
-    Query query;
-    query.shape = Query::Shape::book;
-    query.item = *item;
-    return query;
+void BookQuery::read(http::Parameters& given) {
+    shape = Shape::book;
+    item = given.id("id", "A book's id");
 }
 
-ReadRequest parse_topics(const http::Request& request) {
-    Query query;
-    query.shape = Query::Shape::topics;
-    std::optional<std::uint64_t> limit;
-    if (auto refusal = read_limit(request, limits::page_topics_max, limit)) return std::move(*refusal);
-    query.limit = limit.value_or(limits::page_topics_max);
-    if (const auto after = request.parameter("after"))
-        if (auto refusal = read_topic("after", *after, query)) return std::move(*refusal);
-    return query;
+void TopicsQuery::read(http::Parameters& given) {
+    shape = Shape::topics;
+    limit = limits::page_topics_max;
+    given.number("limit", limit, {.max = limits::page_topics_max});
+    read_topic(given, "after", *this);
 }
 
 } // namespace bookstore::roles

@@ -1,7 +1,6 @@
 #include <bookstore/protocol/http_api.hpp>
 
 #include <algorithm>
-#include <cctype>
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/message.hpp>
@@ -11,16 +10,14 @@
 
 namespace bookstore::roles {
 
-std::optional<http::Response> refuse_unless_json(std::optional<std::string_view> content_type) {
-    if (!content_type) return std::nullopt;
-    std::string_view type = content_type->substr(0, content_type->find(';'));
-    while (!type.empty() && (type.back() == ' ' || type.back() == '\t'))
-        type.remove_suffix(1);
-    constexpr std::string_view json = "application/json";
-    const auto same = [](char a, char b) { return std::tolower(static_cast<unsigned char>(a)) == b; };
-    if (std::equal(type.begin(), type.end(), json.begin(), json.end(), same)) return std::nullopt;
-    return http::problem(415, "The body must be application/json, not " + std::string(*content_type) + ".")
-        .with("Accept", "application/json");
+http::Response no_content() {
+    return {204, "", {}, ""};
+}
+
+http::Response read_at(http::Response response, unsigned replica, std::uint64_t version) {
+    return std::move(response)
+        .with("Bookstore-Version", std::to_string(version))
+        .with("Bookstore-Source", "replica " + std::to_string(replica));
 }
 
 http::Response refusal_response(const shop::Refusal& refusal, std::string_view members_json) {
@@ -41,14 +38,6 @@ namespace {
 http::Response bad_idempotency_key() {
     return http::problem(400, "Idempotency-Key must be 1 to 255 visible ASCII characters",
                          "bad-idempotency-key");
-}
-
-/// With the client's key, or a random one.
-PurchaseRequest with_key(const http::Request& request, base::Random& random, Purchase purchase) {
-    const auto given = request.header("Idempotency-Key");
-    if (given && !shop::is_idempotency_key(*given)) return bad_idempotency_key();
-    purchase.key = given ? std::string(*given) : random.uuid();
-    return purchase;
 }
 
 /// The JSON of shop::OrderView::of(order), without a copy of the order.
@@ -74,18 +63,16 @@ http::Response purchase_refusal(const base::result<PurchaseAnswer>& answer) {
 
 } // namespace
 
-PurchaseRequest parse_buy(const http::Request& request, base::Random& random) {
-    const auto item = request.parameter("item");
-    if (!item) return http::problem(400, "The parameter \"item\" is missing: /buy?item=N.");
-    const auto number = json::parse_positive(*item);
-    if (!number) return http::problem(400, "The parameter \"item\" must be a positive integer.");
-    return with_key(request, random, {{}, {shop::Line{shop::ItemId{*number}, 1}}});
+void OneCopy::read(http::Parameters& given) {
+    given.number("item", lines.emplace_back().item, {.example = "/buy?item=N"});
 }
 
-PurchaseRequest parse_order(const http::Request& request, base::Random& random) {
-    auto order = record::parse_json<Purchase>(request.body);
-    if (!order.value) return http::problem(400, order.problem);
-    return with_key(request, random, std::move(*order.value));
+std::optional<http::Response> set_key(Purchase& purchase, const http::Request& request,
+                                      base::Random& random) {
+    const auto given = request.header("Idempotency-Key");
+    if (given && !shop::is_idempotency_key(*given)) return bad_idempotency_key();
+    purchase.key = given ? std::string(*given) : random.uuid();
+    return std::nullopt;
 }
 
 http::Response buy_response(const base::result<PurchaseAnswer>& answer) {
@@ -119,10 +106,15 @@ http::Response order_response(const base::result<PurchaseAnswer>& answer) {
     return purchase_refusal(answer);
 }
 
-std::variant<FindOrderRequest, http::Response> parse_find_order(const http::Request& request) {
-    const auto number = json::parse_positive(request.captures.at(0));
-    if (!number) return http::problem(400, "An order's number is a positive integer.");
-    return FindOrderRequest{*number};
+http::Response unknown_order() {
+    return http::problem(404, "There is no order with this number.", "unknown-order");
+}
+
+http::Response journal_page(const ReadJournalAnswer& page) {
+    std::string body = R"({"entries":[)";
+    for (const ShownEntry& entry : page.entries)
+        body.append(body.back() == '[' ? "" : ",").append(entry.json);
+    return http::json_response(body + R"(],"next":)" + std::to_string(number(page.next)) + "}");
 }
 
 namespace {
@@ -159,13 +151,11 @@ std::string entity_tag(std::uint64_t change_number) {
     return '"' + std::to_string(change_number) + '"';
 }
 
-std::variant<shop::ChangeTerms, http::Response> parse_change_terms(const http::Request& request,
-                                                                   base::WallTime now) {
+Checked<shop::ChangeTerms> read_change_terms(const http::Request& request) {
     shop::ChangeTerms terms;
     if (const auto key = request.header("Idempotency-Key")) {
         if (!shop::is_idempotency_key(*key)) return bad_idempotency_key();
         terms.key = *key;
-        terms.at = now;
     }
     const auto condition = request.header("If-Match");
     if (condition && *condition != "*") { // an unknown book is 404 anyway

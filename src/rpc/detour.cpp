@@ -289,11 +289,10 @@ private:
     }
 
     Answer receive_call(std::string bytes, base::TimePoint deadline) {
-        auto envelope = open(bytes);
-        if (!envelope) co_return envelope.error();
-        const auto handler = calls_.find(envelope->method);
+        CO_TRY(envelope, open(bytes));
+        const auto handler = calls_.find(envelope.method);
         if (handler == calls_.end()) co_return base::Errc::protocol_error;
-        co_return co_await handler->second(std::move(envelope->payload), deadline);
+        co_return co_await handler->second(std::move(envelope.payload), deadline);
     }
 
     void receive_message(const std::string& bytes) {

@@ -364,27 +364,25 @@ bool Process::tolerates(std::string_view fingerprint, rpc::Method method) const 
 }
 
 std::vector<http::Route> Process::routes() {
-    using http::Access;
-    std::vector<http::Route> routes{
-        {http::Verb::get, "/healthz", [](http::Request) { return http::text_response("ok\n"); }, Access::open,
-         true, true},
-        {http::Verb::get, "/readyz", [this](http::Request) { return answer_ready(readiness()); },
-         Access::internal, true, true},
-        {http::Verb::get, "/metrics",
-         [this](http::Request) {
-             http::Response response = http::text_response(
-                 metrics_.expose() +
-                 process_metrics(config_, certificates_, reload_refused_, scheduler_->wall_now()));
-             response.content_type = "text/plain; version=0.0.4; charset=utf-8";
-             return response;
-         },
-         Access::internal, true, true},
-    };
+    using enum http::Verb;
+    constexpr roles::RouteRules internal{.access = http::Access::internal, .in_reserve = true};
+    roles::Routes routes(*scheduler_);
+    const auto route = routes.of(*this);
+    route(get, "/healthz", {.access = http::Access::open, .in_reserve = true},
+          [](http::Request&) { return http::text_response("ok\n"); });
+    route(get, "/readyz", internal, [this](http::Request&) { return answer_ready(readiness()); });
+    route(get, "/metrics", internal, [this](http::Request&) {
+        http::Response response =
+            http::text_response(metrics_.expose() + process_metrics(config_, certificates_, reload_refused_,
+                                                                    scheduler_->wall_now()));
+        response.content_type = "text/plain; version=0.0.4; charset=utf-8";
+        return response;
+    });
     for (const auto& node : nodes_)
-        for (http::Route& route :
+        for (http::Route& timed :
              roles::with_timing(node->routes(), cluster::to_string(config_.role), *scheduler_))
-            routes.push_back(std::move(route));
-    return routes;
+            routes.all.push_back(std::move(timed));
+    return std::move(routes.all);
 }
 
 int Process::run() {

@@ -78,7 +78,7 @@ record::Problem problem_with_isbn(const std::string& isbn) {
 }
 
 std::uint64_t level_of_cover(std::string_view cover) {
-    return is_image_url(cover) ? window_level : 1;
+    return is_image_url(cover) ? release_0_2_level : 1;
 }
 
 void Book::tidy() {

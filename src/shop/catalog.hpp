@@ -75,12 +75,12 @@ struct Catalog {
     record::Table<FormerBook> former_books{tables, {former_books_table, "former_books", journal_level}};
     Holdings holdings{tables, shop};
     record::Table<Versioned<Settings>> settings_versions{tables,
-                                                         {settings_table, "settings", settings_level}};
-    record::Table<Versioned<Staff>> staff_versions{tables, {staff_table, "staff", settings_level}};
-    record::Table<ImportRecord> imports{tables, {imports_table, "imports", imports_level}};
-    record::Table<WithdrawnBook> withdrawn_books{tables,
-                                                 {withdrawn_books_table, "withdrawn_books", imports_level}};
-    record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", window_level}};
+                                                         {settings_table, "settings", release_0_2_level}};
+    record::Table<Versioned<Staff>> staff_versions{tables, {staff_table, "staff", release_0_2_level}};
+    record::Table<ImportRecord> imports{tables, {imports_table, "imports", release_0_2_level}};
+    record::Table<WithdrawnBook> withdrawn_books{
+        tables, {withdrawn_books_table, "withdrawn_books", release_0_2_level}};
+    record::Table<Versioned<PageEntry>> pages{tables, {pages_table, "pages", release_0_2_level}};
     record::Table<InvoiceCount> invoice_counts{tables,
                                                {invoice_counts_table, "invoice_counts", release_0_3_level}};
     std::uint32_t client = 0; ///< Quota::client while a checkout is published; the journal does not get it
@@ -105,7 +105,7 @@ std::uint64_t request_hash(const Command& command) {
 inline std::uint64_t request_hash(ImportBooks import) {
     import.planned = false;
     for (auto& row : import.books)
-        fit_below_imports_level(row, import.update);
+        fit_before_release_0_2(row, import.update);
     return request_hash<ImportBooks>(import);
 }
 
@@ -119,7 +119,7 @@ PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<
 
 // ---- checkout_rules.cpp ----
 
-/// The books of `lines` exist. Fills `facts`. Without them, as below account_level, the case of a class
+/// The books of `lines` exist. Fills `facts`. Without them, as below release_0_2_level, the case of a class
 /// counts.
 Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tariff& tariff,
                 std::vector<LineFacts>* facts);

@@ -141,6 +141,10 @@ bool can_order_late(const Catalog& catalog, const Reservation& reservation, base
 
 } // namespace
 
+bool Reserve::has_made(const Reservation& reservation) const {
+    return reservation.request == request_hash(*this);
+}
+
 bool decides_checkouts(const Catalog& catalog) {
     return catalog.is_open() && !catalog.is_waiting() && catalog.shop.journal;
 }
@@ -174,7 +178,7 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     if (checkout != nullptr && std::ranges::count(payment_method::words, checkout->method, &Word::text) == 0)
         return InvalidCommand{};
     if (const Reservation* made = catalog.holdings.reservation(command.key))
-        return made->request == request_hash(command) ? CatalogOutcome(Reserved{*made}) : KeyReused{};
+        return command.has_made(*made) ? CatalogOutcome(Reserved{*made}) : KeyReused{};
 
     if (checkout != nullptr)
         if (auto refusal = refuse_by_settings(catalog, *checkout)) return std::move(*refusal);

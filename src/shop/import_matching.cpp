@@ -194,7 +194,7 @@ std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& impo
     return matches;
 }
 
-RowMatch match_below_imports_level(const Inventory& inventory, const Book& row) {
+RowMatch match_before_release_0_2(const Inventory& inventory, const Book& row) {
     if (const StoredBook* book = inventory.find(row.id)) return {{book}};
     if (!row.isbn.empty()) {
         if (const StoredBook* book = inventory.find(row.isbn, row.variant)) return {{book}};

@@ -19,8 +19,8 @@ Book with_defaults(const ImportBooks& import, const record::Patch<ImportedBook>&
 /// One match for each row. A book goes to the row that names it most exactly, and among equals to the first.
 std::vector<RowMatch> match_rows(const Catalog& catalog, const ImportBooks& import);
 
-/// The rule below imports_level, for old logs and during an upgrade.
-RowMatch match_below_imports_level(const Inventory& inventory, const Book& row);
+/// The rule below release_0_2_level, for old logs and during an upgrade.
+RowMatch match_before_release_0_2(const Inventory& inventory, const Book& row);
 
 /// Whether a price halves or doubles, at least.
 constexpr bool price_jumps(std::int64_t from, std::int64_t to) {

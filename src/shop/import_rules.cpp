@@ -78,10 +78,10 @@ public:
         return decisions;
     }
 
-    /// Below imports_level each row is published before the next one is decided.
+    /// Below release_0_2_level each row is published before the next one is decided.
     RowDecision decide_alone(const ImportRow& row) {
         RowDecision decision =
-            decide(row, match_below_imports_level(catalog_.inventory, with_defaults(import_, row)), false);
+            decide(row, match_before_release_0_2(catalog_.inventory, with_defaults(import_, row)), false);
         decision.result.reason.clear();
         decision.result.candidates.clear();
         return decision;
@@ -330,7 +330,7 @@ CatalogOutcome preview(const Catalog& catalog, const ImportBooks& import) {
     return imported;
 }
 
-void fit_below_imports_level(record::Patch<ImportedBook>& row, bool update) {
+void fit_before_release_0_2(record::Patch<ImportedBook>& row, bool update) {
     if (row.values.keeps_cost && update) std::erase(row.members, "cost");
     std::erase(row.members, "keeps_cost");
     std::erase(row.members, "new_variant"); // the former rules would not find a book with this variant again

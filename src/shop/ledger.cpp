@@ -265,7 +265,7 @@ std::vector<std::string> flags_of(const OrderView& order) {
                refund.id.find_first_not_of("0123456789") != std::string::npos;
     };
     const bool owes = balance_of(order) < 0, failed = std::ranges::any_of(order.refunds, &Refund::failed);
-    // Below account_level, a failed refund raised the charges again.
+    // Below release_0_2_level, a failed refund raised the charges again.
     const bool failed_earlier =
         failed && !order.country && order.refunds.back().failed && order.refundable() > 0;
 

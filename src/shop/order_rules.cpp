@@ -1,5 +1,5 @@
 // The decisions about an order that exists (docs/design/checkout.md). checkout.cpp makes their changes.
-// An order without an account keeps the rules from below account_level, because logs have such commands.
+// An order without an account keeps the rules from below release_0_2_level, because logs have such commands.
 
 #include "shop/accounts.hpp"
 #include "shop/catalog.hpp"
@@ -527,7 +527,7 @@ CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry)
     const auto& expected = command.terms.expected;
     if (expected && std::ranges::count(*expected, order.version) == 0) return Refused{Reason::other_version};
 
-    // The row of an order from below account_level lacks these.
+    // The row of an order from below release_0_2_level lacks these.
     if (order.currency.empty()) order.currency = command.known.currency;
     if (order.version == command.known.version) order.lapsed = order.lapsed || command.known.lapsed;
     return OrderDecision(catalog, std::move(order), std::move(entry), command.opens_account).decide(command);

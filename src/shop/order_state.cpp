@@ -324,7 +324,8 @@ struct OrderState::Impl {
     Customers customers{tables};
     Outbox outbox{tables};
     ImageStore images{tables};
-    record::Table<Versioned<Settings>> settings{tables, {settings_table, "latest_settings", settings_level}};
+    record::Table<Versioned<Settings>> settings{tables,
+                                                {settings_table, "latest_settings", release_0_2_level}};
     std::vector<StoredEntry> followed; ///< the present page; entries are large, so its memory is used again
 };
 

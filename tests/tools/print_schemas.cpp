@@ -1,8 +1,10 @@
-// Prints the JSON schemas that follow from the lists of fields, for update-openapi. The output is an object.
-// Each name is a place in docs/openapi.json, with spaces between the steps.
+// Prints the parts of docs/openapi.json that follow from the code, for update-openapi. "schemas" follow from
+// the lists of fields; each name is a place in the document, with spaces between the steps. "routes" follow
+// from the tables of the three roles.
 #include <iostream>
 #include <string>
 
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
@@ -10,11 +12,18 @@
 #include <bookstore/protocol/image_protocol.hpp>
 #include <bookstore/protocol/import_protocol.hpp>
 #include <bookstore/protocol/json.hpp>
+#include <bookstore/protocol/order_actions.hpp>
 #include <bookstore/protocol/settings.hpp>
 #include <bookstore/record/json_reader.hpp>
+#include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/orders/checkout_json.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
+#include "support/memory_log.hpp"
+#include "support/memory_snapshots.hpp"
+#include "support/memory_state.hpp"
+#include "support/virtual_network.hpp"
+#include "support/virtual_worker.hpp"
 
 namespace {
 
@@ -153,13 +162,12 @@ void add_checkout(Places& places) {
     places.request<json::NewCheckout>("/v1/checkouts post").at("properties").at("customer") =
         schema_of<shop::Customer>(Source::own);
     places.response<json::CheckoutPage>("/v1/checkouts get");
-    places.request<json::Payment>("/v1/orders/{number}/payment post");
-    places.request<json::Tracking>("/v1/orders/{number}/shipment patch");
-    places.request<json::NewInvoice>("/v1/orders/{number}/invoices post");
+    roles::for_each_order_route([&]<typename Body>(roles::OrderRoute<Body> row) {
+        if constexpr (record::field_count<Body> > 0)
+            places.request<Body>("/v1/orders/{number}/" + std::string(row.part) + " " +
+                                 base::lower_ascii(to_string(row.verb)));
+    });
     places.response<roles::LedgerPage>("/v1/ledger get");
-    places.request<json::Shipment>("/v1/orders/{number}/shipment post");
-    places.request<json::Cancellation>("/v1/orders/{number}/cancellation post");
-    places.request<json::NewReturn>("/v1/orders/{number}/returns post");
     places.response<roles::FoundStrayPayments>("/v1/payments get");
     places.response<roles::Overdue>("/v1/overdue get");
     places.response<roles::UnsentMails>("/v1/mails get");
@@ -178,6 +186,64 @@ void add_settings(Places& places) {
     patch.at("properties").as_object().erase("version");
     for (auto& member : patch.at("properties").as_object())
         member.value().at("type") = array{member.value().at("type"), "null"};
+}
+
+// ---- Routes ----
+
+object described(const http::Parameter& parameter) {
+    const bool is_text = parameter.type == "string";
+    object schema{{"type", parameter.type}};
+    if (parameter.type == "integer string") schema["type"] = array{"integer", "string"};
+    if (parameter.min) schema[is_text ? "minLength" : "minimum"] = *parameter.min;
+    if (parameter.max) schema[is_text ? "maxLength" : "maximum"] = *parameter.max;
+    if (!parameter.choices.empty())
+        schema["enum"] = array(parameter.choices.begin(), parameter.choices.end());
+    if (!parameter.initial.empty())
+        schema["default"] =
+            is_text ? boost::json::value(parameter.initial) : boost::json::parse(parameter.initial);
+    return {{"name", parameter.name},
+            {"in", parameter.in_path ? "path" : "query"},
+            {"required", parameter.required},
+            {"schema", schema}};
+}
+
+/// Makes a node of the role, which never starts.
+void add_routes(array& routes, cluster::Role role) {
+    cluster::Config config;
+    config.role = role;
+    for (std::size_t i = 0; i < config.replicas.size(); ++i)
+        config.replicas[i] = {{"127.0.0.1", static_cast<std::uint16_t>(i + 1)}};
+    test::VirtualScheduler scheduler;
+    test::VirtualNetwork network(scheduler);
+    test::VirtualTransport transport(network, config.self());
+    base::Random random(1);
+    base::Metrics metrics;
+    const roles::NodeContext context{config, scheduler.executor(), scheduler, random, metrics, transport};
+    test::LogDisk log;
+    test::StateDisk state;
+    const auto open = [&](const std::string&, std::span<const base::Table> tables) {
+        const auto worker = [&] {
+            return std::make_unique<test::VirtualWorker>(scheduler, base::Duration());
+        };
+        return roles::GroupDisk{std::make_unique<test::MemoryLog>(log),
+                                std::make_unique<test::MemoryState>(state),
+                                std::make_unique<test::MemorySnapshots>(state, tables),
+                                worker(),
+                                worker(),
+                                worker()};
+    };
+    std::unique_ptr<roles::Node> node;
+    if (role == cluster::Role::catalog) node = roles::make_catalog_node(context, open);
+    if (role == cluster::Role::order) node = roles::make_order_node(context, open);
+    if (role == cluster::Role::frontend) node = roles::make_frontend_node(context, {});
+    for (const http::Route& route : node->routes()) {
+        array parameters;
+        std::ranges::transform(route.parameters, std::back_inserter(parameters), &described);
+        routes.push_back(object{{"role", to_string(role)},
+                                {"path", route.pattern},
+                                {"method", base::lower_ascii(to_string(route.verb))},
+                                {"parameters", parameters}});
+    }
 }
 
 } // namespace
@@ -223,7 +289,10 @@ int main() try {
     places.response<json::PageTitles>("/v1/pages get");
     add_checkout(places);
     add_settings(places);
-    std::cout << boost::json::serialize(places.schemas) << '\n';
+    array routes;
+    for (const auto role : {cluster::Role::frontend, cluster::Role::catalog, cluster::Role::order})
+        add_routes(routes, role);
+    std::cout << boost::json::serialize(object{{"schemas", places.schemas}, {"routes", routes}}) << '\n';
 } catch (const std::exception& e) {
     std::cerr << "print_schemas: " << e.what() << '\n';
     return 1;

@@ -49,3 +49,18 @@ struct boost::system::is_error_code_enum<bookstore::base::Errc> : std::true_type
 #define INVARIANT(condition)                                                                                 \
     (static_cast<bool>(condition) ? static_cast<void>(0)                                                     \
                                   : ::bookstore::base::invariant_failed(#condition, __FILE__, __LINE__))
+
+/// Declares `name` as the value of a result, or ends the coroutine with the result's error.
+// NOLINTBEGIN(bugprone-macro-parentheses): it is the name in a declaration
+#define CO_TRY(name, ...)                                                                                    \
+    auto name##_result = __VA_ARGS__;                                                                        \
+    if (!name##_result) co_return name##_result.error();                                                     \
+    auto& name = *name##_result
+// NOLINTEND(bugprone-macro-parentheses)
+
+/// The same for a result whose value is not needed.
+#define CO_CHECK(...)                                                                                        \
+    do {                                                                                                     \
+        const auto checked_result = __VA_ARGS__;                                                             \
+        if (!checked_result) co_return checked_result.error();                                               \
+    } while (false)

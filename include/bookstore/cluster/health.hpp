@@ -103,6 +103,8 @@ public:
     /// This process takes no payment, but the last heartbeats tell of a checkout, and the configuration does
     /// not allow sales without payment. False is certain only after an order replica has been up.
     bool shop_is_closed() const;
+    /// The number of replicas that are up.
+    std::size_t up(Role role) const;
 
     std::vector<ReplicaView> views() const;
     const ReplicaView& view(Role role, unsigned id) const;

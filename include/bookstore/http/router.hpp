@@ -10,6 +10,7 @@
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/http/handler.hpp>
+#include <bookstore/http/parameters.hpp>
 
 namespace bookstore::base {
 class Scheduler;
@@ -83,9 +84,8 @@ enum class Access {
 
 struct Route {
     Verb verb;
-    /// "/v1/books/{id}": a {name} matches one non-empty segment. "/v1/books?topic&limit" also lists the query
-    /// parameters: below /v1 a request with any other one, or with one given twice, gets 400. Other routes
-    /// ignore unknown parameters. "/?*" also ignores a query that cannot be decoded.
+    /// "/v1/books/{id}": a {name} matches one non-empty segment. "/v1/books?topic&limit" also adds
+    /// parameters.
     std::string pattern;
     Handler handler;
     Access access = Access::open;
@@ -97,6 +97,9 @@ struct Route {
     std::size_t body_bytes_max = 0;
     /// Null: only Credentials count. Outlives the router, whose routes have one directory at most.
     StaffDirectory* staff = nullptr;
+    /// Below /v1, a request with any other query parameter, or with one given twice, gets 400.
+    std::vector<Parameter> parameters = {};
+    bool any_query = false; ///< even a query that cannot be decoded is ignored
 };
 
 /// What a listener for the public serves of `routes`: the open ones, which ignore credentials there.
@@ -134,22 +137,17 @@ public:
     bool serves_in_reserve(const Request& request) const;
 
 private:
-    struct Entry {
-        Route route;                         ///< the pattern without its parameters
-        std::vector<std::string> parameters; ///< as listed in the pattern
-    };
-
     std::optional<std::string_view> staff_token(const Request& request) const;
     boost::asio::awaitable<void> identify(std::string token, Request request, Responder responder) const;
     void dispatch(Request& request, Responder responder) const;
     Response not_admitted(const Route& route, const Request& request) const;
-    const Entry* find(Request& request) const;
+    const Route* find(Request& request) const;
     std::string allowed(std::string_view path) const;
     Response not_served(const Request& request) const;
-    std::optional<Response> refuse(const Entry& entry, const Request& request) const;
+    std::optional<Response> refuse(const Route& route, const Request& request) const;
     bool admits(const Route& route, const Request& request) const;
 
-    std::vector<Entry> routes_; ///< those without a {name} first
+    std::vector<Route> routes_; ///< those without a {name} first
     std::size_t exact_count_;   ///< how many those are
     Credentials credentials_;
     StaffDirectory* staff_ = nullptr;

@@ -33,7 +33,7 @@ struct QuoteRequest {
     shop::EntryNumber settings{}; ///< the outcome is NotReady unless the catalog has this version
     static constexpr auto fields() {
         return list(&QuoteRequest::lines, &QuoteRequest::tariff,
-                    field(&QuoteRequest::settings, {.since = shop::settings_level}));
+                    field(&QuoteRequest::settings, {.since = shop::release_0_2_level}));
     }
 };
 
@@ -74,8 +74,8 @@ struct ReadOrder {
     static constexpr auto fields() {
         using R = ReadOrder;
         return list(&R::number, &R::payment_id, &R::until, &R::with_customer,
-                    field(&R::with_mails, {.since = shop::outbox_level}),
-                    field(&R::with_account, {.since = shop::account_level}));
+                    field(&R::with_mails, {.since = shop::release_0_2_level}),
+                    field(&R::with_account, {.since = shop::release_0_2_level}));
     }
 };
 struct ReadOrderAnswer {
@@ -87,7 +87,7 @@ struct ReadOrderAnswer {
     static constexpr auto fields() {
         using A = ReadOrderAnswer;
         return list(&A::order, &A::customer, &A::payment_known, &A::seen,
-                    field(&A::unsent_mails, {.since = shop::outbox_level}));
+                    field(&A::unsent_mails, {.since = shop::release_0_2_level}));
     }
 };
 
@@ -109,10 +109,10 @@ struct ShownOrder : shop::OrderView {
         constexpr std::size_t original = record::original_count<OrderView>;
         constexpr record::Rules added = shop::account_rules;
         return record::slice<0, original>(OrderView::fields()) +
-               list(
-                   field("customer", &S::person, {.optional = true}),
-                   field("gross_by_rate", &S::gross_by_rate, {.optional = true}),
-                   field("unsent_mails", &S::unsent_mails, {.since = shop::outbox_level, .optional = true})) +
+               list(field("customer", &S::person, {.optional = true}),
+                    field("gross_by_rate", &S::gross_by_rate, {.optional = true}),
+                    field("unsent_mails", &S::unsent_mails,
+                          {.since = shop::release_0_2_level, .optional = true})) +
                record::slice<original>(OrderView::fields()) +
                list(field("decimals", &S::decimals, added), field("paid", &S::paid, added),
                     field("refundable", &S::refund_max, added), field("actions", &S::actions, added),
@@ -122,7 +122,7 @@ struct ShownOrder : shop::OrderView {
                     field("reduced_total", &S::reduced_total, added));
     }
 
-    /// Adds what follows from the account. `accounts`: the shop has shop::account_level.
+    /// Adds what follows from the account. `accounts`: the shop's feature level has them.
     void complete(const std::string& shop_currency, bool for_staff, bool accounts) {
         if (!is_checkout()) return;
         derive();

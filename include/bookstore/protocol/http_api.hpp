@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include <bookstore/base/error.hpp>
@@ -15,21 +14,20 @@
 #include <bookstore/http/message.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/route.hpp>
 #include <bookstore/shop/commands.hpp>
 
 namespace bookstore::roles {
 
-/// 415 when `content_type` names anything but JSON. A missing header is accepted.
-std::optional<http::Response> refuse_unless_json(std::optional<std::string_view> content_type);
+http::Response no_content(); ///< 204
+/// `response` with the headers that name the replica which has answered, and its version.
+http::Response read_at(http::Response response, unsigned replica, std::uint64_t version);
 
-/// ?after=N&limit=N of the lists that an administrator reads at one replica.
-struct PageRequest {
-    std::uint64_t after = 0; ///< 0: from the start
-    std::optional<std::uint64_t> limit;
-};
-/// `number`: what the page is ordered by, with its article, for the error message.
-std::variant<PageRequest, http::Response> parse_page(const http::Request& request, std::string_view number,
-                                                     std::size_t limit_max);
+/// ?after=N of a list that is ordered by a number. `subject` names that number, with its article.
+template <typename Number>
+void read_after(http::Parameters& given, Number& after, const std::string& subject) {
+    given.number("after", after, {.min = 0, .must = subject + ", or 0"});
+}
 
 /// 503 to a write that was refused because disks are nearly full; `shortage` says which.
 http::Response disk_full_response(const std::string& shortage);
@@ -42,24 +40,34 @@ http::Response refusal_response(const shop::Refusal& refusal, std::string_view m
 
 // Reads of the catalogue.
 
-/// The query, or the response to a request that is none.
-using ReadRequest = std::variant<Query, http::Response>;
+/// Sets the topic from the parameter `name`, if that is there.
+void read_topic(http::Parameters& given, const std::string& name, Query& query, bool required = false);
 
-ReadRequest parse_search(const http::Request& request); ///< ?topic=T
-ReadRequest parse_lookup(const http::Request& request); ///< ?item=N
-ReadRequest parse_books(const http::Request& request);  ///< /v1/books?topic=T&q=words&limit=N&after=N
-ReadRequest parse_book(const http::Request& request);   ///< /v1/books/{id}
-ReadRequest parse_topics(const http::Request& request); ///< /v1/topics?limit=N&after=T
+struct SearchQuery : Query { ///< ?topic=T
+    void read(http::Parameters& given);
+};
+struct LookupQuery : Query { ///< ?item=N
+    void read(http::Parameters& given);
+};
+struct BookListQuery : Query { ///< /v1/books
+    void read(http::Parameters& given);
+};
+struct BookQuery : Query { ///< /v1/books/{id}
+    void read(http::Parameters& given);
+};
+struct TopicsQuery : Query { ///< /v1/topics
+    void read(http::Parameters& given);
+};
 
 // Purchases and orders.
 
-/// The purchase, or the response to a request that is none.
-using PurchaseRequest = std::variant<Purchase, http::Response>;
+/// GET or POST /buy?item=N.
+struct OneCopy : Purchase {
+    void read(http::Parameters& given);
+};
 
-/// GET or POST /buy?item=N. `random` makes the key when the client sent none.
-PurchaseRequest parse_buy(const http::Request& request, base::Random& random);
-/// POST /v1/orders.
-PurchaseRequest parse_order(const http::Request& request, base::Random& random);
+/// Gives `purchase` the request's Idempotency-Key, or else a random one. Returns 400 for an invalid key.
+std::optional<http::Response> set_key(Purchase& purchase, const http::Request& request, base::Random& random);
 
 // Both answers to a purchase name its key in Idempotency-Key: the buyer needs it to read the order later.
 
@@ -68,17 +76,20 @@ http::Response buy_response(const base::result<PurchaseAnswer>& answer);
 /// 201 with Location and the order; an error is a problem document.
 http::Response order_response(const base::result<PurchaseAnswer>& answer);
 
-/// GET /v1/orders/{number}.
-std::variant<FindOrderRequest, http::Response> parse_find_order(const http::Request& request);
+/// /v1/orders/{number}.
+struct OrderPath {
+    shop::OrderNumber order{};
+    void read(http::Parameters& given) { order = shop::OrderNumber{given.id("number", "An order's number")}; }
+};
+http::Response unknown_order(); ///< 404
+
+/// The document of GET /v1/journal.
+http::Response journal_page(const ReadJournalAnswer& page);
 
 // Changes to books. The entity tag of a book is its change number.
 
 std::string entity_tag(std::uint64_t change_number); ///< "\"17\""
 
-/// Idempotency-Key, If-Match and If-None-Match of a request that changes something, or 400. A command can
-/// only list the versions that it accepts, so a request that only excludes some takes two attempts.
-std::variant<shop::ChangeTerms, http::Response> parse_change_terms(const http::Request& request,
-                                                                   base::WallTime now);
 /// Whether `outcome` has only shown a version that the request accepts. Then changes `terms` for the attempt
 /// that decides.
 bool prepare_second_attempt(const http::Request& request, const shop::CatalogOutcome& outcome,

@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// Requests to the catalog's leader that list imports or undo one. They need shop::imports_level.
+/// Requests to the catalog's leader that list imports or undo one. They need shop::release_0_2_level.
 
 #include <bookstore/protocol/protocol.hpp>
 

@@ -50,10 +50,19 @@ struct SortedPage {
 };
 
 struct TopicPage {
-    std::vector<std::string_view> topics;
-    std::optional<std::string_view> next = {};
+    std::vector<std::string> topics;
+    std::optional<std::string> next = {};
     static constexpr auto fields() {
         return list(field("topics", &TopicPage::topics), field("next", &TopicPage::next));
+    }
+};
+
+/// A part of the listed books, for sitemaps.
+struct ListedIds {
+    std::vector<shop::ItemId> ids;
+    std::uint64_t count = 0; ///< of all listed books
+    static constexpr auto fields() {
+        return list(field("ids", &ListedIds::ids), field("count", &ListedIds::count));
     }
 };
 
@@ -87,7 +96,7 @@ struct CheckoutChoices {
     std::vector<std::string> seller = {}, bank_details = {}, pickup = {};
     std::string tax_number = {}, terms_url = {}, privacy_url = {}, url = {};
     std::vector<std::string> tax_classes = {}; ///< the first one is the default
-    bool accounts = false;                     ///< the shop has shop::account_level
+    bool accounts = false;                     ///< orders have accounts and invoices
     static constexpr auto fields() {
         using C = CheckoutChoices;
         constexpr record::Rules optional{.optional = true};

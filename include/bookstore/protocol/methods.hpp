@@ -106,7 +106,7 @@ inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Calle
 inline constexpr Method<FindPerson, FoundPerson> find_person{0x1011, Callee::catalog};
 inline constexpr Method<FindImports, FoundImports> find_imports{0x1030, Callee::catalog};
 inline constexpr Method<FindDescriptions, FoundDescriptions> find_descriptions{0x1031, Callee::catalog};
-/// These two need shop::window_level.
+/// These two need shop::release_0_2_level.
 inline constexpr Method<ReadPages, FoundPages> read_pages{0x1040, Callee::catalog};
 inline constexpr Method<FindUsedImages, UsedImages> find_used_images{0x1041, Callee::catalog};
 
@@ -121,11 +121,11 @@ inline constexpr Method<ReadSales, SalesPage> read_sales{0x2011, Callee::orders}
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_customer{0x2020, Callee::orders};
 /// The same with `seen`. Release 0.1.0 lacks it.
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_seen_customer{0x2021, Callee::orders};
-/// These two need shop::outbox_level.
+/// These two need shop::release_0_2_level.
 inline constexpr Method<MailsRequest, UnsentMails> unsent_mails{0x2040, Callee::orders};
 inline constexpr Method<shop::NoteStripeAccount, shop::OrderOutcome> note_stripe_account{0x2041,
                                                                                          Callee::orders};
-/// These two need shop::account_level. The second takes a customer's id.
+/// These two need shop::release_0_2_level. The second takes a customer's id.
 inline constexpr Method<ReadLedger, LedgerPage> read_ledger{0x2068, Callee::orders};
 inline constexpr Method<std::uint64_t, std::optional<shop::Billing>> read_billing{0x206f, Callee::orders};
 /// Takes shop::StoreImage or shop::RemoveImages.
@@ -178,11 +178,9 @@ void serve(rpc::Transport& transport, Method<Request, Answer> method, Handler ha
         transport.on_call(
             method,
             [handler = std::move(handler)](std::string bytes, base::TimePoint deadline) -> Call<std::string> {
-                auto request = decode<Request>(bytes);
-                if (!request) co_return request.error();
-                const auto answer = co_await handler(std::move(*request), deadline);
-                if (!answer) co_return answer.error();
-                co_return to_wire<Answer>(*answer);
+                CO_TRY(request, decode<Request>(bytes));
+                CO_TRY(answer, co_await handler(std::move(request), deadline));
+                co_return to_wire<Answer>(answer);
             });
     }
 }

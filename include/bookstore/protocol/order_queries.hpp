@@ -27,7 +27,7 @@ struct ListOrders {
     static constexpr auto fields() {
         using L = ListOrders;
         return list(&L::status, &L::payment, &L::email, &L::flagged, &L::newest, &L::after, &L::limit,
-                    field(&L::with_mails, {.since = shop::outbox_level}),
+                    field(&L::with_mails, {.since = shop::release_0_2_level}),
                     field(&L::needs, shop::account_rules));
     }
 };
@@ -67,7 +67,7 @@ struct SalesSpans {
 struct ReadSales {
     SalesScope scope;
     std::optional<SalesSpans> rest = {}; ///< nothing in the first call
-    /// day, book, tax, country or method. Empty: the answer has no field of shop::account_level.
+    /// day, book, tax, country or method. Empty: the answer has no field of shop::release_0_2_level.
     std::string by = {};
     shop::ItemId first{}; ///< leaves out lower items
     static constexpr auto fields() {

@@ -66,6 +66,10 @@ struct Query {
     std::optional<std::int64_t> stock_max = {}; ///< page: only books with at most this many copies
     std::string author = {};                    ///< page: only books with exactly this author
 
+    static Query of(Shape shape, std::uint64_t item = 0, std::uint64_t limit = 0) {
+        return {.shape = shape, .item = item, .topic = {}, .words = {}, .limit = limit};
+    }
+
     /// The lowest feature level at which the catalog group can answer this query.
     std::uint64_t feature_level() const;
     /// False when a sale or a new price of a book that the answer does not show can change it, or when only
@@ -83,7 +87,7 @@ struct Query {
                     &Query::minimum_version, field(&Query::ids, lookups), field(&Query::isbns, lookups),
                     field(&Query::sort, added), field(&Query::cursor, added), field(&Query::in_stock, added),
                     field(&Query::unlisted, added), field(&Query::stock_max, added),
-                    field(&Query::author, {.since = shop::window_level}));
+                    field(&Query::author, {.since = shop::release_0_2_level}));
     }
 };
 

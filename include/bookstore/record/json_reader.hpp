@@ -106,4 +106,10 @@ Parsed<T> parse_json(std::string_view text, Source source = Source::request) {
     return {std::move(value), {}};
 }
 
+/// A document that one of this project's programs has written; the default value if it is no `T`.
+template <typename T>
+T own_json(std::string_view text) {
+    return parse_json<T>(text, Source::own).value.value_or(T());
+}
+
 } // namespace bookstore::record

@@ -9,9 +9,9 @@ namespace bookstore::shop {
 
 using record::Word;
 
-inline constexpr std::uint64_t account_level = 10;
-inline constexpr record::Rules account_rules{.since = account_level, .optional = true};
-inline constexpr record::Rules hidden_account_rules{.since = account_level, .optional = true, .hidden = true};
+inline constexpr record::Rules account_rules{.since = release_0_2_level, .optional = true};
+inline constexpr record::Rules hidden_account_rules{
+    .since = release_0_2_level, .optional = true, .hidden = true};
 
 /// Where money arrives and leaves.
 namespace money_method {
@@ -38,7 +38,7 @@ struct Payment {
 struct Dispute {
     static constexpr std::size_t count_max = 20; ///< of one order
 
-    std::string id; ///< Stripe's; empty for one from below account_level
+    std::string id; ///< Stripe's; empty for one from below release_0_2_level
     std::string status;
     std::int64_t amount = 0;
     static constexpr auto fields() {
@@ -140,7 +140,7 @@ struct Booking {
     std::vector<std::int64_t> charges = {};
     std::string method = {};      ///< the money_method of the money that moves
     std::int64_t unexplained = 0; ///< added to OrderView::unexplained
-    bool opens = false;           ///< the order had only entries from below account_level
+    bool opens = false;           ///< the order had only entries from below release_0_2_level
     std::string former = {};      ///< the replaced tracking number or dispute status; a reopened order's JSON
     static constexpr auto fields() {
         using B = Booking;

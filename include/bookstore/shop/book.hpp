@@ -45,11 +45,11 @@ inline constexpr std::uint64_t details_level = 7;
 /// The feature level of reservations, checkouts and changes to orders. Both groups need it.
 inline constexpr std::uint64_t checkout_level = 8;
 
-/// The feature level of uploaded covers, of the owner's pages, and of the queries for rendered pages.
-inline constexpr std::uint64_t window_level = 10;
 std::uint64_t level_of_cover(std::string_view cover);
 
-/// The feature level of all commands, fields and tables that release 0.3.0 adds.
+/// The feature levels of all commands, fields and tables that these releases add. feature_level.hpp lists
+/// them.
+inline constexpr std::uint64_t release_0_2_level = 10;
 inline constexpr std::uint64_t release_0_3_level = 11;
 
 /// Books with one ISBN.

@@ -47,9 +47,9 @@ struct Seller {
 };
 
 /// The settings of a checkout: a saved version, or else the seller in the frontend's file. Checkouts from
-/// below settings_level have neither.
+/// below release_0_2_level have neither.
 struct PlacedUnder {
-    static constexpr record::Rules rules{.since = settings_level, .optional = true, .hidden = true};
+    static constexpr record::Rules rules{.since = release_0_2_level, .optional = true, .hidden = true};
 
     EntryNumber version{};
     std::optional<Seller> seller = {};
@@ -69,7 +69,7 @@ struct CheckoutTerms {
     std::string currency = {};          ///< ISO 4217
     std::string url = {};               ///< of the shop; Stripe sends the customer back there
     std::uint64_t customer = 0;         ///< the id of the personal data in the order group; 0: there is none
-    std::optional<SaleFacts> sale = {}; ///< from account_level on
+    std::optional<SaleFacts> sale = {}; ///< from release_0_2_level on
     PlacedUnder settings = {};
     static constexpr auto fields() {
         using T = CheckoutTerms;
@@ -202,7 +202,7 @@ struct OrderView {
     std::optional<bool> test = {};
     bool lapsed = false; ///< cancelled for lack of payment
 
-    // The account. An order has one from its first entry of account_level on.
+    // The account. An order has one from its first entry of release_0_2_level on.
     std::vector<std::int64_t> charges = {}; ///< the present price of each line, and then of the shipping
     std::vector<Payment> payments = {};
     std::vector<Dispute> disputes = {};
@@ -261,7 +261,7 @@ struct OrderView {
     /// The money that the shop has received and still has.
     std::int64_t refundable() const { return received() - refunded.value_or(0) - charged_back(); }
 
-    /// Gives an order without an account the bytes that it had below account_level.
+    /// Gives an order without an account the bytes that it had below release_0_2_level.
     void strip_derived();
     /// Sets `balance`, `invoices` and `test` of a checkout.
     void derive();

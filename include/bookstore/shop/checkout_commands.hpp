@@ -39,9 +39,9 @@ struct NewCheckout {
             field("delivery", &C::delivery, {.min = 1, .max = 100}), field("tariff", &C::tariff, own),
             field("currency", &C::currency, own), field("url", &C::url, own), field(&C::customer, own),
             field("seconds", &C::seconds, {.min = 1, .max = seconds_max, .read_only = true}),
-            field(&C::quota, own), field("sale", &C::sale, {.since = account_level, .read_only = true}),
-            field(&C::anonymous, {.since = account_level}),
-            field("settings", &C::settings, {.since = settings_level, .read_only = true}));
+            field(&C::quota, own), field("sale", &C::sale, {.since = release_0_2_level, .read_only = true}),
+            field(&C::anonymous, {.since = release_0_2_level}),
+            field("settings", &C::settings, {.since = release_0_2_level, .read_only = true}));
     }
     bool operator==(const NewCheckout&) const = default;
 };
@@ -64,6 +64,8 @@ struct Reserve {
                     field(&R::author, {.read_only = true}));
     }
     bool operator==(const Reserve&) const = default;
+    /// Whether it repeats the request that made `reservation`. Only members that a client sends count.
+    bool has_made(const Reservation& reservation) const;
     record::Problem problem() const { return problem_with(lines); }
 };
 
@@ -198,7 +200,7 @@ struct ChangeOrder {
     OrderView known = {};
     EntryNumber seen{};
     ChangeTerms terms = {};
-    /// Gives a checkout from below account_level an account. Without one, the rules of that time apply.
+    /// Gives a checkout from below release_0_2_level an account. Without one, the rules of that time apply.
     bool opens_account = false;
     std::optional<Payment> payment = {};
     std::optional<Dispute> dispute = {};
@@ -207,7 +209,7 @@ struct ChangeOrder {
     std::uint64_t billing = 0; ///< see Invoice
     static constexpr auto fields() {
         using C = ChangeOrder;
-        constexpr record::Rules read{.read_only = true}, own{.since = account_level, .read_only = true};
+        constexpr record::Rules read{.read_only = true}, own{.since = release_0_2_level, .read_only = true};
         return list(&C::action, &C::order, field("text", &C::text, {.max = 200}),
                     field("returned", &C::returned), field("refund", &C::refund),
                     field("known", &C::known, read), field(&C::seen, read), &C::terms,

@@ -35,7 +35,7 @@ struct ShopId {
 
 /// Changes nothing in a group that has an id.
 struct SetShopId {
-    static constexpr std::uint64_t feature_level = 10;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
     ShopId id;
     static constexpr auto fields() { return list(&SetShopId::id); }
     bool operator==(const SetShopId&) const = default;
@@ -183,16 +183,16 @@ struct ImportedBook : Book {
         return list(field("new_id", &ImportedBook::new_id, {.min = 1, .optional = true})) +
                record::slice<0, 16>(Book::fields()) +
                list(field("new_variant", &ImportedBook::new_variant,
-                          {.max = 100, .since = imports_level, .optional = true}),
+                          {.max = 100, .since = release_0_2_level, .optional = true}),
                     field("keeps_cost", &ImportedBook::keeps_cost,
-                          {.since = imports_level, .optional = true})) +
+                          {.since = release_0_2_level, .optional = true})) +
                record::slice<16>(Book::fields());
     }
     bool operator==(const ImportedBook&) const = default;
 };
 
-/// Removes the members of imports_level from a row, and a cost that `update` must not take.
-void fit_below_imports_level(record::Patch<ImportedBook>& row, bool update);
+/// Removes the members of release_0_2_level from a row, and a cost that `update` must not take.
+void fit_before_release_0_2(record::Patch<ImportedBook>& row, bool update);
 
 /// Says which book a row means.
 struct ChosenMatch {
@@ -217,20 +217,20 @@ struct ImportBooks {
     bool update = false;               ///< known books take the given members, except `stock`
     bool update_stock = false;         ///< known books take the given `stock`
     ChangeTerms terms = {};
-    bool planned = false; ///< the rules of imports_level apply; frontends set it from that level on
+    bool planned = false; ///< the rules of release_0_2_level apply; frontends set it from that level on
     EntryNumber import{}; ///< the batch continues this import
     bool counted = false; ///< `stock` includes the copies in reservations and open orders
     std::vector<ChosenMatch> matches = {};
     static constexpr auto fields() {
         using I = ImportBooks;
         constexpr record::Rules optional{.optional = true},
-            added{.min = 0, .since = imports_level, .optional = true};
+            added{.min = 0, .since = release_0_2_level, .optional = true};
         return list(
             field("books", &I::books, {.min = 1, .max = books_max}),
             field("defaults", &I::defaults, optional), field("update", &I::update, optional),
             field("update_stock", &I::update_stock, optional), &I::terms, field(&I::planned, added),
             field("import", &I::import, added), field("counted", &I::counted, added),
-            field("matches", &I::matches, {.max = books_max, .since = imports_level, .optional = true}));
+            field("matches", &I::matches, {.max = books_max, .since = release_0_2_level, .optional = true}));
     }
     bool operator==(const ImportBooks&) const = default;
     record::Problem problem() const;
@@ -257,7 +257,7 @@ struct ImportedChange {
 /// Undoes the entries of an import that are above `after`. Changes nothing unless `pending` is the import's,
 /// so it needs no key.
 struct UndoImport {
-    static constexpr std::uint64_t feature_level = imports_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
     static constexpr std::int64_t changes_max = 500;
 
     EntryNumber import{}, pending{}, after{};
@@ -424,7 +424,7 @@ struct ResumeJournal {
 /// States the shop's time, and how much longer cancellations and erasures by age pause. The catalog keeps the
 /// last such statement, so that the pause outlasts restarts, and the next leader notices a long stop.
 struct NoteTime {
-    static constexpr std::uint64_t feature_level = 10;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
 
     base::WallTime at{};
     std::int64_t pause_seconds = 0; ///< of running time
@@ -437,7 +437,7 @@ struct NoteTime {
 
 /// Replaces the settings. Outcome: SettingsSaved, or Outdated unless `settings.version` is the current one.
 struct SaveSettings {
-    static constexpr std::uint64_t feature_level = settings_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
 
     Settings settings;
     std::vector<std::string> changed = {}; ///< members
@@ -456,7 +456,7 @@ struct SaveSettings {
 
 /// Outcome: StaffChanged or Denied. `terms.author.at` is the time of the change.
 struct ChangeStaff {
-    static constexpr std::uint64_t feature_level = settings_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
 
     enum class Action : std::uint8_t {
         invite,   ///< `name`, `role`, `code`; a known name gets this role, and keeps its tokens
@@ -483,7 +483,7 @@ struct ChangeStaff {
 /// Saves or removes one of the owner's pages. Outcome: PageChanged, PageRefused or ConditionFailed. A page
 /// that does not exist has version 0.
 struct ChangePage {
-    static constexpr std::uint64_t feature_level = window_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
 
     std::string name;
     bool removes = false;

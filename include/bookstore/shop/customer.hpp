@@ -7,11 +7,6 @@
 
 namespace bookstore::shop {
 
-/// The first feature level with StoreCustomer::series.
-inline constexpr std::uint64_t customer_series_level = 10;
-/// The first one with phone numbers, notes, addresses of invoices, and customers without an e-mail address.
-inline constexpr std::uint64_t customer_details_level = 10;
-
 struct Address {
     std::string line1, line2, city, postal_code, state;
     std::string country; ///< ISO 3166-1, two capital letters
@@ -52,10 +47,10 @@ struct Customer {
     std::optional<Billing> billing = {}; ///< for an invoice that names this customer's id; never corrected
 
     static std::uint64_t level_of_email(std::string_view text) {
-        return text.empty() ? customer_details_level : 1;
+        return text.empty() ? release_0_2_level : 1;
     }
     static constexpr auto fields() {
-        constexpr std::uint64_t added = customer_details_level;
+        constexpr std::uint64_t added = release_0_2_level;
         return list(
             field("name", &Customer::name, {.min = 1, .max = 200}),
             field("email", &Customer::email,
@@ -92,8 +87,7 @@ struct StoreCustomer {
     static constexpr auto fields() {
         using S = StoreCustomer;
         return list(field(&S::key_hash, {.fixed = true}), field("customer", &S::customer), &S::at,
-                    &S::per_address_max, &S::compare_only,
-                    field(&S::series, {.since = customer_series_level}));
+                    &S::per_address_max, &S::compare_only, field(&S::series, {.since = release_0_2_level}));
     }
     bool operator==(const StoreCustomer&) const = default;
 };
@@ -123,7 +117,7 @@ struct ChangeCustomers {
     static constexpr auto fields() {
         using C = ChangeCustomers;
         return list(&C::seen, field("changes", &C::changes, {.max = 1'000}), &C::at,
-                    field("mail", &C::mail, {.since = outbox_level}));
+                    field("mail", &C::mail, {.since = release_0_2_level}));
     }
     bool operator==(const ChangeCustomers&) const = default;
 };

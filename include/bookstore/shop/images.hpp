@@ -5,11 +5,10 @@
 /// (docs/design/books.md).
 
 #include <bookstore/base/time.hpp>
-#include <bookstore/record/fields.hpp>
+#include <bookstore/shop/book.hpp>
 
 namespace bookstore::shop {
 
-inline constexpr std::uint64_t images_level = 10;
 inline constexpr std::size_t image_bytes_max = 256u << 10;
 /// An image's URL is this prefix and its hash, relative to the shop's.
 inline constexpr std::string_view image_url_prefix = "images/";
@@ -24,7 +23,7 @@ std::string_view image_type(std::string_view bytes);
 
 /// Outcome: Done, MemoryFull or KeyReused. A known image only gets the new time and key.
 struct StoreImage {
-    static constexpr std::uint64_t feature_level = images_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
 
     std::string bytes;
     std::uint64_t total_bytes_max = 0; ///< of all images
@@ -39,7 +38,7 @@ struct StoreImage {
 
 /// Removes all of them, or with Outdated none, if one was uploaded after `uploaded_until`.
 struct RemoveImages {
-    static constexpr std::uint64_t feature_level = images_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
 
     std::vector<std::uint64_t> ids;
     base::WallTime uploaded_until{};

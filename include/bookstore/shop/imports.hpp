@@ -7,9 +7,6 @@
 
 namespace bookstore::shop {
 
-/// The feature level of imports that are planned as a whole, and can be undone.
-inline constexpr std::uint64_t imports_level = 10;
-
 /// The details of an entry that an import has made, or its undoing.
 struct ImportMark {
     EntryNumber id{};                ///< of the import, which has no earlier entry

@@ -177,10 +177,10 @@ struct EntryDetails {
             field("booking", &E::booking, account_rules), field("invoice", &E::invoice, account_rules),
             field("tax_change", &E::tax_change, account_rules),
             field("disputed", &E::disputed, account_rules),
-            field("settings", &E::settings, {.since = settings_level, .optional = true}),
-            field("staff", &E::staff, {.since = settings_level, .optional = true}),
-            field("import", &E::import, {.since = imports_level, .optional = true}),
-            field("page", &E::page, {.since = window_level, .optional = true}));
+            field("settings", &E::settings, {.since = release_0_2_level, .optional = true}),
+            field("staff", &E::staff, {.since = release_0_2_level, .optional = true}),
+            field("import", &E::import, {.since = release_0_2_level, .optional = true}),
+            field("page", &E::page, {.since = release_0_2_level, .optional = true}));
     }
     bool operator==(const EntryDetails&) const = default;
 };

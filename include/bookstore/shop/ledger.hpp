@@ -2,7 +2,7 @@
 
 /// \file
 /// All that follows from an order's account: sums, postings, and what the staff can and should do. Pure. The
-/// functions also take plain purchases and orders from below account_level.
+/// functions also take plain purchases and orders from below release_0_2_level.
 
 #include <bookstore/shop/journal.hpp>
 
@@ -52,7 +52,7 @@ struct Posting {
 std::vector<Posting> postings(const OrderView& order, const Entry& entry, bool first = true);
 
 /// The changes that the rules allow now: pay, undo_payment, ship, correct_tracking, ready, cancel, return,
-/// refund, invoice, withdraw. `accounts`: the shop has account_level.
+/// refund, invoice, withdraw. `accounts`: the shop has release_0_2_level.
 std::vector<std::string> actions_of(const OrderView& order, bool accounts);
 
 /// The reasons why the order needs the staff now: disputed, refund_failed, refund_waiting,

@@ -8,16 +8,14 @@
 
 namespace bookstore::shop {
 
-inline constexpr std::uint64_t outbox_level = 10;
-
 namespace mail_recipient {
-inline constexpr std::array words{Word("staff", outbox_level), Word("customer", outbox_level)};
+inline constexpr std::array words{Word("staff", release_0_2_level), Word("customer", release_0_2_level)};
 inline constexpr std::string_view staff = word(words, "staff");
 inline constexpr std::string_view customer = word(words, "customer");
 } // namespace mail_recipient
 
 namespace mail_status {
-inline constexpr std::array words{Word("waiting", outbox_level), Word("failed", outbox_level)};
+inline constexpr std::array words{Word("waiting", release_0_2_level), Word("failed", release_0_2_level)};
 inline constexpr std::string_view waiting = word(words, "waiting");
 inline constexpr std::string_view failed = word(words, "failed"); ///< only the staff can start it again
 } // namespace mail_status
@@ -55,7 +53,7 @@ struct UnsentMail {
 
 /// A repetition changes nothing; that of a retry or a dismissal needs a key. KeyReused for another request.
 struct ChangeMails {
-    static constexpr std::uint64_t feature_level = outbox_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
     enum class Action : std::uint8_t {
         add,     ///< the new ones of `mails`; InvalidCommand while the outbox is full
         update,  ///< those of `mails` that still wait
@@ -79,7 +77,7 @@ struct ChangeMails {
 
 /// Stripe's answer to the last new session. The first refusal adds a mail to the staff.
 struct NoteStripeAccount {
-    static constexpr std::uint64_t feature_level = outbox_level;
+    static constexpr std::uint64_t feature_level = release_0_2_level;
 
     std::string refusal; ///< empty: the account works
     base::WallTime at{};

@@ -234,7 +234,8 @@ struct ImportResult {
     std::optional<std::int64_t> stock = {}; ///< updated: the new stock, if that is not the row's
     static constexpr auto fields() {
         using R = ImportResult;
-        constexpr record::Rules optional{.optional = true}, added{.since = imports_level, .optional = true};
+        constexpr record::Rules optional{.optional = true},
+            added{.since = release_0_2_level, .optional = true};
         return list(field("result", &R::result), field("item", &R::item, optional),
                     field("changed", &R::changed, optional), field("problem", &R::problem, optional),
                     field("reason", &R::reason, added), field("candidates", &R::candidates, added),
@@ -249,7 +250,7 @@ struct Imported {
     bool planned = false; ///< ImportBooks::planned
     EntryNumber import{}; ///< 0: nothing was changed so far
     static constexpr auto fields() {
-        constexpr record::Rules added{.since = imports_level, .optional = true};
+        constexpr record::Rules added{.since = release_0_2_level, .optional = true};
         return list(field("results", &Imported::results), field("planned", &Imported::planned, added),
                     field("import", &Imported::import, added));
     }

@@ -7,9 +7,6 @@
 
 namespace bookstore::shop {
 
-/// The feature level that both groups need for saved settings and staff.
-inline constexpr std::uint64_t settings_level = 10;
-
 struct TaxRate {
     static constexpr std::int64_t per_percent = 1'000;
 
@@ -32,7 +29,7 @@ struct Tariff {
     std::int64_t per_further_copy = 0;
     std::int64_t free_from = 0; ///< the price of the books; 0: never
     static constexpr auto fields() {
-        constexpr record::Rules added{.min = 0, .max = price_max, .since = settings_level};
+        constexpr record::Rules added{.min = 0, .max = price_max, .since = release_0_2_level};
         return list(field("shipping", &Tariff::shipping, amount_rules),
                     field("rates", &Tariff::rates, {.max = 100}),
                     field("per_further_copy", &Tariff::per_further_copy, added),

@@ -96,12 +96,12 @@ struct Settings : Seller {
                     field("unpaid_per_client_max", &S::unpaid_per_client_max, limit),
                     field("unpaid_max", &S::unpaid_max, limit),
                     field("mails_per_address_max", &S::mails_per_address_max, limit),
-                    field("logo", &S::logo, {.max = text.max, .since = window_level}),
-                    field("colour", &S::colour, {.max = text.max, .since = window_level}),
-                    field("welcome", &S::welcome, {.max = 4'000, .since = window_level, .lines = true}),
-                    field("picks", &S::picks, {.max = featured_max, .since = window_level}),
+                    field("logo", &S::logo, {.max = text.max, .since = release_0_2_level}),
+                    field("colour", &S::colour, {.max = text.max, .since = release_0_2_level}),
+                    field("welcome", &S::welcome, {.max = 4'000, .since = release_0_2_level, .lines = true}),
+                    field("picks", &S::picks, {.max = featured_max, .since = release_0_2_level}),
                     field("new_arrivals", &S::new_arrivals,
-                          {.min = 0, .max = featured_max, .since = window_level}));
+                          {.min = 0, .max = featured_max, .since = release_0_2_level}));
     }
     bool operator==(const Settings&) const = default;
 

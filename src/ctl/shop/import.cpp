@@ -41,9 +41,9 @@ std::map<std::uint64_t, ItemId> chosen_books(const Options& options) {
     return chosen;
 }
 
-std::string json_below_imports_level(const BookRow& row, bool update) {
+std::string json_before_release_0_2(const BookRow& row, bool update) {
     auto patch = shop::to_patch(row);
-    shop::fit_below_imports_level(patch, update);
+    shop::fit_before_release_0_2(patch, update);
     return record::to_json(patch);
 }
 
@@ -195,7 +195,7 @@ private:
         for (std::size_t i = 0; i < batch.size(); ++i) {
             (request.body +=
              shop_plans_ ? batch[i].json
-                         : json_below_imports_level(batch[i].row, context_.options.has("update"))) += ',';
+                         : json_before_release_0_2(batch[i].row, context_.options.has("update"))) += ',';
             if (const auto match = batch[i].match) matches.push_back({i, *match});
         }
         request.body.back() = ']';
@@ -240,7 +240,7 @@ private:
         require_success(*response);
         const auto answer = parse<shop::Imported>(*response);
         if (answer.results.size() != batch.size()) fail_shape("it has not one result for each book");
-        // The first answer tells whether the shop knows the members of shop::imports_level.
+        // The first answer tells whether the shop knows the members of shop::release_0_2_level.
         if (!std::exchange(has_answers_, true)) {
             shop_plans_ = answer.planned;
             if (!shop_plans_ && !chosen_.empty())

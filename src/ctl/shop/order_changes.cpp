@@ -8,6 +8,7 @@
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/money.hpp>
+#include <bookstore/protocol/order_actions.hpp>
 
 #include "ctl/shop/orders.hpp"
 
@@ -16,11 +17,17 @@ namespace {
 
 using boost::asio::awaitable;
 
-/// `part` of the order in the first argument. Every attempt has the same key, so the change is made once.
-/// Throws UsageError.
-http::ClientRequest order_change(Context& context, http::Verb verb, const std::string& part) {
-    auto request = request_to(verb, order_path(context) + "/" + part);
-    if (part != "customer") request.headers.emplace_back("Idempotency-Key", purchase_key(context));
+using Action = shop::ChangeOrder::Action;
+
+/// For the order in the first argument. Every attempt has the same key, so the change is made once. Throws
+/// UsageError.
+http::ClientRequest order_change(Context& context, Action action) {
+    http::ClientRequest request;
+    roles::for_each_order_route([&](const auto& row) {
+        if (row.action == action)
+            request = request_to(row.verb, order_path(context) + "/" + std::string(row.part));
+    });
+    request.headers.emplace_back("Idempotency-Key", purchase_key(context));
     return request;
 }
 
@@ -59,16 +66,17 @@ boost::json::object option_members(const Options& options) {
     return body;
 }
 
-awaitable<int> send_options(Context& context, const std::string& part, http::Verb verb = http::Verb::post) {
-    http::ClientRequest request = order_change(context, verb, part);
+template <Action action>
+awaitable<int> send_options(Context& context) {
+    http::ClientRequest request = order_change(context, action);
     request.body = boost::json::serialize(option_members(context.options));
     return change_and_print(context, std::move(request), "");
 }
 
 awaitable<int> ship_order(Context& context) {
-    if (!context.options.has("correct")) return send_options(context, "shipment");
+    if (!context.options.has("correct")) return send_options<Action::ship>(context);
     if (!context.options.has("tracking")) throw UsageError("--correct: allowed with --tracking");
-    return send_options(context, "shipment", http::Verb::patch);
+    return send_options<Action::correct_tracking>(context);
 }
 
 awaitable<roles::ShownOrder> fetch_shown_order(Context& context) {
@@ -115,14 +123,13 @@ awaitable<int> book_payment(Context& context) {
     const Options& options = context.options;
     if (options.has("undo") && (options.has("amount") || options.has("method")))
         throw UsageError("--undo: allowed without --amount and --method; it takes back the last payment");
-    const http::Verb verb = options.has("undo") ? http::Verb::delete_ : http::Verb::post;
-    return send_with_money(context, order_change(context, verb, "payment"), option_members(options),
-                           "amount");
+    const Action action = options.has("undo") ? Action::undo_payment : Action::pay;
+    return send_with_money(context, order_change(context, action), option_members(options), "amount");
 }
 
 awaitable<int> take_back(Context& context) {
     const Options& options = context.options;
-    http::ClientRequest request = order_change(context, http::Verb::post, "returns");
+    http::ClientRequest request = order_change(context, Action::take_back);
     boost::json::array lines;
     for (const std::string& argument : std::span(options.arguments).subspan(1))
         lines.push_back(wanted_line(argument));
@@ -165,14 +172,14 @@ boost::json::object customer_members(std::span<const std::string> arguments, Emp
 }
 
 awaitable<int> correct_customer(Context& context) {
-    http::ClientRequest request = order_change(context, http::Verb::patch, "customer");
+    http::ClientRequest request = request_to(http::Verb::patch, order_path(context) + "/customer");
     request.body = boost::json::serialize(
         customer_members(std::span(context.options.arguments).subspan(1), EmptyField::removed));
     return change_and_print(context, std::move(request), "");
 }
 
 awaitable<int> erase_customer(Context& context) {
-    http::ClientRequest request = order_change(context, http::Verb::delete_, "customer");
+    http::ClientRequest request = request_to(http::Verb::delete_, order_path(context) + "/customer");
     roles::ShownOrder order;
     bool is_read = true;
     try {
@@ -241,7 +248,7 @@ awaitable<int> issue_invoice(Context& context) {
         boost::json::object body;
         if (!fields.empty())
             body["billing"] = person_members(fields, {"name", "tax_number"}, EmptyField::left_out);
-        http::ClientRequest request = order_change(context, http::Verb::post, "invoices");
+        http::ClientRequest request = order_change(context, Action::invoice);
         request.body = boost::json::serialize(body);
         const http::Response response = co_await send_order_change(context, std::move(request), "");
         require_success(response);
@@ -290,8 +297,6 @@ constexpr CommandOption return_options[] = {
     {"key", "K", "The same key again is the same return."},
 };
 
-} // namespace
-
 const Command sell_command{
     .name = "sell",
     .synopsis = "ITEM[xN]... [FIELD=VALUE...]",
@@ -327,7 +332,7 @@ const Command ready_command{
     .summary = "Tells the customer to collect an order.",
     .details = "By mail, and on the order's page. Needs the admin credential when the shop has one.\n",
     .arguments_min = 1,
-    .run = [](Context& context) { return send_options(context, "ready"); },
+    .run = &send_options<Action::ready>,
 };
 
 const Command invoice_command{
@@ -363,7 +368,7 @@ const Command cancel_command{
                "yourself. Needs the admin credential when the shop has one.\n",
     .options = cancel_options,
     .arguments_min = 1,
-    .run = [](Context& context) { return send_options(context, "cancellation"); },
+    .run = &send_options<Action::cancel>,
 };
 
 const Command return_command{
@@ -405,5 +410,13 @@ const Command erase_command{
     .arguments_min = 1,
     .run = &erase_customer,
 };
+
+} // namespace
+
+std::vector<const Command*> order_commands() {
+    return {&orders_command,   &sell_command,   &paid_command,  &ready_command,    &ship_command,
+            &cancel_command,   &return_command, &slip_command,  &receipt_command,  &invoice_command,
+            &customer_command, &erase_command,  &sales_command, &payments_command, &mails_command};
+}
 
 } // namespace bookstore::ctl

@@ -7,9 +7,10 @@
 
 namespace bookstore::ctl {
 
-extern const Command orders_command, paid_command, ship_command, cancel_command, return_command,
-    customer_command, erase_command, slip_command, receipt_command, sales_command, payments_command,
-    mails_command, sell_command, ready_command, invoice_command;
+extern const Command orders_command, slip_command, receipt_command, sales_command, payments_command,
+    mails_command;
+/// Those and the commands that change an order, as the help lists them.
+std::vector<const Command*> order_commands();
 
 struct ListedOrders {
     std::vector<roles::ShownOrder> orders;

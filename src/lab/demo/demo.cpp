@@ -110,7 +110,7 @@ private:
         if (!execute_) return http::problem(409, "A recording cannot be changed.");
         if (!request.header("Content-Type"))
             return http::problem(415, "Content-Type must be application/json.");
-        if (auto refusal = roles::refuse_unless_json(request.header("Content-Type"))) return *refusal;
+        if (auto refusal = roles::refuse_body_type(request, roles::BodyType::json)) return *refusal;
         json::object result;
         try {
             result = execute_(std::string(json::parse(request.body).at("command").as_string()));

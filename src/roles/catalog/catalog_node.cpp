@@ -1,8 +1,6 @@
 #include <algorithm>
 #include <functional>
-#include <iterator>
 #include <utility>
-#include <variant>
 
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
@@ -48,13 +46,27 @@ awaitable<base::result<Answer>> read_latest(CatalogReplica& replica, Request wan
 
 awaitable<base::result<FoundPerson>> find_person(CatalogReplica& replica, FindPerson wanted,
                                                  base::TimePoint deadline) {
-    const auto reached = co_await replica.read_barrier(deadline);
-    if (!reached) co_return reached.error();
-    if (replica.state().may_be_outdated()) co_return Errc::not_ready;
+    CO_CHECK(co_await barrier_unless_waiting(replica, deadline));
     const shop::Staff staff = replica.state().staff();
     const shop::Employee* employee = shop::find_by_token(staff, wanted.token);
     co_return employee == nullptr ? FoundPerson() : FoundPerson{employee->name, employee->role};
 }
+
+struct ItemOrTopic : Query {
+    void read(http::Parameters& given) {
+        const bool by_item = given.peek("item").has_value();
+        if (by_item == given.peek("topic").has_value())
+            given.refuse("Give either \"item\" or \"topic\": /query?item=N, /query?topic=T.");
+        shape = by_item ? Shape::lookup : Shape::search;
+        read_topic(given, "topic", *this);
+        given.number("item", item);
+    }
+};
+
+struct UpdatedItem {
+    shop::ItemId item{};
+    void read(http::Parameters& given) { given.number("item", item, {.example = "/update?item=N"}); }
+};
 
 class CatalogNode final : public GroupNode {
 public:
@@ -94,9 +106,9 @@ private:
     awaitable<base::result<SavedSettings>> read_settings(ReadSettings wanted, base::TimePoint deadline);
 
     // HTTP.
-    awaitable<http::Response> query(http::Request request);
-    awaitable<http::Response> update(http::Request request);
-    http::Response resync(const http::Request& request) const;
+    Handling query(const http::Request& request, ItemOrTopic wanted);
+    Handling update(http::Request& request, UpdatedItem wanted, json::ForwardedUpdate body);
+    Reply resync(const http::Request& request, const catalog::ResyncPage& page) const;
 
     NodeContext context_;
     std::unique_ptr<catalog::BookIndex> index_;
@@ -221,30 +233,22 @@ awaitable<base::result<SavedSettings>> CatalogNode::read_settings(ReadSettings w
 std::vector<http::Route> CatalogNode::routes() {
     if (!serving_) return {};
     using enum http::Verb;
-    using http::Access;
-    using http::Request;
-    std::vector<http::Route> routes{
-        {get, "/query", [this](Request r) { return query(std::move(r)); }, Access::cluster},
-        {post, "/update", [this](Request r) { return update(std::move(r)); }, Access::administrator},
-        {get, "/resync", [this](Request r) { return resync(r); }, Access::cluster},
-        {get, "/heartbeat",
-         [this](Request) {
-             return heartbeat_response(context_.config, replica_.status(), readiness().ready);
-         },
-         Access::cluster, true, true},
-    };
-    std::ranges::move(member_routes(replica_, cluster::Role::catalog), std::back_inserter(routes));
-    std::ranges::move(backup_routes(serving_->backups), std::back_inserter(routes));
-    return routes;
+    Routes routes(context_.scheduler);
+    const auto route = routes.of(*this);
+    route(get, "/query", for_cluster, &CatalogNode::query);
+    route(post, "/update", {.access = http::Access::administrator, .body = BodyType::any},
+          &CatalogNode::update);
+    route(get, "/resync", for_cluster, &CatalogNode::resync);
+    route(get, "/heartbeat", for_heartbeat, [this](http::Request&) {
+        return heartbeat_response(context_.config, replica_.status(), readiness().ready);
+    });
+    member_routes(routes, replica_, cluster::Role::catalog);
+    backup_routes(routes, serving_->backups, cluster::Role::catalog);
+    return std::move(routes.all);
 }
 
-awaitable<http::Response> CatalogNode::query(http::Request request) {
-    const bool by_item = request.parameter("item").has_value();
-    if (by_item == request.parameter("topic").has_value())
-        co_return http::problem(400, "Give either \"item\" or \"topic\": /query?item=N, /query?topic=T.");
-    auto parsed = by_item ? parse_lookup(request) : parse_search(request);
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    Query query = std::get<Query>(std::move(parsed));
+Handling CatalogNode::query(const http::Request& request, ItemOrTopic wanted) {
+    Query query = std::move(wanted);
     base::result<QueryAnswer> answer = Errc::not_ready;
     if (const auto version = request.header("Bookstore-Min-Version")) {
         const auto minimum = json::parse_positive(*version);
@@ -257,45 +261,34 @@ awaitable<http::Response> CatalogNode::query(http::Request request) {
     if (!answer && answer.error() == Errc::too_large)
         co_return http::problem(
             422, "This topic has more books than one answer holds. Page by page: /v1/books?topic=.");
-    if (!answer) co_return http::problem_from(answer.error());
+    if (!answer) co_return answer.error();
     http::Response response = http::json_response(answer->body, answer->status);
     if (answer->status != 200) response.content_type = "application/problem+json";
-    co_return std::move(response)
-        .with("Bookstore-Version", std::to_string(answer->version))
-        .with("Bookstore-Source", "replica " + std::to_string(context_.config.id));
+    co_return read_at(std::move(response), context_.config.id, answer->version);
 }
 
-awaitable<http::Response> CatalogNode::update(http::Request request) {
-    const auto item = request.parameter("item");
-    if (!item) co_return http::problem(400, "The parameter \"item\" is missing: /update?item=N.");
-    const auto number = json::parse_positive(*item);
-    if (!number) co_return http::problem(400, "The parameter \"item\" must be a positive integer.");
-    auto body = record::parse_json<json::ForwardedUpdate>(request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
-    shop::Update& update = *body.value;
-    update.item = shop::ItemId{*number};
-    record::Parsed<shop::CatalogCommand> command{std::move(update), {}};
-    const auto propose = [this, forwarded = body.value->order ==
-                                            0](std::string bytes, base::TimePoint deadline, cluster::Repeat) {
+Handling CatalogNode::update(http::Request& request, UpdatedItem wanted, json::ForwardedUpdate body) {
+    shop::Update& update = body;
+    update.item = wanted.item;
+    shop::CatalogCommand command = std::move(update);
+    const auto propose = [this, forwarded = body.order == 0](std::string bytes, base::TimePoint deadline,
+                                                             cluster::Repeat) {
         return forwarded ? replica_.propose(std::move(bytes), deadline)
                          : replica_.propose_anywhere(std::move(bytes), deadline);
     };
     ShopLink link(context_, propose, [this] { return replica_.feature_level(); });
     const ChangeContext changes{link, [this] { return replica_.status().shortage; }};
-    auto response = co_await propose_change(changes, std::move(request), std::move(command));
-    if (response.status != 200) co_return response;
-    auto book = record::parse_json<shop::OriginalBook>(response.body, record::Source::own);
-    response.body = record::to_json(json::Books{{book.value.value_or(shop::OriginalBook())}});
-    co_return response;
+    Reply reply = co_await propose_change(changes, request, std::move(command));
+    if (reply.status == 200)
+        reply.body = record::to_json(json::Books{{record::own_json<shop::OriginalBook>(reply.body)}});
+    co_return reply;
 }
 
-http::Response CatalogNode::resync(const http::Request& request) const {
-    if (!replica_.status().contents_whole) return http::problem_from(Errc::not_ready);
-    auto response = catalog::resync_response(request, state_);
-    if (response.status == 200)
-        response.with("Bookstore-Version", std::to_string(replica_.applied()))
-            .with("Bookstore-Source", "replica " + std::to_string(context_.config.id));
-    return response;
+Reply CatalogNode::resync(const http::Request&, const catalog::ResyncPage& page) const {
+    if (!replica_.status().contents_whole) return Errc::not_ready;
+    auto response = catalog::resync_response(page, state_);
+    if (response.status != 200) return response;
+    return read_at(std::move(response), context_.config.id, replica_.applied());
 }
 
 } // namespace

@@ -17,16 +17,14 @@ awaitable<base::result<std::string>> preview_batch(CatalogReplica& replica, std:
     const auto decoded = shop::decode_catalog_command(command);
     const auto* import = decoded ? std::get_if<shop::ImportBooks>(&*decoded) : nullptr;
     if (import == nullptr) co_return Errc::invalid_argument;
-    const auto reached = co_await replica.read_barrier(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await replica.read_barrier(deadline));
     co_return shop::encode(replica.state().preview(*import));
 }
 
 awaitable<base::result<FoundImports>> find_imports(CatalogReplica& replica, FindImports wanted,
                                                    base::TimePoint deadline) {
     if (!replica.leading()) co_return Errc::not_leader;
-    const auto reached = co_await replica.read_barrier(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await replica.read_barrier(deadline));
     if (replica.state().may_be_outdated()) co_return Errc::not_ready;
     FoundImports found{replica.state().imports()};
     if (wanted.id != shop::EntryNumber{})
@@ -38,17 +36,15 @@ awaitable<base::result<FoundDescriptions>> find_descriptions(CatalogReplica& rep
                                                              base::TimePoint deadline) {
     if (!replica.leading()) co_return Errc::not_leader;
     if (wanted.versions.empty()) co_return Errc::invalid_argument;
-    const auto reached = co_await replica.read_barrier(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await replica.read_barrier(deadline));
     base::Selection selection{
         .table = shop::descriptions_table, .limit = wanted.versions.size(), .keys = wanted.versions};
     std::ranges::sort(selection.keys);
-    const auto rows = co_await read_archive(replica, replica.state(), std::move(selection), deadline);
-    if (!rows) co_return rows.error();
+    CO_TRY(rows, co_await read_archive(replica, replica.state(), std::move(selection), deadline));
     FoundDescriptions found;
     for (const std::int64_t version : wanted.versions) {
         std::string& text = found.texts.emplace_back();
-        for (const base::Row& row : *rows)
+        for (const base::Row& row : rows)
             if (std::get<std::int64_t>(row.front()) == version) text = std::get<std::string>(row.back());
     }
     co_return found;

@@ -84,8 +84,7 @@ awaitable<base::result<FetchJournalAnswer>> JournalSource::answer(FetchJournal r
     };
     if (request.after &&
         must_stop(*request.after)) { // a new leader may still be applying, and a paused one may be deposed
-        const auto reached = co_await replica_.read_barrier(deadline);
-        if (!reached) co_return reached.error();
+        CO_CHECK(co_await replica_.read_barrier(deadline));
     }
     if (request.after && must_stop(*request.after)) {
         co_await stop_selling(*request.after, deadline);
@@ -97,8 +96,7 @@ awaitable<base::result<FetchJournalAnswer>> JournalSource::answer(FetchJournal r
         auto answer = co_await read(request.after->number, deadline);
         if (!answer || (answer->page.after == *request.after && !answer->waiting)) co_return answer;
     }
-    const auto reached = co_await replica_.read_barrier(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await replica_.read_barrier(deadline));
     if (request.after) co_return co_await read(request.after->number, deadline);
 
     awaited_ = replica_.state().journal().head.number;
@@ -133,9 +131,8 @@ awaitable<base::result<FetchJournalAnswer>> JournalSource::read(shop::EntryNumbe
     if (after < state.journal().confirmed.number) {
         const base::Selection pages{shop::confirmed_entries_table, static_cast<std::int64_t>(after),
                                     stored_pages_max};
-        auto found = co_await read_archive(replica_, state, pages, deadline);
-        if (!found) co_return found.error();
-        rows = std::move(*found);
+        CO_TRY(found, co_await read_archive(replica_, state, pages, deadline));
+        rows = std::move(found);
     }
     if (!replica_.leading() || replica_.phase() != replication::Phase::serving)
         co_return base::Errc::not_leader;

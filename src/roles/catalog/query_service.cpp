@@ -152,8 +152,7 @@ void answer_owner_pages(const Query& query, const shop::CatalogState& state, Que
 
 std::string sitemap_json(const Query& query, const shop::CatalogState& state) {
     const std::uint64_t count = state.listed_count(), skipped = std::min(query.item - 1, count) * query.limit;
-    return R"({"ids":)" + record::to_json(state.listed_ids(skipped, query.limit)) + R"(,"count":)" +
-           std::to_string(count) + "}";
+    return record::to_json(json::ListedIds{state.listed_ids(skipped, query.limit), count});
 }
 
 } // namespace
@@ -186,7 +185,8 @@ base::result<QueryAnswer> answer_query(const Query& query, const shop::CatalogSt
         answer.tags = query.tags();
         add_tags(answer, books);
     } else if (query.shape == Query::Shape::topics) {
-        json::TopicPage page{state.topics(query.topic.value_or(""), query.limit + 1)};
+        const auto topics = state.topics(query.topic.value_or(""), query.limit + 1);
+        json::TopicPage page{{topics.begin(), topics.end()}};
         if (page.topics.size() > query.limit) {
             page.topics.pop_back();
             page.next = page.topics.back();
@@ -304,12 +304,14 @@ UsedImages find_used_images(const FindUsedImages& wanted, const shop::CatalogSta
     return used;
 }
 
-http::Response resync_response(const http::Request& request, const shop::CatalogState& state) {
-    const auto parsed = parse_page(request, "an item number", resync_page_max);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) return *refusal;
-    const auto& page = std::get<PageRequest>(parsed);
+void ResyncPage::read(http::Parameters& given) {
+    read_after(given, after, "an item number");
+    given.number("limit", limit, {.max = resync_page_max});
+}
+
+http::Response resync_response(const ResyncPage& page, const shop::CatalogState& state) {
     const std::size_t limit = page.limit.value_or(resync_books_max);
-    const Books books = state.all(shop::ItemId{page.after}, limit + 1);
+    const Books books = state.all(page.after, limit + 1);
     if (!page.limit && books.size() > limit)
         return http::problem(422, "There are more than " + std::to_string(limit) +
                                       " books. Read them page by page: /resync?limit=" +

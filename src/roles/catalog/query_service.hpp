@@ -58,10 +58,16 @@ private:
     http::RequestScheduler turns_;
 };
 
+struct ResyncPage {
+    shop::ItemId after{};
+    std::optional<std::size_t> limit;
+    void read(http::Parameters& given);
+};
+
 /// GET /resync: books with the copies sold of each, so that replicas can be compared. Pages have a limit of
 /// resync_page_max. Without a limit, all books of a catalogue of at most resync_books_max, else 422.
 /// Bookstore-Digest is recomputed from the rows; a larger state has none.
-http::Response resync_response(const http::Request& request, const shop::CatalogState& state);
+http::Response resync_response(const ResyncPage& page, const shop::CatalogState& state);
 inline constexpr std::size_t resync_page_max = 2'000;
 inline constexpr std::size_t resync_books_max = 25'000;       ///< about 4 MB; 15 MB with the longest titles
 inline constexpr std::size_t resync_digest_rows_max = 50'000; ///< books and sales

@@ -58,8 +58,7 @@ awaitable<base::result<std::uint64_t>> ReservationService::confirm_leadership(ba
 
 awaitable<base::result<FoundReservations>> ReservationService::find(FindReservations wanted,
                                                                     base::TimePoint deadline) {
-    const auto reached = co_await confirm_leadership(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await confirm_leadership(deadline));
     const shop::CatalogState& state = replica_.state();
     FoundReservations found;
     if (wanted.id == shop::EntryNumber{} && wanted.key.empty())
@@ -72,16 +71,14 @@ awaitable<base::result<FoundReservations>> ReservationService::find(FindReservat
 
 awaitable<base::result<FoundStrayPayments>> ReservationService::find_payments(FindStrayPayments wanted,
                                                                               base::TimePoint deadline) {
-    const auto reached = co_await confirm_leadership(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await confirm_leadership(deadline));
     FoundStrayPayments found{replica_.state().stray_payments(wanted.after, FindStrayPayments::count_max)};
     co_return found;
 }
 
 awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteRequest wanted,
                                                                         base::TimePoint deadline) {
-    const auto reached = co_await confirm_leadership(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await confirm_leadership(deadline));
     const shop::Settings* saved = replica_.state().settings();
     if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
         co_return shop::CatalogOutcome(shop::NotReady());
@@ -89,8 +86,7 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
 }
 
 Call<Overdue> ReservationService::find_overdue(NoRequest, base::TimePoint deadline) {
-    const auto reached = co_await confirm_leadership(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await confirm_leadership(deadline));
     has_deadlines_ = true; // a shop that has given up its checkout still erases customers
     co_return find_due().overdue;
 }

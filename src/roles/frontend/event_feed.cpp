@@ -6,8 +6,6 @@
 
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/protocol/http_api.hpp>
-
 namespace bookstore::roles::frontend {
 namespace {
 
@@ -89,10 +87,8 @@ std::uint64_t EventFeed::failed_since(base::TimePoint since) const {
     return static_cast<std::uint64_t>(failures_.end() - first);
 }
 
-http::Response EventFeed::respond(const http::Request& request) const {
-    const auto parsed = parse_page(request, "the id of an event", events_max);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) return *refusal;
-    std::uint64_t after = std::get<PageRequest>(parsed).after;
+http::Response EventFeed::respond(const http::Request&, After wanted) const {
+    std::uint64_t after = wanted.id;
     if (after > last_id_) after = 0; // known from before this process started
     const std::uint64_t count = std::min(last_id_ - after, std::uint64_t{events_.size()});
     std::string body = R"({"events":[)";

@@ -14,7 +14,7 @@
 #include <bookstore/base/scheduler.hpp>
 #include <bookstore/cluster/config.hpp>
 #include <bookstore/cluster/health.hpp>
-#include <bookstore/http/message.hpp>
+#include <bookstore/protocol/http_api.hpp>
 
 namespace bookstore::roles::frontend {
 
@@ -33,7 +33,11 @@ public:
     void purchase_failed();
 
     std::uint64_t last_id() const { return last_id_; }
-    http::Response respond(const http::Request& request) const;
+    struct After {
+        std::uint64_t id = 0;
+        void read(http::Parameters& given) { read_after(given, id, "the id of an event"); }
+    };
+    http::Response respond(const http::Request& request, After wanted) const;
 
 private:
     /// What the feed knows about a group.

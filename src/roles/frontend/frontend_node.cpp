@@ -2,7 +2,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <variant>
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
@@ -14,14 +13,10 @@
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/books/book_files.hpp"
-#include "roles/frontend/books/image_routes.hpp"
-#include "roles/frontend/books/import_routes.hpp"
 #include "roles/frontend/books/leased_cache.hpp"
 #include "roles/frontend/books/read_handler.hpp"
 #include "roles/frontend/event_feed.hpp"
-#include "roles/frontend/orders/checkout_routes.hpp"
 #include "roles/frontend/orders/journal_handler.hpp"
-#include "roles/frontend/orders/paper_routes.hpp"
 #include "roles/frontend/orders/purchase_handler.hpp"
 #include "roles/frontend/pages/shop_pages.hpp"
 #include "roles/frontend/pages/web_pages.hpp"
@@ -29,7 +24,6 @@
 #include "roles/frontend/settings/staff_routes.hpp"
 #include "roles/frontend/status.hpp"
 #include "roles/group/group_member.hpp"
-#include "roles/link/change_route.hpp"
 
 namespace bookstore::roles {
 
@@ -60,6 +54,9 @@ public:
     awaitable<void> stop(base::TimePoint deadline) override;
 
 private:
+    awaitable<std::string> description(shop::ItemId item, base::TimePoint deadline);
+    void purchase_routes(Routes& routes);
+
     // Internal protocol.
     awaitable<base::result<InvalidationAnswer>> invalidate(Invalidation message, base::TimePoint);
     void on_new_leader(const std::string& message);
@@ -81,13 +78,18 @@ private:
     cluster::RetryBudget order_budget_ = frontend::request_budget();
     ShopLink link_{context_, catalog_,
                    frontend::OrderCaller{context_, selector_, order_budget_, metrics_.read_retries},
-                   [this] { return selector_.shop_feature_level(); }};
+                   [this] { return selector_.levels.of_shop(); }};
     frontend::PurchaseHandler purchases_;
     frontend::JournalHandler journal_;
     frontend::BookFileHandler files_;
-    ChangeContext changes_;
     payments::Cashier cashier_{link_};
-    frontend::RouteContext checkout_;
+    const frontend::RouteContext routes_{link_,
+                                         cashier_,
+                                         selector_,
+                                         settings_,
+                                         reads_,
+                                         ChangeContext{link_, [this] { return selector_.full_disks(); },
+                                                       std::bind_front(&FrontendNode::description, this)}};
 };
 
 FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe)
@@ -103,107 +105,76 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       reads_(context, cache_, lease_, selector_, metrics_),
       purchases_(link_, selector_, order_budget_, settings_, metrics_, events_),
       journal_(context, selector_),
-      files_(context.scheduler, context.config.currency),
-      changes_{link_, [this] { return selector_.full_disks(); },
-               std::bind_front(&frontend::ReadHandler::answer, &reads_)},
-      checkout_{link_, cashier_, selector_, settings_} {}
+      files_(context.scheduler, context.config.currency) {}
 
 std::vector<http::Route> FrontendNode::routes() {
-    using http::Access;
+    using namespace frontend;
+    using enum http::Verb;
+    using enum http::Access;
     using http::Request;
-    using http::Verb;
-    const auto read = [this](ReadRequest (*parse)(const Request&)) {
-        return [this, parse](Request request) {
-            auto parsed = parse(request);
-            return reads_.answer(std::move(parsed), std::move(request));
-        };
-    };
-    const auto buy = [this](Request& r, http::Responder to) { purchases_.buy(r, std::move(to)); };
-    const auto create_order =
-        [this, reserved = frontend::reserved_order_route(checkout_).handler](Request& r, http::Responder to) {
-            purchases_.create_order(r, std::move(to), reserved);
-        };
-    // The whole journal is an export of all sales.
-    const auto journal = [this](Request& r, http::Responder to) {
-        if (!r.parameter("item") && !r.parameter("order") && !http::is_owner(context_.config.credentials, r))
-            return std::move(to).send(http::owners_only());
-        journal_.answer(r, std::move(to));
-    };
-    const Access buyers = frontend::purchase_access(context_.config);
-    std::vector<http::Route> routes{
-        // The original surface.
-        {Verb::get, "/search", read(&parse_search)},
-        {Verb::get, "/lookup", read(&parse_lookup)},
-        {Verb::post, "/buy", buy, buyers},
-        {Verb::get, "/getcatalog",
-         [this](Request) { return frontend::next_replica(monitor_, Role::catalog); }, Access::internal},
-        {Verb::get, "/getorder", [this](Request) { return frontend::next_replica(monitor_, Role::order); },
-         Access::internal},
-        {Verb::get, "/crashed", [this](Request r) { return frontend::crashed(monitor_, r); },
-         Access::internal},
-        {Verb::get, "/invalidate", [this](Request r) { return frontend::invalidate(cache_, r); },
-         Access::cluster},
-        // /v1.
-        {Verb::get, "/v1/books?topic&q&limit&after&ids&isbn&sort&in_stock&stock_max&listed&author",
-         read(&parse_books)},
-        {Verb::get, "/v1/books/{id}", read(&parse_book)},
-        {Verb::get, "/v1/topics?limit&after", read(&parse_topics)},
-        // /readyz for the public, who must not see the reason.
-        {Verb::get, "/v1/shop/ready",
-         [this](const Request&) {
-             return readiness().ready
-                        ? http::json_response(R"({"ready":true})")
-                        : http::problem_from(base::Errc::not_ready, "The shop cannot take orders just now.");
-         },
-         Access::open, true, true},
-        change_route<shop::AddBook>(Verb::post, "/v1/books", changes_),
-        change_route<shop::EditBook>(Verb::patch, "/v1/books/{id}", changes_),
-        change_route<shop::ChangeStock>(Verb::post, "/v1/stock-changes", changes_),
-        change_route<shop::ImportBooks>(Verb::post, "/v1/book-batches?dry_run", changes_,
-                                        shop::ImportBooks::json_bytes_max),
-        {.verb = Verb::post,
-         .pattern = "/v1/book-files?defaults&columns&encoding&partial",
-         .handler =
-             [this](Request& r, http::Responder to) {
-                 files_.answer(r, std::move(to), settings_.last()->settings.locale);
-             },
-         .access = Access::administrator,
-         .body_bytes_max = context_.config.upload_bytes_max},
-        {Verb::post, "/v1/orders", create_order, buyers},
-        {Verb::get, "/v1/orders/{number}", [this](Request r) { return purchases_.find_order(std::move(r)); }},
-        {Verb::get, "/v1/journal?after&limit&wait&item&order", journal, Access::administrator},
-        {Verb::get, "/heartbeat",
-         [this](Request) {
-             return heartbeat_response(context_.config, replication::Status(), readiness().ready);
-         },
-         Access::cluster, true, true},
-        {Verb::get, "/v1/status",
-         [this](Request) {
-             return http::json_response(frontend::status_page(context_, monitor_, cache_, metrics_, events_,
-                                                              readiness(), settings_));
-         },
-         Access::internal},
-        {Verb::get, "/v1/events?after", [this](const Request& r) { return events_.respond(r); },
-         Access::internal},
-        {Verb::get, "/openapi.json",
-         [](Request) { return http::json_response(std::string(frontend::openapi_json)); }},
-    };
-    std::ranges::move(frontend::import_routes(changes_), std::back_inserter(routes));
-    for (const auto more :
-         {&frontend::reservation_routes, &frontend::checkout_routes, &frontend::order_change_routes,
-          &frontend::order_list_routes, &frontend::customer_routes, &frontend::settings_routes,
-          &frontend::staff_routes, &frontend::paper_routes, &frontend::mail_routes, &frontend::image_routes})
-        std::ranges::move(more(checkout_), std::back_inserter(routes));
-    std::ranges::move(frontend::page_routes(checkout_, reads_), std::back_inserter(routes));
-    std::ranges::move(pages_.routes(), std::back_inserter(routes));
-    for (http::Route& route : frontend::web_routes(context_, settings_)) {
-        route.pattern += "?*"; // other sites add parameters to their links
-        routes.push_back(std::move(route));
-    }
-    if (context_.config.get_buy) routes.push_back({Verb::get, "/buy", buy, buyers, false});
-    for (http::Route& route : routes)
-        route.staff = &staff_;
-    return routes;
+    Routes routes(context_.scheduler, std::bind_front(&compat::ShopLevels::require, &selector_.levels));
+    purchase_routes(routes);
+    for (AddRoutes* add : {book_routes, reservation_routes, checkout_routes, order_change_routes,
+                           order_list_routes, customer_routes, settings_routes, staff_routes, paper_routes,
+                           mail_routes, image_routes, page_routes})
+        add(routes, routes_);
+    original_routes(routes, monitor_, cache_);
+    pages_.add_routes(routes);
+    web_routes(routes, context_, settings_);
+    routes.of(journal_)(get, "/v1/journal", {administrator}, &JournalHandler::answer);
+    routes.of(events_)(get, "/v1/events", {internal}, &EventFeed::respond);
+
+    const auto route = routes.of(*this);
+    route(
+        post, "/v1/book-files",
+        {.access = administrator, .body = BodyType::any, .body_bytes_max = context_.config.upload_bytes_max},
+        [this](Request& request, http::Responder responder, BookFileOptions options) {
+            options.locale = settings_.last()->settings.locale;
+            files_.answer(request, std::move(responder), std::move(options));
+        });
+    // /readyz for the public, who must not see the reason.
+    route(get, "/v1/shop/ready", {.access = open, .in_reserve = true}, [this](Request&) {
+        return readiness().ready
+                   ? http::json_response(R"({"ready":true})")
+                   : http::problem_from(base::Errc::not_ready, "The shop cannot take orders just now.");
+    });
+    route(get, "/heartbeat", for_heartbeat, [this](Request&) {
+        return heartbeat_response(context_.config, replication::Status(), readiness().ready);
+    });
+    route(get, "/v1/status", {internal}, [this](Request&) {
+        return http::json_response(
+            status_page(context_, monitor_, cache_, metrics_, events_, readiness(), settings_));
+    });
+    route(get, "/openapi.json", {open},
+          [](Request&) { return http::json_response(std::string(openapi_json)); });
+    for (http::Route& each : routes.all)
+        each.staff = &staff_;
+    return std::move(routes.all);
+}
+
+void FrontendNode::purchase_routes(Routes& routes) {
+    using enum http::Verb;
+    const http::Access buyers = frontend::purchase_access(context_.config);
+    const auto route = routes.of(purchases_);
+    route(post, "/buy", {.access = buyers, .body = BodyType::any}, &frontend::PurchaseHandler::buy);
+    if (context_.config.get_buy)
+        route(get, "/buy", {.access = buyers, .safe = false}, &frontend::PurchaseHandler::buy);
+    route(post, "/v1/orders", {.access = buyers, .body = BodyType::json},
+          [this, reserved = frontend::reserved_order_handler(routes, routes_)](
+              http::Request& request, http::Responder responder, Checked<Purchase> purchase) {
+              // A valid purchase names no reservation, so its body is parsed only once.
+              if (purchase)
+                  return purchases_.create_order(request, std::move(responder), std::move(*purchase));
+              if (record::has_member(request.body, "reservation"))
+                  return reserved(request, std::move(responder));
+              std::move(responder).send(purchase.error());
+          });
+}
+
+awaitable<std::string> FrontendNode::description(shop::ItemId item, base::TimePoint deadline) {
+    const Query query = Query::of(Query::Shape::book, number(item));
+    const auto found = co_await reads_.find(query, deadline);
+    co_return found ? record::own_json<shop::Book>(found->body).description : "";
 }
 
 http::CachedResponder FrontendNode::cached_responder() {

@@ -6,9 +6,7 @@
 #include <prometheus/counter.h>
 
 #include <bookstore/base/mutant.hpp>
-#include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/protocol/http_api.hpp>
 
 namespace bookstore::roles::frontend {
 
@@ -17,7 +15,7 @@ using cluster::ReplicaState;
 using cluster::Role;
 
 ReplicaSelector::ReplicaSelector(const NodeContext& context, cluster::HealthMonitor& monitor)
-    : config_(context.config), scheduler_(context.scheduler), monitor_(monitor) {}
+    : levels(context, monitor), config_(context.config), scheduler_(context.scheduler), monitor_(monitor) {}
 
 std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned> avoided) {
     const auto now = scheduler_.now();
@@ -70,46 +68,6 @@ bool ReplicaSelector::any_alive(Role role) const {
     return false;
 }
 
-std::uint64_t ReplicaSelector::feature_level(Role role) const {
-    std::uint64_t level = 0;
-    for (unsigned id = 0; id < monitor_.ids(role); ++id)
-        level = std::max(level, monitor_.view(role, id).last.group_feature_level);
-    return level;
-}
-
-std::uint64_t ReplicaSelector::shop_feature_level() const {
-    const std::uint64_t catalog = feature_level(Role::catalog), order = feature_level(Role::order);
-    return order == 0 ? catalog : std::min(catalog, order);
-}
-
-boost::asio::awaitable<bool> ReplicaSelector::wait_for_level(std::function<bool()> has_level,
-                                                             base::TimePoint deadline) {
-    constexpr base::Duration poll_interval = base::milliseconds(50);
-    const auto began = scheduler_.now();
-    const auto until = began + std::min(2 * config_.health.interval, (deadline - began) / 2);
-    while (!has_level() && scheduler_.now() < until)
-        co_await net::sleep_until(scheduler_, scheduler_.now() + poll_interval);
-    co_return has_level();
-}
-
-http::Response ReplicaSelector::level_refusal(std::uint64_t level) const {
-    for (const Role role : {Role::catalog, Role::order})
-        if (const auto used = feature_level(role); used != 0 && used < level && up(role) > 0)
-            return feature_level_response(level);
-    const Role silent = feature_level(Role::catalog) < level ? Role::catalog : Role::order;
-    return http::problem_from(
-        Errc::not_ready,
-        "This frontend reaches no " + std::string(to_string(silent)) +
-            " replica that is ready. Check that they run, and that no firewall blocks them.");
-}
-
-std::size_t ReplicaSelector::up(Role role) const {
-    std::size_t up = 0;
-    for (unsigned id = 0; id < monitor_.ids(role); ++id)
-        if (monitor_.view(role, id).state == ReplicaState::up) ++up;
-    return up;
-}
-
 std::string ReplicaSelector::full_disks() const {
     std::string full;
     for (const auto& view : monitor_.views()) {
@@ -141,8 +99,9 @@ std::optional<ReplicaAttempts::Attempt> ReplicaAttempts::try_next(std::optional<
     if (!replica) return std::nullopt;
     ++asked_;
     // One round trip for the call, and one for the invalidation that a write sends to this frontend.
-    const base::TimePoint deadline = retry_.attempt_deadline(now + 2 * selector_.round_trip(role_, *replica));
-    return Attempt{*replica, &context_.directory->address(role_, *replica), deadline};
+    const base::TimePoint usual = retry_.attempt_deadline(now + 2 * selector_.round_trip(role_, *replica));
+    const base::TimePoint deadline = std::clamp(now + too_short_, usual, retry_.deadline());
+    return Attempt{*replica, &context_.directory->address(role_, *replica), deadline, deadline - now};
 }
 
 boost::asio::awaitable<std::optional<ReplicaAttempts::Attempt>> ReplicaAttempts::next() {
@@ -169,6 +128,7 @@ void ReplicaAttempts::answered(const Attempt& attempt) {
 
 bool ReplicaAttempts::failed(const Attempt& attempt, boost::system::error_code why) {
     last_failed_ = attempt.replica;
+    if (why == Errc::timed_out) too_short_ = attempt.length;
     selector_.failed(role_, attempt.replica, why);
     retry_.record(why);
     if (why == Errc::overloaded && asked_ >= selector_.up(role_)) return false; // all of them are

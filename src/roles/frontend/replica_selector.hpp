@@ -14,6 +14,8 @@
 #include <bookstore/protocol/methods.hpp>
 #include <bookstore/roles/group/node.hpp>
 
+#include "roles/compat/shop_levels.hpp"
+
 namespace bookstore::roles::frontend {
 
 /// Round-robin over the replicas that are up. Health checks need seconds to find a replica that hangs, so one
@@ -40,33 +42,17 @@ public:
     bool any_alive(cluster::Role role) const;
     /// See HealthMonitor::awaited_until().
     bool awaits(cluster::Role role) const { return scheduler_.now() < monitor_.awaited_until(role); }
-    std::size_t up(cluster::Role role) const;
+    std::size_t up(cluster::Role role) const { return monitor_.up(role); }
     /// Of the last heartbeat.
     base::Duration round_trip(cluster::Role role, unsigned replica) const {
         return monitor_.view(role, replica).last.round_trip;
     }
-    /// The feature level that the group of `role` uses, from the last heartbeats; 0: unknown.
-    std::uint64_t feature_level(cluster::Role role) const;
-    /// The lower one of both groups, because the order group stores the entries of changes. That of the
-    /// catalog while the other is unknown.
-    std::uint64_t shop_feature_level() const;
-    /// Whether both groups are known to use `level`.
-    bool has_level(std::uint64_t level) const {
-        return feature_level(cluster::Role::catalog) >= level && feature_level(cluster::Role::order) >= level;
-    }
-    /// A new shop raises its feature level at once, but only the next heartbeat tells of it. Waits until
-    /// `has_level` holds, for two heartbeats and half the time to `deadline` at most, and returns its value.
-    boost::asio::awaitable<bool> wait_for_level(std::function<bool()> has_level, base::TimePoint deadline);
-    boost::asio::awaitable<bool> wait_for_level(std::uint64_t level, base::TimePoint deadline) {
-        return wait_for_level([this, level] { return has_level(level); }, deadline);
-    }
-    /// 503 to a request that needs `level`. Asks for an upgrade only if replicas that are up use a lower one.
-    http::Response level_refusal(std::uint64_t level) const;
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;
-    bool shop_is_closed() const { return monitor_.shop_is_closed(); }
     /// By the heartbeats; nothing if it is down or has just let a request time out.
     std::optional<unsigned> leader(cluster::Role role);
+
+    const compat::ShopLevels levels;
 
 private:
     /// Another replica that is up has answered its last heartbeat much sooner.
@@ -109,6 +95,7 @@ public:
         unsigned replica = 0;
         const net::Endpoint* endpoint = nullptr; ///< in the directory
         base::TimePoint deadline;
+        base::Duration length{}; ///< from its start to `deadline`
     };
 
     ReplicaAttempts(const NodeContext& context, ReplicaSelector& selector, cluster::RetryBudget& budget,
@@ -138,6 +125,9 @@ private:
     base::TimePoint wait_until_; ///< for a replica that gets ready
     std::size_t asked_ = 0;      ///< in this round
     std::optional<unsigned> last_failed_;
+    /// The length of the last attempt that timed out. No later one is shorter: on a full link all replicas
+    /// are slow, and more attempts only add to its load.
+    base::Duration too_short_{};
 };
 
 /// A frontend's way to the order group, for ShopLink. Thread: the loop. References outlive this and its

@@ -274,7 +274,7 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
     if (auto list = tie_breakers(*context.directory); !list.empty()) page["tie_breakers"] = std::move(list);
     if (const auto broken = context.config.unsafe.broken(); !broken.empty())
         page["unsafe"] = bj::array(broken.begin(), broken.end());
-    if (settings.is_closed()) page["closed"] = true;
+    if (settings.selling() == Selling::closed) page["closed"] = true;
     if (const shop::Settings& saved = settings.last()->settings; saved.is_saved()) {
         if (usable_payments(context.config, saved) != saved.payments) page["lacks_stripe"] = true;
         const std::vector<std::string> ignored = cluster::overridden_keys(context.config);
@@ -287,17 +287,38 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
     return bj::serialize(page);
 }
 
-http::Response next_replica(cluster::HealthMonitor& monitor, cluster::Role role) {
+namespace {
+
+struct ReplicaQuery {
+    std::optional<std::string> id;
+    void read(http::Parameters& given) {
+        id = given.text({.name = "id", .type = "integer", .required = true, .min = 0});
+    }
+};
+
+struct InvalidationQuery {
+    std::optional<shop::ItemId> item;
+    std::optional<std::string> topic;
+    void read(http::Parameters& given) {
+        given.number("item", item);
+        topic = json::parse_topic(given.text({"topic"}).value_or(""));
+    }
+};
+
+/// The id of the next available replica.
+template <cluster::Role role>
+Reply next_replica(cluster::HealthMonitor& monitor, const http::Request&) {
     if (const auto replica = monitor.next(role)) return http::text_response(std::to_string(*replica));
     return http::problem_from(base::Errc::not_ready,
                               "No " + std::string(to_string(role)) + " replica is up.");
 }
 
-http::Response crashed(const cluster::HealthMonitor& monitor, const http::Request& request) {
+/// Whether this catalog replica was seen down since it last resynchronised.
+Reply crashed(const cluster::HealthMonitor& monitor, const http::Request&, const ReplicaQuery& query) {
     const std::size_t count = monitor.ids(cluster::Role::catalog);
     const std::string allowed =
         "a catalog replica's id, an integer from 0 to " + std::to_string(count - 1) + ".";
-    const auto text = request.parameter("id");
+    const auto& text = query.id;
     if (!text) return http::problem(400, "The parameter \"id\" is missing: " + allowed);
     const auto id = *text == "0" ? std::optional<std::uint64_t>(0) : json::parse_positive(*text);
     if (!id) return http::problem(400, "The parameter \"id\" must be " + allowed);
@@ -306,18 +327,27 @@ http::Response crashed(const cluster::HealthMonitor& monitor, const http::Reques
     return http::text_response(view.crashed ? "True" : "False");
 }
 
-http::Response invalidate(LeasedCache& cache, const http::Request& request) {
-    if (const auto text = request.parameter("item")) {
-        const auto item = json::parse_positive(*text);
-        if (!item) return http::problem(400, "The parameter \"item\" must be a positive integer.");
-        cache.drop(item_tag(shop::ItemId{*item}));
+Reply invalidate(LeasedCache& cache, const http::Request&, const InvalidationQuery& query) {
+    if (query.item) {
+        cache.drop(item_tag(*query.item));
         return http::text_response("Successfully invalidated item");
     }
-    if (const auto topic = json::parse_topic(request.parameter("topic").value_or(""))) {
-        cache.drop(topic_tag(*topic));
+    if (query.topic) {
+        cache.drop(topic_tag(*query.topic));
         return http::text_response("Successfully invalidated topic");
     }
     return http::problem(400, "A parameter is missing: /invalidate?item=N or /invalidate?topic=T.");
+}
+
+} // namespace
+
+void original_routes(Routes& routes, cluster::HealthMonitor& monitor, LeasedCache& cache) {
+    using enum http::Verb;
+    const auto route = routes.of(monitor);
+    route(get, "/getcatalog", {http::Access::internal}, &next_replica<cluster::Role::catalog>);
+    route(get, "/getorder", {http::Access::internal}, &next_replica<cluster::Role::order>);
+    route(get, "/crashed", {http::Access::internal}, &crashed);
+    routes.of(cache)(get, "/invalidate", for_cluster, &invalidate);
 }
 
 } // namespace bookstore::roles::frontend

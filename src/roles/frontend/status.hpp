@@ -9,9 +9,9 @@
 
 #include <bookstore/base/metrics.hpp>
 #include <bookstore/cluster/health.hpp>
-#include <bookstore/http/message.hpp>
 #include <bookstore/protocol/cache.hpp>
 #include <bookstore/protocol/protocol.hpp>
+#include <bookstore/protocol/route.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 namespace bookstore::roles::frontend {
@@ -53,11 +53,7 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
                         const LeasedCache& cache, const FrontendMetrics& metrics, const EventFeed& events,
                         const Readiness& readiness, const SettingsCache& settings);
 
-/// GET /getcatalog, /getorder: the id of the next available replica; 503 when there is none.
-http::Response next_replica(cluster::HealthMonitor& monitor, cluster::Role role);
-/// GET /crashed?id=N: whether this catalog replica was seen down since it last resynchronised.
-http::Response crashed(const cluster::HealthMonitor& monitor, const http::Request& request);
-/// GET /invalidate?item=N or ?topic=T.
-http::Response invalidate(LeasedCache& cache, const http::Request& request);
+/// Adds /getcatalog, /getorder, /crashed and /invalidate. The references outlive the routes.
+void original_routes(Routes& routes, cluster::HealthMonitor& monitor, LeasedCache& cache);
 
 } // namespace bookstore::roles::frontend

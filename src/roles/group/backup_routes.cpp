@@ -4,12 +4,27 @@
 #include <string>
 
 #include <bookstore/base/text.hpp>
-#include <bookstore/http/problem.hpp>
 
 namespace bookstore::roles {
 namespace {
 
-using boost::asio::awaitable;
+struct BackupPath {
+    std::string name;
+    void read(http::Parameters& given) { name = given.segment("backup"); }
+};
+
+struct BackupOffset {
+    std::optional<std::uint64_t> bytes;
+    void read(http::Parameters& given) {
+        bytes = base::parse_unsigned(given.text({"offset", "integer", false, true, 0}).value_or(""));
+        if (!bytes || *bytes > INT64_MAX) given.refuse("offset", "must be a number of bytes");
+    }
+};
+
+struct LogPosition {
+    std::optional<std::uint64_t> after;
+    void read(http::Parameters& given) { given.number("after", after, {0, UINT64_MAX, "a version"}); }
+};
 
 http::Response refusal(boost::system::error_code failure) {
     if (failure == base::Errc::not_found)
@@ -32,15 +47,15 @@ http::Response refusal(boost::system::error_code failure) {
     return http::problem_from(failure);
 }
 
-awaitable<http::Response> begin(BackupSource& source, http::Request request) {
+Handling begin_backup(BackupSource& source, http::Request& request) {
     const auto name = co_await source.begin(request.deadline);
     if (!name) co_return refusal(name.error());
     co_return http::json_response(R"({"backup":")" + *name + "\"}", 201);
 }
 
-awaitable<http::Response> look(BackupSource& source, http::Request request) {
-    const auto made = source.look(request.captures.at(0));
-    if (!made) co_return refusal(made.error());
+Reply show_backup(BackupSource& source, http::Request&, const BackupPath& path) {
+    const auto made = source.look(path.name);
+    if (!made) return refusal(made.error());
     std::string body = std::string(R"({"complete":)") + (made->complete ? "true" : "false");
     if (made->complete) {
         const auto& summary = made->summary;
@@ -51,66 +66,47 @@ awaitable<http::Response> look(BackupSource& source, http::Request request) {
         body += R"(,"bytes":)" + std::to_string(summary.bytes);
         body += R"(,"digest":")" + base::hex(summary.digest) + "\"";
     }
-    co_return http::json_response(body + "}");
+    return http::json_response(body + "}");
 }
 
-awaitable<http::Response> read(BackupSource& source, http::Request request) {
-    const auto offset = base::parse_unsigned(request.parameter("offset").value_or(""));
-    if (!offset || *offset > INT64_MAX)
-        co_return http::problem(400, "The parameter \"offset\" must be a number of bytes.");
-    auto piece = co_await source.read(request.captures.at(0), *offset);
+Handling read_backup(BackupSource& source, http::Request&, BackupPath path, BackupOffset offset) {
+    auto piece = co_await source.read(path.name, offset.bytes.value_or(0));
     if (!piece) co_return refusal(piece.error());
     co_return http::Response{200, "application/octet-stream", {}, std::move(*piece)};
 }
 
-awaitable<http::Response> drop(BackupSource& source, http::Request request) {
-    source.drop(request.captures.at(0));
-    co_return http::Response{204, "application/json", {}, ""};
+Reply drop_backup(BackupSource& source, http::Request&, const BackupPath& path) {
+    source.drop(path.name);
+    return http::Response{204, "application/json", {}, ""};
 }
 
-awaitable<http::Response> read_commands(BackupSource& source, http::Request request) {
-    const auto given = request.parameter("after");
-    const std::optional<std::uint64_t> after = given ? base::parse_unsigned(*given) : UINT64_MAX;
-    if (!after) co_return http::problem(400, "The parameter \"after\" must be a version.");
-    const auto page = co_await source.read_log(*after, request.deadline);
-    if (!page) co_return http::problem_from(page.error());
-    co_return http::Response{200, "application/octet-stream", {}, replication::encode(*page)};
+Handling read_commands(BackupSource& source, http::Request& request, LogPosition position) {
+    CO_TRY(page, co_await source.read_log(position.after.value_or(UINT64_MAX), request.deadline));
+    co_return http::Response{200, "application/octet-stream", {}, replication::encode(page)};
 }
 
 template <BackupSource::Report report>
-awaitable<http::Response> record_report(BackupSource& source, http::Request) {
+Handling record_report(BackupSource& source, http::Request&) {
     const bool recorded = co_await source.record(report);
-    if (!recorded) co_return http::problem_from(base::Errc::storage_failed);
+    if (!recorded) co_return base::Errc::storage_failed;
     co_return http::Response{204, "application/json", {}, ""};
 }
 
 } // namespace
 
-std::vector<http::Route> backup_routes(BackupSource& source) {
+void backup_routes(Routes& routes, BackupSource& source, cluster::Role group) {
     using enum http::Verb;
-    constexpr auto access = http::Access::cluster;
-    const auto to = [&source](auto handler) {
-        return [&source, handler](http::Request request) { return handler(source, std::move(request)); };
-    };
-    return {
-        {post, "/v1/backup", to(&begin), access},
-        {get, "/v1/backup/{backup}", to(&look), access},
-        {get, "/v1/backup/{backup}/bytes?offset", to(&read), access},
-        {delete_, "/v1/backup/{backup}", to(&drop), access},
-        {post, "/v1/backup-begun", to(&record_report<BackupSource::Report::begun>), access},
-        {post, "/v1/backup-stored", to(&record_report<BackupSource::Report::stored>), access},
-    };
-}
-
-std::vector<http::Route> following_backup_routes(BackupSource& source) {
-    const auto commands = [&source](http::Request request) {
-        return read_commands(source, std::move(request));
-    };
-    const auto report = [&source](http::Request request) {
-        return record_report<BackupSource::Report::followed>(source, std::move(request));
-    };
-    return {{http::Verb::get, "/v1/backup-log?after", commands, http::Access::cluster},
-            {http::Verb::post, "/v1/backup-followed", report, http::Access::cluster}};
+    using Report = BackupSource::Report;
+    const auto route = routes.of(source);
+    route(post, "/v1/backup", for_cluster, &begin_backup);
+    route(get, "/v1/backup/{backup}", for_cluster, &show_backup);
+    route(get, "/v1/backup/{backup}/bytes", for_cluster, &read_backup);
+    route(delete_, "/v1/backup/{backup}", for_cluster, &drop_backup);
+    route(post, "/v1/backup-begun", for_cluster, &record_report<Report::begun>);
+    route(post, "/v1/backup-stored", for_cluster, &record_report<Report::stored>);
+    if (group != cluster::Role::order) return;
+    route(get, "/v1/backup-log", for_cluster, &read_commands);
+    route(post, "/v1/backup-followed", for_cluster, &record_report<Report::followed>);
 }
 
 } // namespace bookstore::roles

@@ -13,6 +13,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/base/worker.hpp>
+#include <bookstore/protocol/route.hpp>
 #include <bookstore/replication/log_page.hpp>
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
@@ -99,8 +100,7 @@ private:
 };
 
 /// /v1/backup, for bookstorectl. `source` outlives the routes. Thread: the loop.
-std::vector<http::Route> backup_routes(BackupSource& source);
-/// The same for `backup --follow`, at order servers.
-std::vector<http::Route> following_backup_routes(BackupSource& source);
+/// The order group also has those for `backup --follow`.
+void backup_routes(Routes& routes, BackupSource& source, cluster::Role group);
 
 } // namespace bookstore::roles

@@ -7,6 +7,7 @@
 
 #include <bookstore/base/error.hpp>
 #include <bookstore/protocol/methods.hpp>
+#include <bookstore/protocol/route.hpp>
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 #include <bookstore/shop/catalog_state.hpp>
@@ -31,7 +32,7 @@ Readiness readiness_of(const replication::Status& status);
 
 /// GET, POST /v1/members and DELETE /v1/members/{node}, which are forwarded to the leader; POST /v1/notice:
 /// the group exists on other hosts. `replica` outlives the routes. Thread: the loop.
-std::vector<http::Route> member_routes(replication::RaftNode& replica, cluster::Role group);
+void member_routes(Routes& routes, replication::RaftNode& replica, cluster::Role group);
 
 using MakeGroupNode = std::unique_ptr<GroupNode> (*)(const NodeContext&, const OpenDisk&);
 

@@ -6,14 +6,11 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/json.hpp>
-#include <bookstore/record/json_reader.hpp>
 
 namespace bookstore::roles {
 namespace {
 
-using boost::asio::awaitable;
 namespace bj = boost::json;
 using consensus::Change;
 using consensus::ChangeError;
@@ -76,11 +73,10 @@ http::Response answer_to(const base::result<replication::ChangeOutcome>& outcome
     return http::problem(409, text_of(error), "change-refused");
 }
 
-awaitable<http::Response> list(replication::RaftNode& replica, cluster::Role group, http::Request request) {
-    const auto members = co_await replica.members(request.deadline);
-    if (!members) co_return http::problem_from(members.error());
+Handling list(replication::RaftNode& replica, cluster::Role group, base::TimePoint deadline) {
+    CO_TRY(members, co_await replica.members(deadline));
     bj::array shown;
-    for (const MemberStatus& member : *members)
+    for (const MemberStatus& member : members)
         shown.push_back(to_json(member, replica.slots()));
     const bj::object body{{"group", cluster::to_string(group)}, {"members", std::move(shown)}};
     co_return http::json_response(bj::serialize(body));
@@ -98,20 +94,18 @@ std::string wanted_slots_text(const std::vector<replication::Member>& slots) {
     return last + 1 == count ? "0 to " + std::to_string(last) : listed;
 }
 
-awaitable<http::Response> add(replication::RaftNode& replica, http::Request request) {
-    const auto body = record::parse_json<json::NewMember>(request.body).value;
+Handling add_member(replication::RaftNode& replica, http::Request& request, Checked<json::NewMember> body) {
     const auto slot = body ? std::optional(body->slot) : std::nullopt;
     if (!slot || *slot < 0 || static_cast<std::size_t>(*slot) >= replica.slots().size() ||
         !replica.slots()[static_cast<std::size_t>(*slot)].wanted)
         co_return http::problem(400, "Give {\"slot\": n}; this group has the slots " +
                                          wanted_slots_text(replica.slots()) + ".");
-    const auto members = co_await replica.members(request.deadline);
-    if (!members) co_return http::problem_from(members.error());
-    const auto asked = std::ranges::find_if(*members, [&](const MemberStatus& member) {
+    CO_TRY(members, co_await replica.members(request.deadline));
+    const auto asked = std::ranges::find_if(members, [&](const MemberStatus& member) {
         return member.slot == static_cast<std::size_t>(*slot) &&
                member.standing == MemberStatus::Standing::joining;
     });
-    if (asked == members->end())
+    if (asked == members.end())
         co_return http::problem(409, "No node in slot " + std::to_string(*slot) + " has asked to join.",
                                 "change-refused");
     const NodeId node = asked->node;
@@ -120,34 +114,37 @@ awaitable<http::Response> add(replication::RaftNode& replica, http::Request requ
     co_return answer_to(outcome, node);
 }
 
-awaitable<http::Response> remove(replication::RaftNode& replica, http::Request request) {
-    const std::string& digits = request.captures.at(0);
-    const auto node = base::parse_unsigned(digits, 16);
-    if (!node || digits.size() != 16)
-        co_return http::problem(400, "A node is named by 16 hexadecimal digits; GET /v1/members shows them.");
-    const Change change{Change::Kind::remove, NodeId{*node}};
+struct MemberPath {
+    NodeId node{};
+    void read(http::Parameters& given) {
+        const std::string digits = given.segment("node");
+        const auto value = base::parse_unsigned(digits, 16);
+        if (!value || digits.size() != 16)
+            given.refuse("A node is named by 16 hexadecimal digits; GET /v1/members shows them.");
+        node = NodeId{value.value_or(0)};
+    }
+};
+
+Handling remove_member(replication::RaftNode& replica, http::Request& request, MemberPath path) {
+    const Change change{Change::Kind::remove, path.node};
     const auto outcome = co_await replica.change_member(change, request.deadline);
     co_return answer_to(outcome, change.node);
 }
 
 } // namespace
 
-std::vector<http::Route> member_routes(replication::RaftNode& replica, cluster::Role group) {
+void member_routes(Routes& routes, replication::RaftNode& replica, cluster::Role group) {
     using enum http::Verb;
-    constexpr auto access = http::Access::cluster;
-    return {
-        {get, "/v1/members",
-         [&replica, group](http::Request r) { return list(replica, group, std::move(r)); }, access},
-        {post, "/v1/members", [&](http::Request r) { return add(replica, std::move(r)); }, access},
-        {delete_, "/v1/members/{node}", [&](http::Request r) { return remove(replica, std::move(r)); },
-         access},
-        {post, "/v1/notice",
-         [&](http::Request) {
-             replica.note_existing_group();
-             return http::text_response("ok\n");
-         },
-         http::Access::internal},
-    };
+    const auto route = routes.of(replica);
+    route(get, "/v1/members", for_cluster,
+          [&replica, group](http::Request& r) { return list(replica, group, r.deadline); });
+    route(post, "/v1/members", for_cluster, &add_member);
+    route(delete_, "/v1/members/{node}", for_cluster, &remove_member);
+    route(post, "/v1/notice", {.access = http::Access::internal, .body = BodyType::any},
+          [&replica](http::Request&) {
+              replica.note_existing_group();
+              return http::text_response("ok\n");
+          });
 }
 
 } // namespace bookstore::roles

@@ -20,27 +20,28 @@ shop::ChangeTerms& terms_of(shop::CatalogCommand& command) {
 }
 
 /// Returns the refusal when the headers of the request do not fit the command.
-std::optional<http::Response> set_terms(const ChangeContext& context, http::Request& request,
-                                        shop::CatalogCommand& command) {
+Checked<void> set_terms(const ChangeContext& context, http::Request& request, shop::CatalogCommand& command) {
     const bool conditional =
         std::holds_alternative<shop::Update>(command) || std::holds_alternative<shop::EditBook>(command);
     if (!conditional) // a new book has none of the excluded versions
         std::erase_if(request.headers, [](const auto& header) {
             return http::find_header({header}, "If-None-Match").has_value();
         });
-    auto parsed = parse_change_terms(request, context.link.context().scheduler.wall_now());
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
-    shop::ChangeTerms& terms = terms_of(command) = std::get<shop::ChangeTerms>(std::move(parsed));
+    auto parsed = read_change_terms(request);
+    if (!parsed) return parsed.error();
+    const NodeContext& node = context.link.context();
+    shop::ChangeTerms& terms = terms_of(command) = std::move(*parsed);
+    if (!terms.key.empty()) terms.at = node.scheduler.wall_now();
     if (terms.expected && !conditional)
         return http::problem(412,
                              "If-Match names versions of a book; this request changes none that exists.");
     if (context.link.feature_level() >= shop::journal_level) {
-        const http::Credentials& credentials = context.link.context().config.credentials;
-        terms.author.at = context.link.context().scheduler.wall_now();
+        const http::Credentials& credentials = node.config.credentials;
+        terms.author.at = node.scheduler.wall_now();
         if (!credentials.administrators.empty())
             terms.author.name = http::administrator(credentials, request).value_or("");
     }
-    return std::nullopt;
+    return {};
 }
 
 /// A change of only the stock's delta and the cost is an Update, which every feature level has.
@@ -54,10 +55,10 @@ void use_oldest_command(shop::CatalogCommand& command) {
 }
 
 void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
-    import.planned = level >= shop::imports_level;
+    import.planned = level >= shop::release_0_2_level;
     if (import.planned) return;
     for (auto& row : import.books)
-        shop::fit_below_imports_level(row, import.update);
+        shop::fit_before_release_0_2(row, import.update);
 }
 
 /// An outcome has only the hash of a description. The text is in the command, or else it is read. It stays
@@ -65,22 +66,14 @@ void fit_to_level(shop::ImportBooks& import, std::uint64_t level) {
 boost::asio::awaitable<void> add_description(const ChangeContext& context,
                                              const shop::CatalogCommand& command, shop::Updated& updated,
                                              base::TimePoint deadline) {
-    const auto take = [&](const shop::Book& book) {
-        if (shop::description_hash(book.description) == updated.description_hash)
-            updated.book.description = book.description;
+    const auto take = [&](const std::string& text) {
+        if (shop::description_hash(text) == updated.description_hash) updated.book.description = text;
     };
-    if (const auto* add = std::get_if<shop::AddBook>(&command)) take(add->book);
-    if (const auto* edit = std::get_if<shop::EditBook>(&command)) take(edit->patch.values);
-    if (!updated.book.description.empty() || !context.read) co_return;
-    Query query;
-    query.shape = Query::Shape::book;
-    query.item = number(updated.book.id);
-    http::Request request;
-    request.target = "/v1/books/" + std::to_string(query.item);
-    request.deadline = deadline;
-    const http::Response response = co_await context.read(std::move(query), std::move(request));
-    if (const auto read = record::parse_json<shop::Book>(response.body, record::Source::own); read.value)
-        take(*read.value);
+    if (const auto* add = std::get_if<shop::AddBook>(&command)) take(add->book.description);
+    if (const auto* edit = std::get_if<shop::EditBook>(&command)) take(edit->patch.values.description);
+    if (!updated.book.description.empty() || !context.description) co_return;
+    const std::string stored = co_await context.description(updated.book.id, deadline);
+    take(stored);
 }
 
 /// Proposes a batch of an import, and meanwhile waits a moment for the order group to copy the earlier ones.
@@ -108,14 +101,9 @@ Call<ShopLink::Decision> decide_batch(ShopLink& link, std::string command, base:
 
 } // namespace
 
-boost::asio::awaitable<http::Response> propose_change(ChangeContext context, http::Request request,
-                                                      record::Parsed<shop::CatalogCommand> command) {
-    if (!command.value) co_return http::problem(400, command.problem);
-    const bool imports = std::holds_alternative<shop::ImportBooks>(*command.value);
-    const std::string dry_run(imports ? request.parameter("dry_run").value_or("false") : "false");
-    if (dry_run != "true" && dry_run != "false")
-        co_return http::problem(400, "The parameter \"dry_run\" must be true or false.");
-    use_oldest_command(*command.value);
+Handling propose_change(const ChangeContext& context, http::Request& request, shop::CatalogCommand command,
+                        bool dry_run) {
+    use_oldest_command(command);
     // A new frontend learns the level from its first heartbeats. Without it, the entry would lack its author,
     // and the answer the details of the book.
     for (base::Scheduler& clock = context.link.context().scheduler; context.link.feature_level() == 0;) {
@@ -125,25 +113,25 @@ boost::asio::awaitable<http::Response> propose_change(ChangeContext context, htt
                                          "No catalog replica has answered yet; nothing was changed.");
         co_await net::sleep_until(clock, next);
     }
-    if (auto refusal = set_terms(context, request, *command.value)) co_return std::move(*refusal);
-    shop::ChangeTerms& terms = terms_of(*command.value);
-    if (auto* import = std::get_if<shop::ImportBooks>(&*command.value))
-        fit_to_level(*import, context.link.feature_level());
+    CO_CHECK(set_terms(context, request, command));
+    shop::ChangeTerms& terms = terms_of(command);
+    auto* import = std::get_if<shop::ImportBooks>(&command);
+    if (import != nullptr) fit_to_level(*import, context.link.feature_level());
     // A repeated step changes nothing, and a repeated request makes the next one.
-    const bool undoes = std::holds_alternative<shop::UndoImport>(*command.value);
+    const bool undoes = std::holds_alternative<shop::UndoImport>(command);
     if (undoes) terms.key.clear();
     const auto repeat = terms.key.empty() && !undoes ? cluster::Repeat::if_refused : cluster::Repeat::always;
     for (bool first = true;; first = false) {
-        std::string bytes = shop::encode(*command.value);
+        std::string bytes = shop::encode(command);
         if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
-        if (dry_run == "true") {
-            const auto outcome =
-                co_await context.link.ask(method::preview_import, *command.value, request.deadline);
-            co_return outcome ? change_response(*outcome, 0) : http::problem_from(outcome.error());
+        if (dry_run) {
+            CO_TRY(outcome, co_await context.link.ask(method::preview_import, command, request.deadline));
+            co_return change_response(outcome, 0);
         }
 
-        auto decision = imports ? decide_batch(context.link, std::move(bytes), request.deadline, repeat)
-                                : context.link.decide(std::move(bytes), request.deadline, repeat);
+        auto decision = import != nullptr
+                            ? decide_batch(context.link, std::move(bytes), request.deadline, repeat)
+                            : context.link.decide(std::move(bytes), request.deadline, repeat);
         auto applied = co_await std::move(decision);
         if (!applied) {
             const std::string full = applied.error() == base::Errc::overloaded ? context.full_disks() : "";
@@ -154,9 +142,9 @@ boost::asio::awaitable<http::Response> propose_change(ChangeContext context, htt
 
         auto* updated = std::get_if<shop::Updated>(&applied->outcome);
         if (updated != nullptr && updated->description_hash != 0)
-            co_await add_description(context, *command.value, *updated, request.deadline);
+            co_await add_description(context, command, *updated, request.deadline);
         auto response = change_response(applied->outcome, applied->version);
-        if (updated != nullptr && std::holds_alternative<shop::AddBook>(*command.value)) {
+        if (updated != nullptr && std::holds_alternative<shop::AddBook>(command)) {
             response.status = 201;
             response.with("Location", "/v1/books/" + std::to_string(shop::number(updated->book.id)));
         }

@@ -120,18 +120,15 @@ Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint d
                                           cluster::Repeat repeat) {
     // A leader of an earlier release would put a command into its log that it cannot decode.
     if (missing_level(command)) co_return base::Errc::not_ready;
-    const auto applied = co_await send_(std::move(command), deadline, repeat);
-    if (!applied) co_return applied.error();
-    auto outcome = shop::decode_catalog_outcome(applied->outcome);
-    if (!outcome) co_return outcome.error();
-    co_return Decision{std::move(*outcome), applied->version};
+    CO_TRY(applied, co_await send_(std::move(command), deadline, repeat));
+    CO_TRY(outcome, shop::decode_catalog_outcome(applied.outcome));
+    co_return Decision{std::move(outcome), applied.version};
 }
 
 Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
                                              cluster::Repeat repeat) {
-    auto decided = co_await decide(shop::encode(command), deadline, repeat);
-    if (!decided) co_return decided.error();
-    shop::CatalogOutcome& outcome = decided->outcome;
+    CO_TRY(decided, co_await decide(shop::encode(command), deadline, repeat));
+    shop::CatalogOutcome& outcome = decided.outcome;
     if (std::holds_alternative<shop::NotReady>(outcome)) co_return base::Errc::not_ready;
     if (std::holds_alternative<shop::MemoryFull>(outcome)) co_return base::Errc::overloaded;
     if (std::holds_alternative<shop::InvalidCommand>(outcome)) co_return base::Errc::invalid_argument;
@@ -141,22 +138,20 @@ Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base:
 }
 
 Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted, base::TimePoint deadline) {
-    auto found = co_await ask(method::find_reservations, wanted, deadline);
-    if (!found) co_return found.error();
-    co_return std::move(found->reservations);
+    CO_TRY(found, co_await ask(method::find_reservations, wanted, deadline));
+    co_return std::move(found.reservations);
 }
 
 Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::TimePoint deadline) {
     shop::CatalogCommand proposed = std::move(command);
-    auto outcome = co_await propose(std::move(proposed), deadline);
-    if (!outcome) co_return outcome.error();
-    auto* reserved = std::get_if<shop::Reserved>(&*outcome);
+    CO_TRY(outcome, co_await propose(std::move(proposed), deadline));
+    auto* reserved = std::get_if<shop::Reserved>(&outcome);
     if (reserved == nullptr) co_return base::Errc::not_found;
     co_return std::move(reserved->reservation);
 }
 
 Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
-    wanted.with_account = feature_level() >= shop::account_level;
+    wanted.with_account = feature_level() >= shop::release_0_2_level;
     return ask(method::read_order, wanted, deadline);
 }
 
@@ -185,11 +180,9 @@ Call<shop::Settings> ShopLink::settings_for(shop::OrderView order, shop::Setting
     if (version == shop::EntryNumber{} || version == current.version) co_return current;
     // If a gap in the journal has taken that entry, the next one restates the settings.
     const ReadJournal wanted{shop::EntryNumber{number(version) - 1}, 1};
-    const auto found = co_await ask(method::read_journal, wanted, deadline);
-    if (!found) co_return found.error();
-    if (found->entries.empty()) co_return current;
-    const auto entry = record::parse_json<EntrySettings>(found->entries.front().json, record::Source::own);
-    if (const auto then = entry.value.value_or(EntrySettings()).settings) {
+    CO_TRY(found, co_await ask(method::read_journal, wanted, deadline));
+    if (found.entries.empty()) co_return current;
+    if (const auto then = record::own_json<EntrySettings>(found.entries.front().json).settings) {
         seller = static_cast<const shop::Seller&>(*then);
         const auto is_used = [&](const shop::Delivery& line) { return line.name == order.delivery; };
         std::erase_if(current.deliveries, is_used);
@@ -200,11 +193,9 @@ Call<shop::Settings> ShopLink::settings_for(shop::OrderView order, shop::Setting
 
 Call<base::WallTime> ShopLink::expiry_of(shop::EntryNumber id, base::TimePoint deadline) {
     const ReadJournal wanted{shop::EntryNumber{number(id) - 1}, 1};
-    const auto found = co_await ask(method::read_journal, wanted, deadline);
-    if (!found) co_return found.error();
-    if (found->entries.empty() || found->entries.front().number != id) co_return base::WallTime{};
-    const auto entry = record::parse_json<EntryDeadline>(found->entries.front().json, record::Source::own);
-    co_return entry.value.value_or(EntryDeadline()).expires_at;
+    CO_TRY(found, co_await ask(method::read_journal, wanted, deadline));
+    if (found.entries.empty() || found.entries.front().number != id) co_return base::WallTime{};
+    co_return record::own_json<EntryDeadline>(found.entries.front().json).expires_at;
 }
 
 Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallTime expires_at,
@@ -215,28 +206,24 @@ Call<void> ShopLink::confirm(shop::ConfirmPayment payment, base::WallTime expire
     for (int reads = 0; reads < reads_before_proposal_max; ++reads) {
         std::optional<shop::Reservation> own;
         if (payment.reservation != shop::EntryNumber{}) {
-            const auto found = co_await find(reservation, deadline);
-            if (!found) co_return found.error();
-            if (!found->empty() && found->front().session == payment.session) own = found->front();
+            CO_TRY(found, co_await find(reservation, deadline));
+            if (!found.empty() && found.front().session == payment.session) own = found.front();
         }
         if (own && own->status == shop::reservation_status::ordered) co_return confirmed;
         if (own) payment.items = shop::ChangeReservation::of({}, *own, {}).items;
         if (!own || !own->is_open()) {
-            const auto known = co_await read(history, deadline);
-            if (!known) co_return known.error();
-            if (known->payment_known && !MUTANT("forgets-payments")) co_return confirmed;
-            payment.seen = known->seen;
+            CO_TRY(known, co_await read(history, deadline));
+            if (known.payment_known && !MUTANT("forgets-payments")) co_return confirmed;
+            payment.seen = known.seen;
         }
         if (!own && !payment.hold) {
-            const auto expiry = co_await expiry_of(payment.reservation, deadline);
-            if (!expiry) co_return expiry.error();
-            payment.hold = *expiry < expires_at || *expiry >= shop::later_by(expires_at, 1);
+            CO_TRY(expiry, co_await expiry_of(payment.reservation, deadline));
+            payment.hold = expiry < expires_at || expiry >= shop::later_by(expires_at, 1);
         }
         payment.at = context_.scheduler.wall_now();
         shop::CatalogCommand proposed = payment;
-        const auto outcome = co_await propose(std::move(proposed), deadline);
-        if (!outcome) co_return outcome.error();
-        if (!std::holds_alternative<shop::Outdated>(*outcome)) co_return confirmed;
+        CO_TRY(outcome, co_await propose(std::move(proposed), deadline));
+        if (!std::holds_alternative<shop::Outdated>(outcome)) co_return confirmed;
     }
     co_return base::Errc::not_ready;
 }

@@ -52,11 +52,10 @@ shop::Author StripeLink::author() const {
 
 Call<shop::JournalStatus> StripeLink::journal_status(base::TimePoint deadline) {
     const FetchJournal head;
-    const auto answer = co_await shop_.ask(method::fetch_journal, head, deadline);
-    if (!answer) co_return answer.error();
-    if (answer->waiting || answer->level < shop::checkout_level) co_return Errc::not_ready;
-    accounts_ = std::min(answer->level, shop_.feature_level()) >= shop::account_level;
-    co_return answer->journal;
+    CO_TRY(answer, co_await shop_.ask(method::fetch_journal, head, deadline));
+    if (answer.waiting || answer.level < shop::checkout_level) co_return Errc::not_ready;
+    accounts_ = std::min(answer.level, shop_.feature_level()) >= shop::release_0_2_level;
+    co_return answer.journal;
 }
 
 Call<void> StripeLink::receive(stripe::Event event, base::TimePoint deadline) {
@@ -89,35 +88,32 @@ Call<State> StripeLink::check(shop::Reservation checkout, bool expire, base::Tim
     if (!session && session.error() == Errc::invalid_argument) co_return Errc::unreachable;
     if (!session) co_return session.error();
     session->checkout = checkout.id;
-    const auto recorded = co_await record(*session, deadline);
-    if (!recorded) co_return recorded.error();
+    CO_CHECK(co_await record(*session, deadline));
     co_return session->state;
 }
 
 Call<void> StripeLink::record(stripe::Session session, base::TimePoint deadline) {
     if (session.state == State::paid) {
         if (session.amount == 0 || session.payment_id.empty()) co_return base::result<void>();
-        const auto journal = co_await journal_status(deadline);
-        if (!journal) co_return journal.error();
+        CO_TRY(journal, co_await journal_status(deadline));
         shop::ConfirmPayment payment{.reservation = session.checkout,
                                      .session = session.id,
                                      .payment_id = session.payment_id,
                                      .amount = session.amount,
                                      .currency = session.currency};
         // Stripe repeats events for days, so a payment that a restore has lost may come by any path.
-        payment.hold = session.checkout < journal->restored || session.checkout > journal->head.number;
+        payment.hold = session.checkout < journal.restored || session.checkout > journal.head.number;
         const std::uint64_t own_id = shop_.context().gate->shop_id();
         if (session.shop_id != 0 && own_id != 0 && session.shop_id != own_id) payment.hold = true;
         co_return co_await shop_.confirm(std::move(payment), session.deadline, deadline);
     }
     if (session.state != State::closed) co_return base::result<void>();
     const FindReservations wanted{session.checkout};
-    const auto found = co_await shop_.find(wanted, deadline);
-    if (!found) co_return found.error();
-    if (found->empty() || !found->front().is_open() || found->front().session != session.id)
+    CO_TRY(found, co_await shop_.find(wanted, deadline));
+    if (found.empty() || !found.front().is_open() || found.front().session != session.id)
         co_return base::result<void>();
-    auto command = shop::ChangeReservation::of(shop::ChangeReservation::Action::session_closed,
-                                               found->front(), author());
+    auto command =
+        shop::ChangeReservation::of(shop::ChangeReservation::Action::session_closed, found.front(), author());
     const auto changed = co_await shop_.change(std::move(command), deadline);
     if (!changed && changed.error() != Errc::not_found) co_return changed.error();
     co_return base::result<void>();
@@ -141,19 +137,16 @@ Call<ReadOrderAnswer> StripeLink::find_payment(std::string payment_id, base::Tim
     const ReadOrder wanted{.payment_id = payment_id};
     auto known = co_await shop_.read(wanted, deadline);
     if (!known || known->payment_known) co_return known;
-    const auto session = co_await find_session(payment_id, deadline);
-    if (!session) co_return session.error();
-    if (!session->has_value()) co_return known;
-    const auto recorded = co_await record(session->value_or(stripe::Session()), deadline);
-    if (!recorded) co_return recorded.error();
+    CO_TRY(session, co_await find_session(payment_id, deadline));
+    if (!session.has_value()) co_return known;
+    CO_CHECK(co_await record(session.value_or(stripe::Session()), deadline));
     co_return co_await shop_.read(wanted, deadline);
 }
 
 Call<std::int64_t> StripeLink::money_left(std::string payment_id, std::vector<stripe::Refund> refunds,
                                           base::TimePoint deadline) {
-    const auto session = co_await find_session(std::move(payment_id), deadline);
-    if (!session) co_return session.error();
-    std::int64_t left = session->value_or(stripe::Session()).amount;
+    CO_TRY(session, co_await find_session(std::move(payment_id), deadline));
+    std::int64_t left = session.value_or(stripe::Session()).amount;
     for (const stripe::Refund& refund : refunds)
         left -= refund.failed ? 0 : refund.amount;
     co_return left;
@@ -162,44 +155,38 @@ Call<std::int64_t> StripeLink::money_left(std::string payment_id, std::vector<st
 Call<ReadOrderAnswer> StripeLink::review_refunds(std::string payment_id, base::TimePoint deadline) {
     const auto known = co_await find_payment(payment_id, deadline);
     if (!known || !known->payment_known) co_return known;
-    if (!accounts_ && shop_.feature_level() >= shop::account_level) {
-        const auto status = co_await journal_status(deadline);
-        if (!status) co_return status.error();
+    if (!accounts_ && shop_.feature_level() >= shop::release_0_2_level) {
+        CO_CHECK(co_await journal_status(deadline));
     }
     const stripe::Filter filter{payment_id};
-    auto refunds = co_await client_.all<stripe::Refund>(filter, deadline);
-    if (!refunds) co_return refunds.error();
+    CO_TRY(refunds, co_await client_.all<stripe::Refund>(filter, deadline));
     // Read the order again: the first read may lack the entries of refunds that Stripe has just listed.
     const ReadOrder wanted{.payment_id = payment_id};
     const auto current = co_await shop_.read(wanted, deadline);
     if (!current) co_return current.error();
     const std::optional<shop::OrderView>& order = current->order;
-    if (!order && std::ranges::any_of(*refunds, &stripe::Refund::failed)) {
-        const auto left = co_await money_left(payment_id, *refunds, deadline);
-        if (!left) co_return left.error();
-        if (*left <= 0) co_return current;
+    if (!order && std::ranges::any_of(refunds, &stripe::Refund::failed)) {
+        CO_TRY(left, co_await money_left(payment_id, refunds, deadline));
+        if (left <= 0) co_return current;
     }
-    std::ranges::reverse(*refunds);
-    for (const stripe::Refund& refund : *refunds) {
+    std::ranges::reverse(refunds);
+    for (const stripe::Refund& refund : refunds) {
         // The refund may have failed after Stripe listed it.
         if (!refund.failed && is_given_up(order, refund.entry) && !is_given_up(known->order, refund.entry))
             co_return Errc::not_ready;
-        const auto noted = co_await note_refund(order, refund, deadline);
-        if (!noted) co_return noted.error();
+        CO_CHECK(co_await note_refund(order, refund, deadline));
     }
     co_return current;
 }
 
 Call<void> StripeLink::review_stray(std::string payment_id, base::TimePoint deadline) {
     const stripe::Filter filter{payment_id};
-    const auto disputes = co_await client_.all<stripe::Dispute>(filter, deadline);
-    if (!disputes) co_return disputes.error();
-    const auto refunds = co_await client_.all<stripe::Refund>(filter, deadline);
-    if (!refunds) co_return refunds.error();
+    CO_TRY(disputes, co_await client_.all<stripe::Dispute>(filter, deadline));
+    CO_TRY(refunds, co_await client_.all<stripe::Refund>(filter, deadline));
     shop::ChangeStrayPayment note{shop::ChangeStrayPayment::Action::note_gone, payment_id, {}, author()};
-    for (const stripe::Dispute& dispute : *disputes)
+    for (const stripe::Dispute& dispute : disputes)
         note.gone += dispute.status == "lost" ? dispute.amount : 0;
-    for (const stripe::Refund& refund : *refunds)
+    for (const stripe::Refund& refund : refunds)
         note.gone += refund.failed ? 0 : refund.amount;
     shop::CatalogCommand command = std::move(note);
     const auto outcome = co_await shop_.propose(std::move(command), deadline);
@@ -207,19 +194,17 @@ Call<void> StripeLink::review_stray(std::string payment_id, base::TimePoint dead
 }
 
 Call<void> StripeLink::review(std::string payment_id, base::TimePoint deadline) {
-    const auto known = co_await review_refunds(payment_id, deadline);
-    if (!known) co_return known.error();
-    const std::optional<shop::OrderView>& order = known->order;
-    if (!order && known->payment_known && accounts_) co_return co_await review_stray(payment_id, deadline);
+    CO_TRY(known, co_await review_refunds(payment_id, deadline));
+    const std::optional<shop::OrderView>& order = known.order;
+    if (!order && known.payment_known && accounts_) co_return co_await review_stray(payment_id, deadline);
     if (!order) co_return base::result<void>();
     const stripe::Filter filter{payment_id};
-    const auto disputes = co_await client_.page<stripe::Dispute>(filter, deadline);
-    if (!disputes) co_return disputes.error();
+    CO_TRY(disputes, co_await client_.page<stripe::Dispute>(filter, deadline));
     // Oldest first. Without an account, an order has only the status of the newest.
-    const std::size_t count = std::min(disputes->objects.size(), accounts_ ? shop::Dispute::count_max : 1);
+    const std::size_t count = std::min(disputes.objects.size(), accounts_ ? shop::Dispute::count_max : 1);
     const shop::OrderView before = *order;
     for (std::size_t i = count; i-- > 0;) {
-        const stripe::Dispute& theirs = disputes->objects[i];
+        const stripe::Dispute& theirs = disputes.objects[i];
         const shop::Dispute dispute{theirs.id, theirs.status,
                                     theirs.amount > 0 ? theirs.amount : before.total};
         const bool is_known =
@@ -264,9 +249,8 @@ Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint d
     const shop::OrderNumber order = command.order;
     command.terms.author = author();
     command.opens_account = accounts_;
-    const auto outcome = co_await shop_.change(std::move(command), deadline);
-    if (!outcome) co_return outcome.error();
-    if (const auto* refused = std::get_if<shop::Refused>(&*outcome))
+    CO_TRY(outcome, co_await shop_.change(std::move(command), deadline));
+    if (const auto* refused = std::get_if<shop::Refused>(&outcome))
         base::log::warning("an order does not take a refund or a dispute that Stripe has",
                            {{"order", number(order)}, {"reason", refused->refusal().detail}});
     co_return base::result<void>();
@@ -274,17 +258,15 @@ Call<void> StripeLink::change_order(shop::ChangeOrder command, base::TimePoint d
 
 Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
     const ReadOrder wanted{.payment_id = entry.payment_id};
-    const auto known = co_await shop_.read(wanted, deadline);
-    if (!known) co_return known.error();
+    CO_TRY(known, co_await shop_.read(wanted, deadline));
     // The staff returns the money of a failed refund, so a new leader must not try it again.
-    if (!is_given_up(known->order, entry.number)) {
-        const auto refund = co_await make_refund(entry, known->order, deadline);
-        if (!refund) co_return refund.error();
-        if (!refund->failed && !refund->pending) co_return base::result<void>();
-        if (refund->failed)
+    if (!is_given_up(known.order, entry.number)) {
+        CO_TRY(refund, co_await make_refund(entry, known.order, deadline));
+        if (!refund.failed && !refund.pending) co_return base::result<void>();
+        if (refund.failed)
             base::log::warning("Stripe has refused a refund; the staff has to return the money",
                                {{"entry", number(entry.number)}, {"reason", client_.problem()}});
-        const auto noted = co_await note_refund(known->order, *refund, deadline);
+        const auto noted = co_await note_refund(known.order, refund, deadline);
         if (!noted) co_return noted;
     }
     // An earlier request for this refund may have succeeded meanwhile.
@@ -301,16 +283,13 @@ Call<std::int64_t> StripeLink::uncovered(shop::Entry entry, std::optional<shop::
         return !one.failed && one.entry < entry.number && is_lost(current, one);
     };
     if (std::ranges::any_of(earlier, covers)) {
-        const auto reviewed = co_await review_refunds(entry.payment_id, deadline);
-        if (!reviewed) co_return reviewed.error();
+        CO_CHECK(co_await review_refunds(entry.payment_id, deadline));
         shop::ChangeOrder command{shop::ChangeOrder::Action::cover_refund, entry.order,
                                   std::to_string(number(entry.number))};
-        const auto covered = co_await change_order(std::move(command), deadline);
-        if (!covered) co_return covered.error();
+        CO_CHECK(co_await change_order(std::move(command), deadline));
         const ReadOrder wanted{entry.order};
-        const auto found = co_await shop_.read(wanted, deadline);
-        if (!found) co_return found.error();
-        current = found->order.value_or(current);
+        CO_TRY(found, co_await shop_.read(wanted, deadline));
+        current = found.order.value_or(current);
     }
     const shop::Refund* refund = refund_of(current, entry.number);
     co_return refund == nullptr ? 0 : refund->amount;
@@ -337,9 +316,8 @@ Call<stripe::Refund> StripeLink::make_refund(shop::Entry entry, std::optional<sh
         refund.failed = made->failed;
         refund.pending = made->pending;
     } else {
-        const auto amount = co_await uncovered(entry, std::move(order), *earlier, deadline);
-        if (!amount) co_return amount.error();
-        refund.amount = *amount;
+        CO_TRY(amount, co_await uncovered(entry, std::move(order), *earlier, deadline));
+        refund.amount = amount;
         // The shop does not record the dashboard's refunds of a stray payment.
         for (const stripe::Refund& other : *earlier)
             if (is_stray && !other.failed) refund.amount -= other.amount;

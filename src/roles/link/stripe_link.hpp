@@ -66,7 +66,7 @@ private:
 
     ShopLink& shop_;
     stripe::Client client_;
-    bool accounts_ = false; ///< both groups are known to have shop::account_level
+    bool accounts_ = false; ///< both groups are known to keep accounts
 };
 
 } // namespace bookstore::roles::payments

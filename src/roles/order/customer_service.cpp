@@ -48,10 +48,9 @@ base::WallTime time_before(base::WallTime time, base::Duration span) {
 awaitable<base::result<std::vector<StoredCustomer>>>
 read_customer_rows(OrderReplica& replica, base::Selection selection, base::TimePoint deadline) {
     const std::vector<std::uint64_t> emptied = replica.state().customers().emptied_rows();
-    const auto rows = co_await read_archive(replica, replica.state(), selection, deadline);
-    if (!rows) co_return rows.error();
+    CO_TRY(rows, co_await read_archive(replica, replica.state(), selection, deadline));
     std::vector<StoredCustomer> found;
-    for (const base::Row& row : *rows) {
+    for (const base::Row& row : rows) {
         found.push_back({shop::CustomerRow::of(row), base::row_hash(selection.table, row)});
         if (std::ranges::binary_search(emptied, found.back().row)) found.back().data.reset();
     }
@@ -64,9 +63,8 @@ awaitable<base::result<StoredCustomer>> read_current_row(OrderReplica& replica, 
     StoredCustomer current;
     if (id == 0) co_return current;
     const base::Selection selection = Customers::select_customer(id);
-    auto rows = co_await read_customer_rows(replica, selection, deadline);
-    if (!rows) co_return rows.error();
-    if (!rows->empty()) current = std::move(rows->back());
+    CO_TRY(rows, co_await read_customer_rows(replica, selection, deadline));
+    if (!rows.empty()) current = std::move(rows.back());
     co_return current;
 }
 
@@ -102,7 +100,7 @@ private:
     bool needs_confirmation(const std::optional<shop::Customer>& before,
                             const std::optional<shop::Customer>& after) const {
         return before && after && !after->email.empty() && before->email != after->email &&
-               !node_.config.mail.server.empty() && replica_.feature_level() >= shop::outbox_level;
+               !node_.config.mail.server.empty() && replica_.feature_level() >= shop::release_0_2_level;
     }
     /// Returns Done or Outdated.
     awaitable<base::result<shop::OrderOutcome>> propose(shop::OrderCommand command, base::TimePoint deadline);
@@ -154,24 +152,21 @@ awaitable<base::result<std::string>> CustomerService::store(std::string command,
     if (!decoded || !std::holds_alternative<shop::StoreCustomer>(*decoded)) co_return Errc::protocol_error;
     if (!is_timely(*node_.time, cluster::Role::order, command)) co_return Errc::not_ready;
     if (series_ == 0) { // after a restore or a recovery, the missing entries name ids that are in use
-        const auto reached = co_await journal_.catch_up(deadline);
-        if (!reached) co_return reached.error();
+        CO_CHECK(co_await journal_.catch_up(deadline));
         series_ = replica_.status().generation + 1;
     }
-    if (replica_.feature_level() >= shop::customer_series_level) {
+    if (replica_.feature_level() >= shop::release_0_2_level) {
         std::get<shop::StoreCustomer>(*decoded).series = series_;
         command = shop::encode(*decoded);
     }
-    auto applied = co_await replica_.propose_anywhere(std::move(command), deadline);
-    if (!applied) co_return applied.error();
-    co_return std::move(applied->outcome);
+    CO_TRY(applied, co_await replica_.propose_anywhere(std::move(command), deadline));
+    co_return std::move(applied.outcome);
 }
 
 awaitable<base::result<shop::OrderOutcome>> CustomerService::propose(shop::OrderCommand command,
                                                                      base::TimePoint deadline) {
-    const auto applied = co_await replica_.propose_anywhere(shop::encode(command), deadline);
-    if (!applied) co_return applied.error();
-    const auto outcome = shop::decode_order_outcome(applied->outcome);
+    CO_TRY(applied, co_await replica_.propose_anywhere(shop::encode(command), deadline));
+    const auto outcome = shop::decode_order_outcome(applied.outcome);
     if (!outcome || std::holds_alternative<shop::InvalidCommand>(*outcome)) co_return Errc::protocol_error;
     co_return outcome;
 }
@@ -179,68 +174,59 @@ awaitable<base::result<shop::OrderOutcome>> CustomerService::propose(shop::Order
 awaitable<base::result<EditCustomerAnswer>> CustomerService::edit(EditCustomer request,
                                                                   base::TimePoint deadline) {
     while (node_.scheduler.now() < deadline) {
-        const auto reached = co_await replica_.read_barrier(deadline);
-        if (!reached) co_return reached.error();
+        CO_CHECK(co_await replica_.read_barrier(deadline));
         shop::ChangeCustomers command{customers().changes(), {}, node_.scheduler.wall_now()};
-        const auto current = co_await read_current_row(replica_, request.id, deadline);
-        if (!current) co_return current.error();
+        CO_TRY(current, co_await read_current_row(replica_, request.id, deadline));
         EditCustomerAnswer answer;
-        if (current->data && request.patch) {
+        if (current.data && request.patch) {
             // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checked above
-            auto patched = patched_customer(*current->data, *request.patch);
+            auto patched = patched_customer(*current.data, *request.patch);
             answer = {std::move(patched.value), std::move(patched.problem)};
             if (record::feature_level_of<EditCustomerAnswer>(record::encode(answer)) >
                 replica_.feature_level())
                 answer = {std::nullopt,
                           "until the shop is upgraded, a customer needs an email, and has no phone or note"};
         }
-        if (!answer.problem.empty() || answer.customer == current->data) co_return answer;
-        if (request.seen && request.seen != current->data) {
-            answer = {current->data, "", true};
+        if (!answer.problem.empty() || answer.customer == current.data) co_return answer;
+        if (request.seen && request.seen != current.data) {
+            answer = {current.data, "", true};
             co_return answer;
         }
-        command.changes.push_back(current->change(answer.customer));
-        if (needs_confirmation(current->data, answer.customer)) {
-            const auto order = co_await order_of(request.id, deadline);
-            if (!order) co_return order.error();
-            if (order->placed != shop::EntryNumber{} && !order->is_cancelled)
+        command.changes.push_back(current.change(answer.customer));
+        if (needs_confirmation(current.data, answer.customer)) {
+            CO_TRY(order, co_await order_of(request.id, deadline));
+            if (order.placed != shop::EntryNumber{} && !order.is_cancelled)
                 command.mail =
-                    shop::UnsentMail::of(order->placed, order->number, std::string(shop::email_corrected),
+                    shop::UnsentMail::of(order.placed, order.number, std::string(shop::email_corrected),
                                          shop::mail_recipient::customer, command.at);
         }
-        const auto done = co_await propose(std::move(command), deadline);
-        if (!done) co_return done.error();
-        if (std::holds_alternative<shop::Done>(*done)) co_return answer;
+        CO_TRY(done, co_await propose(std::move(command), deadline));
+        if (std::holds_alternative<shop::Done>(done)) co_return answer;
     }
     co_return Errc::timed_out;
 }
 
 Call<std::optional<shop::Billing>> CustomerService::read_billing(std::uint64_t id, base::TimePoint deadline) {
-    const auto reached = co_await replica_.read_barrier(deadline);
-    if (!reached) co_return reached.error();
-    const auto found = co_await read_customer(replica_, id, deadline);
-    if (!found) co_return found.error();
-    co_return found->value_or(shop::Customer()).billing;
+    CO_CHECK(co_await replica_.read_barrier(deadline));
+    CO_TRY(found, co_await read_customer(replica_, id, deadline));
+    co_return found.value_or(shop::Customer()).billing;
 }
 
 awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t id,
                                                                    base::TimePoint deadline) {
     const base::Selection selection = Customers::select_orders(id, {}, 1);
-    const auto keys = co_await read_archive(replica_, replica_.state(), selection, deadline);
-    if (!keys) co_return keys.error();
+    CO_TRY(keys, co_await read_archive(replica_, replica_.state(), selection, deadline));
     OrderOfCustomer found;
-    if (keys->empty()) co_return found;
+    if (keys.empty()) co_return found;
     const std::vector numbers(1,
-                              static_cast<shop::OrderNumber>(std::get<std::int64_t>(keys->front().front())));
+                              static_cast<shop::OrderNumber>(std::get<std::int64_t>(keys.front().front())));
     if (!replica_.state().is_recorded(numbers.front())) co_return found;
     OrderReader reader(replica_, journal_);
-    const auto rows = co_await reader.rows(numbers, deadline);
-    if (!rows) co_return rows.error();
-    const auto history = co_await reader.history(rows->front(), deadline);
-    if (!history) co_return history.error();
-    const shop::OrderView order = state_after(rows->front(), *history);
-    if (!history->empty())
-        found = {history->front().number, order.number, order.is_cancelled(), shop::balance_of(order) > 0};
+    CO_TRY(rows, co_await reader.rows(numbers, deadline));
+    CO_TRY(history, co_await reader.history(rows.front(), deadline));
+    const shop::OrderView order = state_after(rows.front(), history);
+    if (!history.empty())
+        found = {history.front().number, order.number, order.is_cancelled(), shop::balance_of(order) > 0};
     co_return found;
 }
 
@@ -295,11 +281,9 @@ awaitable<base::result<void>> CustomerService::forget_keys(base::WallTime now) {
     const base::result<void> done;
     if (!customers().has_keys_before(command.before)) co_return done;
     // The entries say which data is in use.
-    const auto reached = co_await journal_.catch_up(step_deadline());
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await journal_.catch_up(step_deadline()));
     while (task_.leads() && customers().has_keys_before(command.before)) {
-        const auto applied = co_await propose(command, step_deadline());
-        if (!applied) co_return applied.error();
+        CO_CHECK(co_await propose(command, step_deadline()));
     }
     co_return done;
 }
@@ -307,24 +291,21 @@ awaitable<base::result<void>> CustomerService::forget_keys(base::WallTime now) {
 awaitable<base::result<void>> CustomerService::erase_old_rows(base::WallTime now) {
     const base::result<void> done;
     if (settings_.keep_customers == base::Duration{} || node_.scheduler.now() < next_search_) co_return done;
-    const auto reached = co_await journal_.catch_up(step_deadline());
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await journal_.catch_up(step_deadline()));
     std::size_t overdue = 0;
     for (std::uint64_t after = erased_until_; task_.leads();) {
         shop::ChangeCustomers command{customers().changes(), {}, now};
-        const auto last = co_await find_old_rows(after, command);
-        if (!last) co_return last.error();
+        CO_TRY(last, co_await find_old_rows(after, command));
         if (const std::size_t count = command.changes.size(); paused_) {
             overdue += count;
             overdue_customers_.Set(static_cast<double>(overdue));
         } else if (count > 0) {
-            const auto applied = co_await propose(std::move(command), step_deadline());
-            if (!applied) co_return applied.error();
-            if (std::holds_alternative<shop::Outdated>(*applied)) continue;
+            CO_TRY(applied, co_await propose(std::move(command), step_deadline()));
+            if (std::holds_alternative<shop::Outdated>(applied)) continue;
             base::log::info("erased personal data after checkout.keep-customers-days",
                             {{"customers", count}});
         }
-        after = *last;
+        after = last;
         if (after != 0) continue;
         next_search_ = node_.scheduler.now() + settings_.erase_within / 4;
         break;
@@ -336,11 +317,10 @@ awaitable<base::result<std::uint64_t>> CustomerService::find_old_rows(std::uint6
                                                                       shop::ChangeCustomers& command) {
     const base::WallTime before = time_before(command.at, settings_.keep_customers);
     const base::Selection page = Customers::select_rows(after, customer_rows_at_once);
-    const auto rows = co_await read_customer_rows(replica_, page, step_deadline());
-    if (!rows) co_return rows.error();
+    CO_TRY(rows, co_await read_customer_rows(replica_, page, step_deadline()));
     std::map<std::uint64_t, StoredCustomer> old; // by row
-    std::uint64_t last = rows->size() < page.limit ? 0 : rows->back().row;
-    for (const StoredCustomer& row : *rows) {
+    std::uint64_t last = rows.size() < page.limit ? 0 : rows.back().row;
+    for (const StoredCustomer& row : rows) {
         // A row from the future was stored with a wrong clock, and does not end the search.
         if (row.at >= before && row.at <= command.at) {
             last = 0;
@@ -354,8 +334,7 @@ awaitable<base::result<std::uint64_t>> CustomerService::find_old_rows(std::uint6
         if (current->data && row.at < before) old.emplace(current->row, *current);
     }
     if (old.empty()) co_return last;
-    const auto added = co_await add_erasures(old, command);
-    if (!added) co_return added.error();
+    CO_CHECK(co_await add_erasures(old, command));
     co_return last;
 }
 
@@ -371,9 +350,8 @@ CustomerService::add_erasures(const std::map<std::uint64_t, StoredCustomer>& old
         if (rest == row.data || std::ranges::binary_search(open, row.customer) ||
             customers().has_open_checkout(row.customer))
             continue;
-        const auto order = co_await order_of(row.customer, step_deadline());
-        if (!order) co_return order.error();
-        if (!order->is_owing) command.changes.push_back(row.change(std::move(rest)));
+        CO_TRY(order, co_await order_of(row.customer, step_deadline()));
+        if (!order.is_owing) command.changes.push_back(row.change(std::move(rest)));
     }
     const base::result<void> done;
     co_return done;
@@ -387,9 +365,8 @@ std::unique_ptr<Service> make_customer_service(const ServiceContext& context) {
 
 awaitable<base::result<std::optional<shop::Customer>>> read_customer(OrderReplica& replica, std::uint64_t id,
                                                                      base::TimePoint deadline) {
-    auto current = co_await read_current_row(replica, id, deadline);
-    if (!current) co_return current.error();
-    co_return std::move(current->data);
+    CO_TRY(current, co_await read_current_row(replica, id, deadline));
+    co_return std::move(current.data);
 }
 
 awaitable<base::result<std::vector<shop::OrderNumber>>>
@@ -398,21 +375,19 @@ orders_of_customer(OrderReplica& replica, std::string email, shop::OrderNumber a
     email = base::lower_ascii(email);
     std::set<shop::OrderNumber> orders;
     for (base::Selection page = Customers::select_email(email, 0, customer_rows_at_once);;) {
-        const auto rows = co_await read_customer_rows(replica, page, deadline);
-        if (!rows) co_return rows.error();
-        for (const StoredCustomer& row : *rows) {
+        CO_TRY(rows, co_await read_customer_rows(replica, page, deadline));
+        for (const StoredCustomer& row : rows) {
             if (!row.data || base::lower_ascii(row.data->email) != email) continue;
             const base::Selection selection = Customers::select_orders(row.customer, after, limit);
-            const auto found = co_await read_archive(replica, replica.state(), selection, deadline);
-            if (!found) co_return found.error();
-            for (const base::Row& order : *found)
+            CO_TRY(found, co_await read_archive(replica, replica.state(), selection, deadline));
+            for (const base::Row& order : found)
                 orders.insert(
                     shop::OrderNumber{static_cast<std::uint64_t>(std::get<std::int64_t>(order.front()))});
             while (orders.size() > limit)
                 orders.erase(std::prev(orders.end()));
         }
-        if (rows->size() < page.limit) break;
-        page.after = static_cast<std::int64_t>(rows->back().row);
+        if (rows.size() < page.limit) break;
+        page.after = static_cast<std::int64_t>(rows.back().row);
     }
     co_return std::vector(orders.begin(), orders.end());
 }

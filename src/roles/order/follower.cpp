@@ -203,9 +203,8 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
     if (after.number >= cursor_.number) co_return base::Errc::not_found;
     const base::Selection selection{shop::OrderState::journal_table,
                                     static_cast<std::int64_t>(after.number) - 1, handed_over_max};
-    auto found = co_await read_entries(replica_, selection, deadline());
-    if (!found) co_return found.error();
-    auto& entries = found->entries;
+    CO_TRY(found, co_await read_entries(replica_, selection, deadline()));
+    auto& entries = found.entries;
     if (after != shop::Cursor{}) {
         if (entries.empty()) co_return base::Errc::storage_failed;
         const shop::Entry& first = entries.front().entry;
@@ -221,9 +220,8 @@ awaitable<base::result<void>> Follower::hand_over(shop::Cursor after) {
     std::ranges::sort(placed.keys);
     std::map<shop::OrderNumber, shop::Order> recorded;
     if (!placed.keys.empty()) {
-        const auto orders = co_await read_archive(replica_, replica_.state(), placed, deadline());
-        if (!orders) co_return orders.error();
-        for (const base::Row& row : *orders) {
+        CO_TRY(orders, co_await read_archive(replica_, replica_.state(), placed, deadline()));
+        for (const base::Row& row : orders) {
             shop::Order order = shop::OrderState::order_of(row);
             recorded[order.number] = std::move(order);
         }

@@ -27,9 +27,8 @@ private:
                           std::holds_alternative<shop::RemoveImages>(*decoded)))
             co_return base::Errc::protocol_error;
         if (!is_timely(*node_.time, cluster::Role::order, command)) co_return base::Errc::not_ready;
-        auto applied = co_await replica_.propose_anywhere(std::move(command), deadline);
-        if (!applied) co_return applied.error();
-        co_return std::move(applied->outcome);
+        CO_TRY(applied, co_await replica_.propose_anywhere(std::move(command), deadline));
+        co_return std::move(applied.outcome);
     }
 
     Call<std::string> read(std::string hash, base::TimePoint deadline) {
@@ -37,15 +36,13 @@ private:
         if (replica_.phase() == replication::Phase::resyncing) {
             if (!images().contains(hash)) co_return base::Errc::not_ready;
         } else {
-            const auto reached = co_await replica_.read_barrier(deadline);
-            if (!reached) co_return reached.error();
+            CO_CHECK(co_await replica_.read_barrier(deadline));
             if (!images().contains(hash)) co_return std::string();
         }
         const base::Selection selection = shop::ImageStore::select_file(hash);
-        auto rows = co_await read_archive(replica_, replica_.state(), selection, deadline);
-        if (!rows) co_return rows.error();
-        if (rows->empty()) co_return base::Errc::not_ready; // removed meanwhile, or lost on this disk
-        std::string file = std::get<std::string>(std::move(rows->front().back()));
+        CO_TRY(rows, co_await read_archive(replica_, replica_.state(), selection, deadline));
+        if (rows.empty()) co_return base::Errc::not_ready; // removed meanwhile, or lost on this disk
+        std::string file = std::get<std::string>(std::move(rows.front().back()));
         // No other replica has confirmed these contents, and browsers keep an image for a year.
         if (replica_.phase() != replication::Phase::serving && shop::image_hash(file) != hash)
             co_return base::Errc::not_ready;
@@ -53,8 +50,7 @@ private:
     }
 
     Call<ImageList> page(ListImages wanted, base::TimePoint deadline) {
-        const auto reached = co_await replica_.read_barrier(deadline);
-        if (!reached) co_return reached.error();
+        CO_CHECK(co_await replica_.read_barrier(deadline));
         ImageList found{images().size(), images().bytes()};
         for (const shop::ImageRow& image : images().rows_after(wanted.after)) {
             if (found.images.size() == std::min(wanted.limit, ListImages::limit_max)) break;

@@ -80,10 +80,9 @@ struct JournalFollower::Impl {
         while (options.only_new && low < high) {
             const shop::EntryNumber middle{low + (high - low) / 2};
             const base::Selection next = shop::OrderState::select_entries(middle, 1);
-            const auto found = co_await read_entries(replica, next, deadline());
-            if (!found) co_return found.error();
-            if (found->entries.empty()) co_return base::Errc::storage_failed;
-            const shop::Entry& entry = found->entries.front().entry;
+            CO_TRY(found, co_await read_entries(replica, next, deadline()));
+            if (found.entries.empty()) co_return base::Errc::storage_failed;
+            const shop::Entry& entry = found.entries.front().entry;
             if (entry.at < since)
                 low = number(entry.number);
             else

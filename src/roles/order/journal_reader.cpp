@@ -30,9 +30,8 @@ awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::
     // Entries are added in order. A reader at the end of the journal need not wait for the disk.
     std::vector<base::Row> rows = replica.state().not_stored(selection);
     if (rows.empty() || rows.front().front() != base::Value(selection.after + 1)) {
-        auto all = co_await add_stored(replica, std::move(rows), selection, deadline);
-        if (!all) co_return all.error();
-        rows = std::move(*all);
+        CO_TRY(all, co_await add_stored(replica, std::move(rows), selection, deadline));
+        rows = std::move(all);
     }
     FoundEntries found;
     auto& entries = found.entries;
@@ -50,8 +49,7 @@ awaitable<base::result<FoundEntries>> read_entries(OrderReplica& replica, base::
 awaitable<base::result<std::uint64_t>> JournalReader::catch_up(base::TimePoint deadline) {
     const auto has_journal = [this] { return replica_.state().cursor() != shop::Cursor{}; };
     if (!has_journal()) { // purchases may still record their orders themselves
-        const auto reached = co_await replica_.read_barrier(deadline);
-        if (!reached) co_return reached.error();
+        CO_CHECK(co_await replica_.read_barrier(deadline));
     }
     shop::EntryNumber head{};
     if (replica_.feature_level() >= shop::journal_level && !MUTANT("reads-without-waiting")) {
@@ -115,19 +113,17 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::select(ReadJournal req
     if (request.item != shop::ItemId{} && request.order == shop::OrderNumber{}) {
         const base::Selection of_item =
             OrderState::select_movements(request.after, request.limit, request.item);
-        const auto movements = co_await read_archive(replica_, replica_.state(), of_item, deadline);
-        if (!movements) co_return movements.error();
-        if (movements->empty()) co_return answer;
-        for (const base::Row& row : *movements)
+        CO_TRY(movements, co_await read_archive(replica_, replica_.state(), of_item, deadline));
+        if (movements.empty()) co_return answer;
+        for (const base::Row& row : movements)
             selection.keys.push_back(static_cast<std::int64_t>(OrderState::entry_of_movement(row)));
     }
-    const auto found = co_await read_entries(replica_, selection, deadline);
-    if (!found) co_return found.error();
+    CO_TRY(found, co_await read_entries(replica_, selection, deadline));
     // The disk has lost rows. Scrubbing will repair that; until then another replica must answer.
     const bool unfiltered = request.item == shop::ItemId{} && request.order == shop::OrderNumber{};
     shop::EntryNumber before = request.after;
-    if (unfiltered && found->entries.empty()) co_return Errc::storage_failed;
-    for (const auto& [entry, hash] : found->entries) {
+    if (unfiltered && found.entries.empty()) co_return Errc::storage_failed;
+    for (const auto& [entry, hash] : found.entries) {
         if (entry.number > answer.last) co_return answer; // applied during this read
         // `after` may be any of the numbers that a shop.restored skips.
         if (unfiltered && !entry.kept && !is_next(entry, before)) co_return Errc::storage_failed;
@@ -139,7 +135,7 @@ awaitable<base::result<ReadJournalAnswer>> JournalReader::select(ReadJournal req
         ShownEntry shown{entry.number, entry.order, entry.items(), entry.kept, record::to_json(entry)};
         if (request.selects(shown)) answer.entries.push_back(std::move(shown));
     }
-    if (found->more) answer.next = before;
+    if (found.more) answer.next = before;
     co_return answer;
 }
 

@@ -66,8 +66,7 @@ base::TimePoint LedgerCache::read_deadline() const {
 Call<SalesPage> LedgerCache::sales(ReadSales wanted, base::TimePoint deadline) {
     if (!wanted.scope.is_valid()) co_return Errc::invalid_argument;
     if (wanted.rest) co_return Errc::not_ready; // only the release that began this report can finish it
-    const auto reached = co_await context_.journal.catch_up(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await context_.journal.catch_up(deadline));
     const auto page = std::make_shared<base::result<SalesPage>>(Errc::not_ready);
     const Job read = [page, wanted](LedgerStore& store) { *page = store.sales(wanted); };
     const auto asked = co_await ask(read, deadline);
@@ -78,8 +77,7 @@ Call<SalesPage> LedgerCache::sales(ReadSales wanted, base::TimePoint deadline) {
 }
 
 Call<LedgerPage> LedgerCache::ledger(ReadLedger wanted, base::TimePoint deadline) {
-    const auto reached = co_await context_.journal.catch_up(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await context_.journal.catch_up(deadline));
     const auto page = std::make_shared<LedgerPage>(LedgerPage{{}, wanted.after});
     const Job read = [page, wanted](LedgerStore& store) { *page = store.ledger(wanted); };
     const auto asked = co_await ask(read, deadline);
@@ -92,8 +90,7 @@ Call<std::vector<shop::OrderNumber>> LedgerCache::orders(OrderIndex index, shop:
                                                          base::TimePoint deadline) {
     const auto found = std::make_shared<std::vector<shop::OrderNumber>>();
     const Job read = [=](LedgerStore& store) { *found = store.orders(index, after, limit, falling); };
-    const auto asked = co_await ask(read, deadline);
-    if (!asked) co_return asked.error();
+    CO_CHECK(co_await ask(read, deadline));
     co_return std::move(*found);
 }
 
@@ -194,20 +191,19 @@ Call<void> LedgerCache::add_entries(shop::Cursor after, shop::EntryNumber last) 
     const bool has_entries = after != shop::Cursor{};
     const auto selection = shop::OrderState::select_entries(
         shop::EntryNumber{number(after.number) - (has_entries ? 1 : 0)}, ledger_rows_at_once);
-    auto rows = co_await read_archive(context_.replica, state, selection, read_deadline());
-    if (!rows) co_return rows.error();
-    if (has_entries && (rows->empty() || column_of(rows->front(), JournalColumn::hash) != after.hash))
+    CO_TRY(rows, co_await read_archive(context_.replica, state, selection, read_deadline()));
+    if (has_entries && (rows.empty() || column_of(rows.front(), JournalColumn::hash) != after.hash))
         co_return Errc::not_found;
-    std::erase_if(*rows, [&](const base::Row& row) {
+    std::erase_if(rows, [&](const base::Row& row) {
         const shop::EntryNumber entry{column_of(row, JournalColumn::number)};
         return entry <= after.number || entry > last;
     });
-    if (rows->empty()) co_return Errc::storage_failed;
+    if (rows.empty()) co_return Errc::storage_failed;
     std::set<shop::OrderNumber> named;
-    for (const base::Row& row : *rows)
+    for (const base::Row& row : rows)
         if (const shop::OrderNumber order{column_of(row, JournalColumn::order)}; state.is_recorded(order))
             named.insert(order);
-    auto adding = add(std::move(*rows), {named.begin(), named.end()});
+    auto adding = add(std::move(rows), {named.begin(), named.end()});
     co_return co_await std::move(adding);
 }
 

@@ -86,11 +86,10 @@ private:
         if (mail.entry == shop::EntryNumber{}) co_return write_about_account(mail);
         const base::Selection selection =
             shop::OrderState::select_entries(shop::EntryNumber{number(mail.entry) - 1}, 1);
-        const auto stored = co_await read_entries(context_.replica, selection, deadline);
-        if (!stored) co_return stored.error();
-        if (stored->entries.empty() || stored->entries.front().entry.number != mail.entry)
+        CO_TRY(stored, co_await read_entries(context_.replica, selection, deadline));
+        if (stored.entries.empty() || stored.entries.front().entry.number != mail.entry)
             co_return base::Errc::storage_failed;
-        shop::Entry entry = stored->entries.front().entry;
+        shop::Entry entry = stored.entries.front().entry;
         // A second confirmation shows the order as it is now, and needs a Message-ID of its own.
         const bool is_second = mail.about == shop::email_corrected;
         if (is_second) entry.at = mail.since;
@@ -99,10 +98,9 @@ private:
             const ReadOrder wanted{.number = entry.order,
                                    .until = is_second ? shop::EntryNumber{} : entry.number,
                                    .with_customer = !mail.is_for_staff()};
-            auto answer = co_await context_.link.read(wanted, deadline);
-            if (!answer) co_return answer.error();
-            if (!answer->order && outside::may_concern_customer(entry)) co_return base::Errc::not_found;
-            found = std::move(*answer);
+            CO_TRY(answer, co_await context_.link.read(wanted, deadline));
+            if (!answer.order && outside::may_concern_customer(entry)) co_return base::Errc::not_found;
+            found = std::move(answer);
         }
         base::result<shop::Settings> used = settings();
         if (found.order) used = co_await context_.link.settings_for(*found.order, *used, deadline);
@@ -113,10 +111,9 @@ private:
             co_return outside::make_mail(config, used->name, entry,
                                          papers::letter_to_staff(sender, entry, found.order), std::nullopt);
         if (!found.order || !found.customer) co_return outside::Mail();
-        const auto enclosures = co_await enclosures_of(entry, deadline);
-        if (!enclosures) co_return enclosures.error();
+        CO_TRY(enclosures, co_await enclosures_of(entry, deadline));
         const auto letter = papers::letter_to_customer(
-            sender, entry, ShownOrder::of(*found.order, found.customer), enclosures->pages);
+            sender, entry, ShownOrder::of(*found.order, found.customer), enclosures.pages);
         co_return letter ? outside::make_mail(config, used->name, entry, *letter, found.customer)
                          : outside::Mail();
     }
@@ -125,7 +122,7 @@ private:
     Call<FoundPages> enclosures_of(const shop::Entry& entry, base::TimePoint deadline) {
         const FoundPages none;
         if (entry.type != shop::entry_type::order_placed ||
-            context_.link.feature_level() < shop::window_level)
+            context_.link.feature_level() < shop::release_0_2_level)
             co_return none;
         static const ReadPages wanted{std::vector<std::string>{"withdrawal", "terms"}};
         auto answer = co_await context_.link.ask(method::read_pages, wanted, deadline);
@@ -191,8 +188,8 @@ private:
     /// only this long for a slow one.
     static constexpr base::Duration slow_after = base::seconds(3);
     static constexpr std::size_t lane_mails_max = outside::mails_at_once_max / 2;
-    /// A mail that the server singles out fails after this time. Below shop::outbox_level so does a deferred
-    /// one, because it holds up all others.
+    /// A mail that the server singles out fails after this time. Below shop::release_0_2_level so does a
+    /// deferred one, because it holds up all others.
     static constexpr std::int64_t blocking_seconds_max = 900;
 
     struct Running {
@@ -237,7 +234,8 @@ private:
     awaitable<Failure> take(shop::Entry entry, base::TimePoint deadline) {
         shop::ChangeMails command{Action::add, mails_of(entry)};
         std::erase_if(command.mails, [this](const UnsentMail& mail) { return mail.id <= sent_directly_; });
-        if (replica_.feature_level() < shop::outbox_level) co_return co_await send_directly(command.mails);
+        if (replica_.feature_level() < shop::release_0_2_level)
+            co_return co_await send_directly(command.mails);
         if (outbox().is_full()) co_return "the outbox is full";
         const auto applied = co_await replica_.propose(shop::encode(command), deadline);
         if (!applied) co_return "cannot store the mail: " + applied.error().message();
@@ -414,12 +412,10 @@ private:
         if (request.action) {
             const shop::ChangeMails command{
                 *request.action, {}, request.order, node_.scheduler.wall_now(), request.key_hash};
-            const auto applied = co_await replica_.propose_anywhere(shop::encode(command), deadline);
-            if (!applied) co_return applied.error();
-            found.key_reused = applied->outcome == shop::encode(shop::OrderOutcome{shop::KeyReused{}});
+            CO_TRY(applied, co_await replica_.propose_anywhere(shop::encode(command), deadline));
+            found.key_reused = applied.outcome == shop::encode(shop::OrderOutcome{shop::KeyReused{}});
         }
-        const auto current = co_await replica_.read_barrier(deadline);
-        if (!current) co_return current.error();
+        CO_CHECK(co_await replica_.read_barrier(deadline));
         found.mails = outbox().problems(request.order);
         found.total = found.mails.size();
         found.mails.resize(std::min(found.mails.size(), UnsentMails::count_max));

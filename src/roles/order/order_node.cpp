@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
-#include <variant>
 
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/mutant.hpp>
@@ -36,6 +35,23 @@ struct ReplicaOrderPage : json::OrderPage {
     }
 };
 
+struct OrdersAfter {
+    shop::OrderNumber after{};
+    std::size_t limit = base::limits::page_orders_max;
+    void read(http::Parameters& given) {
+        read_after(given, after, "an order number");
+        given.number("limit", limit, {.max = base::limits::page_orders_max});
+    }
+};
+
+struct EntriesAfter : ReadJournal {
+    void read(http::Parameters& given) {
+        read_after(given, after, "the number of an entry");
+        limit = limit_max;
+        given.number("limit", limit, {.max = limit_max});
+    }
+};
+
 class OrderNode final : public GroupNode {
 public:
     OrderNode(const NodeContext& context, const OpenDisk& open_disk);
@@ -67,11 +83,11 @@ private:
     void follow_directory(cluster::LeaderClient& client, cluster::Role group) const;
 
     /// Executes the purchase that an HTTP client sent to this replica.
-    awaitable<http::Response> purchase(PurchaseRequest parsed, http::Request request,
-                                       http::Response (*to_response)(const base::result<PurchaseAnswer>&));
-    awaitable<http::Response> find_order(http::Request request);
-    awaitable<http::Response> list_orders(http::Request request);
-    awaitable<http::Response> list_entries(http::Request request);
+    Handling purchase(const http::Request& request, Purchase wanted,
+                      http::Response (*to_response)(const base::result<PurchaseAnswer>&));
+    Handling find_order(const http::Request& request, OrderPath path);
+    Handling list_orders(const http::Request& request, OrdersAfter page);
+    Handling list_entries(const http::Request& request, EntriesAfter wanted);
 
     NodeContext context_;
     shop::OrderState state_;
@@ -161,121 +177,86 @@ std::vector<http::Route> OrderNode::routes() {
     if (!serving_) return {};
     using enum http::Verb;
     using http::Request;
-    constexpr auto access = http::Access::cluster;
-    const auto buy = [this](Request r) {
-        auto parsed = parse_buy(r, context_.random);
-        return purchase(std::move(parsed), std::move(r), &buy_response);
+    Routes routes(context_.scheduler);
+    const auto route = routes.of(*this);
+    const auto buy = [this](Request& r, OneCopy wanted) {
+        return purchase(r, std::move(wanted), &buy_response);
     };
-    const auto create_order = [this](Request r) {
-        auto parsed = parse_order(r, context_.random);
-        return purchase(std::move(parsed), std::move(r), &order_response);
-    };
-    std::vector<http::Route> routes{
-        {get, "/buy", buy, access, false},
-        {post, "/buy", buy, access},
-        {post, "/v1/orders", create_order, access},
-        {get, "/v1/orders?after&limit", [this](Request r) { return list_orders(std::move(r)); }, access},
-        {get, "/v1/orders/{number}", [this](Request r) { return find_order(std::move(r)); }, access},
-        {get, "/v1/journal?after&limit", [this](Request r) { return list_entries(std::move(r)); }, access},
-        {get, "/heartbeat",
-         [this](Request) {
-             std::vector<std::string> stuck;
-             for (const auto& service : services_)
-                 std::ranges::move(service->stuck(), std::back_inserter(stuck));
-             const shop::Settings* saved = state_.settings();
-             return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck,
-                                       !state_.customers().empty() ||
-                                           (saved != nullptr && !saved->deliveries.empty()));
-         },
-         access, true, true},
-    };
-    std::ranges::move(member_routes(replica_, cluster::Role::order), std::back_inserter(routes));
-    std::ranges::move(backup_routes(serving_->backups), std::back_inserter(routes));
-    std::ranges::move(following_backup_routes(serving_->backups), std::back_inserter(routes));
-    return routes;
+    route(get, "/buy", {.access = http::Access::cluster, .safe = false}, buy);
+    route(post, "/buy", for_cluster, buy);
+    route(post, "/v1/orders", for_cluster,
+          [this](Request& r, Purchase wanted) { return purchase(r, std::move(wanted), &order_response); });
+    route(get, "/v1/orders", for_cluster, &OrderNode::list_orders);
+    route(get, "/v1/orders/{number}", for_cluster, &OrderNode::find_order);
+    route(get, "/v1/journal", for_cluster, &OrderNode::list_entries);
+    route(get, "/heartbeat", for_heartbeat, [this](Request&) {
+        std::vector<std::string> stuck;
+        for (const auto& service : services_)
+            std::ranges::move(service->stuck(), std::back_inserter(stuck));
+        const shop::Settings* saved = state_.settings();
+        return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck,
+                                  !state_.customers().empty() ||
+                                      (saved != nullptr && !saved->deliveries.empty()));
+    });
+    member_routes(routes, replica_, cluster::Role::order);
+    backup_routes(routes, serving_->backups, cluster::Role::order);
+    return std::move(routes.all);
 }
 
-awaitable<http::Response>
-OrderNode::purchase(PurchaseRequest parsed, http::Request request,
-                    http::Response (*to_response)(const base::result<PurchaseAnswer>&)) {
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
+Handling OrderNode::purchase(const http::Request& request, Purchase wanted,
+                             http::Response (*to_response)(const base::result<PurchaseAnswer>&)) {
+    if (auto refusal = set_key(wanted, request, context_.random)) co_return std::move(*refusal);
     // Only frontends know the feature level of the catalog group.
-    if (std::get<Purchase>(parsed).expected_total)
+    if (wanted.expected_total)
         co_return http::problem(400, "Only frontends take \"expected_total\"; send the purchase to one.");
-    const auto answer =
-        co_await serving_->orders.purchase(std::get<Purchase>(std::move(parsed)), request.deadline);
+    const auto answer = co_await serving_->orders.purchase(std::move(wanted), request.deadline);
     TierTimes below; // the route adds the time of this tier
     if (answer) below.catalog = answer->times.catalog;
     co_return with_times(to_response(answer), request, below);
 }
 
-awaitable<http::Response> OrderNode::find_order(http::Request request) {
-    auto parsed = parse_find_order(request);
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const ReadOrder wanted{.number = shop::OrderNumber{std::get<FindOrderRequest>(parsed).number},
-                           .with_account = true};
-    const auto answer = co_await reader_.read(wanted, request.deadline);
-    if (!answer) co_return http::problem_from(answer.error());
-    if (!answer->order) co_return http::problem(404, "There is no order with this number.", "unknown-order");
-    co_return http::json_response(record::to_json(*answer->order));
+Handling OrderNode::find_order(const http::Request& request, OrderPath path) {
+    const ReadOrder wanted{.number = path.order, .with_account = true};
+    CO_TRY(answer, co_await reader_.read(wanted, request.deadline));
+    co_return answer.order ? Reply(*answer.order) : Reply(unknown_order());
 }
 
 /// Read at this replica, so that replicas can be compared.
-awaitable<http::Response> OrderNode::list_orders(http::Request request) {
-    namespace limits = base::limits;
-    const auto parsed = parse_page(request, "an order number", limits::page_orders_max);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    const auto& page = std::get<PageRequest>(parsed);
-    const std::size_t limit = page.limit.value_or(limits::page_orders_max);
-    const auto reached = co_await serving_->orders.journal().catch_up(request.deadline);
-    if (!reached) co_return http::problem_from(reached.error());
+Handling OrderNode::list_orders(const http::Request& request, OrdersAfter page) {
+    CO_CHECK(co_await serving_->orders.journal().catch_up(request.deadline));
     const std::uint64_t version = replica_.applied();
-    if (!replica_.status().contents_whole) co_return http::problem_from(base::Errc::not_ready);
-    auto orders = co_await serving_->orders.list(shop::OrderNumber{page.after}, limit + 1, request.deadline);
-    if (!orders) co_return http::problem_from(orders.error());
+    if (!replica_.status().contents_whole) co_return base::Errc::not_ready;
+    CO_TRY(orders, co_await serving_->orders.list(page.after, page.limit + 1, request.deadline));
     ReplicaOrderPage found;
     const base::TimePoint stop = request.deadline - (request.deadline - context_.scheduler.now()) / 2;
-    for (shop::Order& row : *orders) {
-        if (found.orders.size() == limit || (!found.orders.empty() && context_.scheduler.now() >= stop)) {
+    for (shop::Order& row : orders) {
+        if (found.orders.size() == page.limit ||
+            (!found.orders.empty() && context_.scheduler.now() >= stop)) {
             found.next = found.orders.back().number;
             break;
         }
-        auto state = co_await reader_.state(std::move(row), request.deadline);
-        if (!state) co_return http::problem_from(state.error());
-        if (state->is_open() && state->customer != 0) {
+        CO_TRY(state, co_await reader_.state(std::move(row), request.deadline));
+        if (state.is_open() && state.customer != 0) {
             // An erasure leaves an empty row. Only a restore or a recovery leaves none.
-            const auto first = shop::Customers::select_rows(state->customer - 1, 1);
-            const auto rows = co_await read_archive(replica_, state_, first, request.deadline);
-            if (!rows) co_return http::problem_from(rows.error());
-            if (rows->empty() || shop::CustomerRow::of(rows->front()).row != state->customer)
-                found.lost_customers.push_back(state->number);
+            const auto first = shop::Customers::select_rows(state.customer - 1, 1);
+            CO_TRY(rows, co_await read_archive(replica_, state_, first, request.deadline));
+            if (rows.empty() || shop::CustomerRow::of(rows.front()).row != state.customer)
+                found.lost_customers.push_back(state.number);
         }
-        if (state_.first_checkout() != shop::EntryNumber{}) found.versions.push_back(state->version);
-        found.orders.push_back(std::move(*state));
+        if (state_.first_checkout() != shop::EntryNumber{}) found.versions.push_back(state.version);
+        found.orders.push_back(std::move(state));
     }
-    co_return http::json_response(record::to_json(found))
-        .with("Bookstore-Version", std::to_string(version))
-        .with("Bookstore-Source", "replica " + std::to_string(context_.config.id));
+    co_return read_at(Reply(found), context_.config.id, version);
 }
 
 /// As list_orders().
-awaitable<http::Response> OrderNode::list_entries(http::Request request) {
-    const auto parsed = parse_page(request, "the number of an entry", ReadJournal::limit_max);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
+Handling OrderNode::list_entries(const http::Request& request, EntriesAfter wanted) {
     if (replica_.feature_level() < shop::journal_level)
         co_return replica_.phase() == replication::Phase::serving
             ? feature_level_response(shop::journal_level)
             : http::problem_from(base::Errc::not_ready);
-    const auto& page = std::get<PageRequest>(parsed);
-    const ReadJournal wanted{shop::EntryNumber{page.after}, page.limit.value_or(ReadJournal::limit_max)};
-    const auto found = co_await serving_->orders.journal().read(wanted, request.deadline);
-    if (!found) co_return http::problem_from(found.error());
-    std::string body = R"({"entries":[)";
-    for (const ShownEntry& entry : found->entries)
-        body.append(body.back() == '[' ? "" : ",").append(entry.json);
-    co_return http::json_response(body + R"(],"next":)" + std::to_string(number(found->next)) + "}")
-        .with("Bookstore-Version", std::to_string(replica_.applied()))
-        .with("Bookstore-Source", "replica " + std::to_string(context_.config.id));
+    CO_TRY(found, co_await serving_->orders.journal().read(wanted, request.deadline));
+    co_return read_at(journal_page(found), context_.config.id, replica_.applied());
 }
 
 } // namespace

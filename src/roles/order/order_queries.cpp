@@ -63,34 +63,30 @@ Call<OrderList> OrderQueries::page(ListOrders wanted, base::TimePoint deadline) 
         co_return base::Errc::invalid_argument;
     const base::Scheduler& clock = context_.node.scheduler;
     const base::TimePoint stop = deadline - (deadline - clock.now()) / 2;
-    const auto reached = co_await context_.journal.catch_up_with_customers(deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await context_.journal.catch_up_with_customers(deadline));
 
     constexpr shop::OrderNumber beyond_all{shop::order_number_max + 1};
     wanted.after = std::min(wanted.after, beyond_all);
     if (wanted.newest && wanted.after == shop::OrderNumber{}) wanted.after = beyond_all;
-    const auto numbers = co_await candidates(wanted, ListOrders::examined_max + 1, deadline);
-    if (!numbers) co_return numbers.error();
+    CO_TRY(numbers, co_await candidates(wanted, ListOrders::examined_max + 1, deadline));
 
     OrderList found;
     std::vector<shop::Order> rows;
     std::size_t bytes = 0;
-    for (std::size_t at = 0; at < numbers->size(); ++at) {
+    for (std::size_t at = 0; at < numbers.size(); ++at) {
         if (found.orders.size() == wanted.limit || at == ListOrders::examined_max ||
             bytes > ListOrders::page_bytes_max || (at > 0 && clock.now() >= stop)) {
-            found.next = (*numbers)[at - 1];
+            found.next = numbers[at - 1];
             break;
         }
         if (at % rows_at_once == 0) {
-            const auto some = std::span(*numbers).subspan(at, std::min(rows_at_once, numbers->size() - at));
+            const auto some = std::span(numbers).subspan(at, std::min(rows_at_once, numbers.size() - at));
             const Numbers batch(some.begin(), some.end());
-            auto read = co_await orders_.rows(batch, deadline);
-            if (!read) co_return read.error();
-            rows = std::move(*read);
+            CO_TRY(read, co_await orders_.rows(batch, deadline));
+            rows = std::move(read);
         }
-        auto selected = co_await select(wanted, std::move(rows[at % rows_at_once]), deadline);
-        if (!selected) co_return selected.error();
-        if (std::optional<ShownOrder>& order = *selected) {
+        CO_TRY(selected, co_await select(wanted, std::move(rows[at % rows_at_once]), deadline));
+        if (std::optional<ShownOrder>& order = selected) {
             bytes += record::encode(*order).size();
             found.orders.push_back(std::move(*order));
         }
@@ -136,34 +132,30 @@ Call<OrderQueries::Numbers> OrderQueries::newest_of_customer(ListOrders wanted, 
                                                              base::TimePoint deadline) {
     Numbers newest;
     for (shop::OrderNumber after{}; after < wanted.after;) {
-        const auto some = co_await orders_of_customer(context_.replica, wanted.email, after, limit, deadline);
-        if (!some) co_return some.error();
+        CO_TRY(some, co_await orders_of_customer(context_.replica, wanted.email, after, limit, deadline));
         newest.insert(newest.begin(),
-                      std::make_reverse_iterator(std::ranges::lower_bound(*some, wanted.after)),
-                      some->rend());
+                      std::make_reverse_iterator(std::ranges::lower_bound(some, wanted.after)), some.rend());
         newest.resize(std::min(newest.size(), limit));
-        if (some->size() < limit) break;
-        after = some->back();
+        if (some.size() < limit) break;
+        after = some.back();
     }
     co_return newest;
 }
 
 Call<std::optional<ShownOrder>> OrderQueries::select(const ListOrders& wanted, shop::Order row,
                                                      base::TimePoint deadline) {
-    auto order = co_await orders_.state(std::move(row), deadline);
-    if (!order) co_return order.error();
+    CO_TRY(order, co_await orders_.state(std::move(row), deadline));
     std::optional<ShownOrder> shown;
     std::vector<shop::UnsentMail> mails;
-    if (wanted.with_mails) mails = context_.replica.state().outbox().problems(order->number);
-    if (!passes_filters(*order, !mails.empty(), wanted)) co_return shown;
-    auto customer = co_await read_customer(context_.replica, order->customer, deadline);
-    if (!customer) co_return customer.error();
-    if (!has_need(*order, *customer, wanted.needs)) co_return shown;
-    if (!wanted.with_mails) order->strip_derived();
+    if (wanted.with_mails) mails = context_.replica.state().outbox().problems(order.number);
+    if (!passes_filters(order, !mails.empty(), wanted)) co_return shown;
+    CO_TRY(customer, co_await read_customer(context_.replica, order.customer, deadline));
+    if (!has_need(order, customer, wanted.needs)) co_return shown;
+    if (!wanted.with_mails) order.strip_derived();
     // The address may have changed since the search found the order.
-    const std::string email = base::lower_ascii(customer->value_or(shop::Customer()).email);
+    const std::string email = base::lower_ascii(customer.value_or(shop::Customer()).email);
     if (wanted.email.empty() || base::lower_ascii(wanted.email) == email)
-        shown = ShownOrder::of(std::move(*order), std::move(*customer), std::move(mails));
+        shown = ShownOrder::of(std::move(order), std::move(customer), std::move(mails));
     co_return shown;
 }
 

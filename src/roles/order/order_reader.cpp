@@ -58,36 +58,31 @@ shop::OrderView state_after(const shop::Order& row, const std::vector<Entry>& hi
 }
 
 Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadline) {
-    const auto reached = co_await catch_up(wanted, deadline);
-    if (!reached) co_return reached.error();
+    CO_CHECK(co_await catch_up(wanted, deadline));
     ReadOrderAnswer answer;
     answer.seen = replica_.state().cursor().number;
     if (wanted.until != EntryNumber{}) answer.seen = std::min(answer.seen, wanted.until);
 
     if (wanted.number == OrderNumber{} && !wanted.payment_id.empty()) {
-        const auto entries = co_await entries_of_payment(wanted.payment_id, answer.seen, deadline);
-        if (!entries) co_return entries.error();
-        answer.payment_known = !entries->empty();
-        for (const Entry& entry : *entries)
+        CO_TRY(entries, co_await entries_of_payment(wanted.payment_id, answer.seen, deadline));
+        answer.payment_known = !entries.empty();
+        for (const Entry& entry : entries)
             wanted.number = std::max(wanted.number, entry.order);
     }
     if (!replica_.state().is_recorded(wanted.number)) co_return answer;
 
     const std::vector<OrderNumber> one(1, wanted.number);
-    const auto row = co_await rows(one, deadline);
-    if (!row) co_return row.error();
-    const auto entries = co_await history(row->front(), deadline);
-    if (!entries) co_return entries.error();
-    if (!entries->empty() && is_placement(entries->front()) && entries->front().number > answer.seen)
+    CO_TRY(row, co_await rows(one, deadline));
+    CO_TRY(entries, co_await history(row.front(), deadline));
+    if (!entries.empty() && is_placement(entries.front()) && entries.front().number > answer.seen)
         co_return answer;
-    answer.order = state_after(row->front(), *entries, answer.seen);
+    answer.order = state_after(row.front(), entries, answer.seen);
     if (!wanted.with_account) answer.order->strip_derived();
     if (wanted.with_mails) answer.unsent_mails = replica_.state().outbox().problems(wanted.number);
 
     if (wanted.with_customer && answer.order->customer != 0) {
-        auto customer = co_await read_customer(replica_, answer.order->customer, deadline);
-        if (!customer) co_return customer.error();
-        answer.customer = std::move(*customer);
+        CO_TRY(customer, co_await read_customer(replica_, answer.order->customer, deadline));
+        answer.customer = std::move(customer);
     }
     co_return answer;
 }
@@ -110,18 +105,16 @@ Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadli
 
 Call<std::vector<Entry>> OrderReader::entries_of_payment(std::string payment_id, EntryNumber last,
                                                          base::TimePoint deadline) {
-    const auto with_hash =
-        co_await read_archive(replica_, replica_.state(), OrderState::select_payment(payment_id), deadline);
-    if (!with_hash) co_return with_hash.error();
+    CO_TRY(with_hash, co_await read_archive(replica_, replica_.state(),
+                                            OrderState::select_payment(payment_id), deadline));
     std::vector<Entry> entries;
-    if (with_hash->empty()) co_return entries;
-    base::Selection selection = OrderState::select_entries({}, with_hash->size());
-    for (const base::Row& row : *with_hash)
+    if (with_hash.empty()) co_return entries;
+    base::Selection selection = OrderState::select_entries({}, with_hash.size());
+    for (const base::Row& row : with_hash)
         selection.keys.push_back(std::get<std::int64_t>(row.front()));
-    const auto found = co_await read_archive(replica_, replica_.state(), selection, deadline);
-    if (!found) co_return found.error();
-    if (found->size() != with_hash->size()) co_return Errc::storage_failed;
-    for (const base::Row& row : *found)
+    CO_TRY(found, co_await read_archive(replica_, replica_.state(), selection, deadline));
+    if (found.size() != with_hash.size()) co_return Errc::storage_failed;
+    for (const base::Row& row : found)
         if (Entry entry = OrderState::entry_of(row).entry;
             entry.payment_id == payment_id && entry.number <= last)
             entries.push_back(std::move(entry));
@@ -153,10 +146,9 @@ Call<std::vector<shop::Order>> OrderReader::rows(std::vector<OrderNumber> number
                               numbers.size()};
     for (const OrderNumber order : numbers)
         selection.keys.push_back(static_cast<std::int64_t>(order));
-    const auto found = co_await read_archive(replica_, replica_.state(), std::move(selection), deadline);
-    if (!found) co_return found.error();
-    if (found->size() != numbers.size()) co_return Errc::storage_failed;
-    for (const base::Row& row : *found)
+    CO_TRY(found, co_await read_archive(replica_, replica_.state(), std::move(selection), deadline));
+    if (found.size() != numbers.size()) co_return Errc::storage_failed;
+    for (const base::Row& row : found)
         orders.push_back(OrderState::order_of(row));
     if (falling) std::ranges::reverse(orders);
     co_return orders;
@@ -174,36 +166,33 @@ Call<std::vector<Entry>> OrderReader::history(shop::Order row, base::TimePoint d
     EntryNumber after{number(first) - 1};
     for (bool more = true; more;) {
         const auto selection = OrderState::select_entries(after, entries_at_once, row.number);
-        const auto found = co_await read_archive(replica_, replica_.state(), selection, deadline);
-        if (!found) co_return found.error();
-        for (const base::Row& stored : *found) {
+        CO_TRY(found, co_await read_archive(replica_, replica_.state(), selection, deadline));
+        for (const base::Row& stored : found) {
             Entry entry = OrderState::entry_of(stored).entry;
             after = entry.number;
             if (after <= last && (!is_placement(entry) || entry.checkout))
                 entries.push_back(std::move(entry));
         }
-        more = found->size() == entries_at_once && after < last;
+        more = found.size() == entries_at_once && after < last;
     }
-    const auto changes = co_await read_archive(
-        replica_, replica_.state(), OrderState::select_changes({}, entries.size() + 1, row.number), deadline);
-    if (!changes) co_return changes.error();
-    if (!is_whole_history(row, entries, open, *changes, last)) co_return Errc::storage_failed;
+    CO_TRY(changes,
+           co_await read_archive(replica_, replica_.state(),
+                                 OrderState::select_changes({}, entries.size() + 1, row.number), deadline));
+    if (!is_whole_history(row, entries, open, changes, last)) co_return Errc::storage_failed;
     if (lacks_placement(row, entries)) {
         // An order from a gap in the journal never had that entry, so `customer_orders` lacks it, too.
         const auto order = static_cast<std::int64_t>(row.number);
         const base::Selection selection{OrderState::customer_orders_table, order - 1, 1};
-        const auto next = co_await read_archive(replica_, replica_.state(), selection, deadline);
-        if (!next) co_return next.error();
-        const bool had_entry = !next->empty() && next->front().front() == base::Value(order);
+        CO_TRY(next, co_await read_archive(replica_, replica_.state(), selection, deadline));
+        const bool had_entry = !next.empty() && next.front().front() == base::Value(order);
         if (had_entry || !may_precede_restore(row, last)) co_return Errc::storage_failed;
     }
     co_return entries;
 }
 
 Call<shop::OrderView> OrderReader::state(shop::Order row, base::TimePoint deadline) {
-    const auto entries = co_await history(row, deadline);
-    if (!entries) co_return entries.error();
-    co_return state_after(row, *entries);
+    CO_TRY(entries, co_await history(row, deadline));
+    co_return state_after(row, entries);
 }
 
 } // namespace bookstore::roles::order

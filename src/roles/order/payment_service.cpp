@@ -115,12 +115,10 @@ private:
     }
 
     Call<shop::OrderOutcome> note_account(shop::NoteStripeAccount note, base::TimePoint until) {
-        const auto current = co_await replica_.read_barrier(until);
-        if (!current) co_return current.error();
+        CO_CHECK(co_await replica_.read_barrier(until));
         if (note.refusal == replica_.state().outbox().stripe_refusal())
             co_return shop::OrderOutcome(shop::Done());
-        const auto applied = co_await replica_.propose_anywhere(shop::encode(note), until);
-        if (!applied) co_return applied.error();
+        CO_CHECK(co_await replica_.propose_anywhere(shop::encode(note), until));
         co_return shop::OrderOutcome(shop::Done());
     }
 
@@ -232,10 +230,9 @@ private:
     Call<void> review_undecided() {
         const auto waits = [](const shop::Refund& refund) { return refund.pending && !refund.failed; };
         ListOrders wanted{.flagged = true, .limit = 100};
-        for (bool more = replica_.feature_level() >= shop::account_level; more && sweeper_.active();) {
-            const auto page = co_await shop_.ask(method::list_orders, wanted, deadline());
-            if (!page) co_return page.error();
-            for (const ShownOrder& order : page->orders) {
+        for (bool more = replica_.feature_level() >= shop::release_0_2_level; more && sweeper_.active();) {
+            CO_TRY(page, co_await shop_.ask(method::list_orders, wanted, deadline()));
+            for (const ShownOrder& order : page.orders) {
                 const bool is_decided =
                     std::ranges::none_of(order.refunds, waits) &&
                     std::ranges::all_of(order.disputes, &shop::is_closed_dispute, &shop::Dispute::status);
@@ -243,8 +240,8 @@ private:
                 const auto reviewed = co_await stripe_.review(order.payment_id, deadline());
                 if (!reviewed && reviewed.error() != base::Errc::invalid_argument) co_return reviewed;
             }
-            more = page->next.has_value();
-            wanted.after = page->next.value_or(wanted.after);
+            more = page.next.has_value();
+            wanted.after = page.next.value_or(wanted.after);
         }
         next_review_ = now() + idle_pause(review_pause);
         co_return base::result<void>();
@@ -287,10 +284,9 @@ private:
             base::WallTime since{};
             if (kept != shop::EntryNumber{}) {
                 const base::Selection selection = shop::OrderState::select_entries(before(kept), 1);
-                const auto found = co_await read_entries(replica_, selection, deadline());
-                if (!found) co_return found.error();
-                if (!found->entries.empty() && found->entries.front().entry.number == kept)
-                    since = shop::later_by(found->entries.front().entry.at, -stripe::session_seconds_max);
+                CO_TRY(found, co_await read_entries(replica_, selection, deadline()));
+                if (!found.entries.empty() && found.entries.front().entry.number == kept)
+                    since = shop::later_by(found.entries.front().entry.at, -stripe::session_seconds_max);
             }
             restore_sweep_ = std::make_unique<payments::Sweep>(node_, stripe_, since);
             swept_restore_ = restored;

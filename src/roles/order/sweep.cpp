@@ -43,9 +43,8 @@ template <typename Object>
 Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::function<bool()> active) {
     for (;;) {
         if (!active()) co_return base::Errc::not_leader;
-        const auto page = co_await link_.client().page<Object>(list.filter, deadline());
-        if (!page) co_return page.error();
-        for (const Object& object : page->objects) {
+        CO_TRY(page, co_await link_.client().page<Object>(list.filter, deadline()));
+        for (const Object& object : page.objects) {
             list.newest = std::max(list.newest.value_or(object.created), object.created);
             if (!list.filter.since) list.filter.since = shop::later_by(object.created, -late_seconds);
             const std::uint64_t hash = hash_with_state(object);
@@ -61,8 +60,8 @@ Call<void> Sweep::read(List& list, std::int64_t seconds_back, std::function<bool
                     object.created >= shop::later_by(list.newest.value_or(object.created), -late_seconds))
                     list.oldest_unpaid = object.created;
         }
-        list.filter.after = page->more ? page->objects.back().id : "";
-        if (page->more) continue;
+        list.filter.after = page.more ? page.objects.back().id : "";
+        if (page.more) continue;
         list.done_before = std::exchange(list.done, {});
         if (list.newest) {
             const base::WallTime since = shop::later_by(*list.newest, -seconds_back);

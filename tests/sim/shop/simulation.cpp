@@ -321,7 +321,7 @@ void Simulation::count_routes(Stats& stats) {
         const Role role = host->config().role;
         for (const http::Route& route : host->process()->routes()) {
             if (route.verb == http::Verb::get && route.safe) continue;
-            const std::string pattern = route.pattern.substr(0, route.pattern.find('?'));
+            const std::string& pattern = route.pattern;
             const auto count = std::ranges::count_if(seen_.read_back, [&](const SentRequest& sent) {
                 return sent.role == role && sent.verb == route.verb && matches_pattern(pattern, sent.path);
             });

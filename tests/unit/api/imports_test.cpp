@@ -158,7 +158,7 @@ TEST_CASE("a provisional price is for a new book only", "[api][import]") {
         row.values.keeps_cost = true;
     CHECK(summary_of(catalog.import(feed)) == "same 1; added 2");
     CHECK(catalog.state.find(ItemId{2})->cost == 800);
-    shop::fit_below_imports_level(feed.books[0], true);
+    shop::fit_before_release_0_2(feed.books[0], true);
     CHECK_FALSE(feed.books[0].has("cost"));
 }
 

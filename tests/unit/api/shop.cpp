@@ -298,8 +298,7 @@ void Shop::set_clock(const std::string& process, base::Duration error) {
 std::vector<std::string> Shop::frontend_routes() {
     std::vector<std::string> names;
     for (const http::Route& route : impl_->hosts.at("frontend-0").process->node().routes())
-        names.push_back(std::string(to_string(route.verb)) + " " +
-                        route.pattern.substr(0, route.pattern.find('?')));
+        names.push_back(std::string(to_string(route.verb)) + " " + route.pattern);
     return names;
 }
 

@@ -1,6 +1,9 @@
 #include <map>
 
+#include <boost/json/parse.hpp>
 #include <catch2/catch.hpp>
+
+#include <bookstore/base/text.hpp>
 
 #include "unit/api/samples.hpp"
 
@@ -31,80 +34,17 @@ Client device_of(Shop& shop, std::string_view name, std::string_view role = "sta
 
 enum class Needs { nothing, office, own_listener, staff, owner, cluster };
 
-/// Each route of a frontend in a shop with a checkout. A new route must be entered here.
-const std::map<Needs, std::vector<std::string_view>> routes_by_need{
-    {Needs::nothing,
-     {"GET /",
-      "GET /web/{file}",
-      "GET /openapi.json",
-      "GET /search",
-      "GET /lookup",
-      "GET /v1/shop",
-      "GET /v1/shop/ready",
-      "GET /v1/books",
-      "GET /v1/books/{id}",
-      "GET /v1/topics",
-      "GET /v1/orders/{number}",
-      "POST /v1/quotes",
-      "POST /v1/checkouts",
-      "GET /v1/checkouts/{id}",
-      "DELETE /v1/checkouts/{id}",
-      "POST /v1/stripe/events",
-      "POST /v1/orders/{number}/withdrawal",
-      "GET /v1/orders/{number}/papers/{paper}",
-      "GET /v1/pages",
-      "GET /v1/pages/{name}",
-      "GET /images/{hash}",
-      "GET /robots.txt",
-      "GET /sitemap.xml"}},
-    {Needs::office, {"GET /office", "POST /v1/sign-ins"}},
-    {Needs::own_listener,
-     {"GET /ui", "GET /getcatalog", "GET /getorder", "GET /crashed", "GET /v1/status", "GET /v1/events"}},
-    {Needs::staff,
-     {"GET /buy",
-      "POST /buy",
-      "POST /v1/orders",
-      "POST /v1/reservations",
-      "DELETE /v1/reservations/{key}",
-      "POST /v1/books",
-      "PATCH /v1/books/{id}",
-      "POST /v1/stock-changes",
-      "POST /v1/book-batches",
-      "POST /v1/book-files",
-      "GET /v1/orders",
-      "POST /v1/orders/{number}/payment",
-      "POST /v1/orders/{number}/shipment",
-      "POST /v1/orders/{number}/cancellation",
-      "POST /v1/orders/{number}/returns",
-      "PATCH /v1/orders/{number}/customer",
-      "DELETE /v1/orders/{number}/customer",
-      "GET /v1/checkouts",
-      "GET /v1/overdue",
-      "GET /v1/imports",
-      "POST /v1/imports/{id}/undo",
-      "DELETE /v1/orders/{number}/payment",
-      "PATCH /v1/orders/{number}/shipment",
-      "POST /v1/orders/{number}/ready",
-      "POST /v1/orders/{number}/invoices",
-      "GET /v1/papers/slips",
-      "GET /v1/mails",
-      "DELETE /v1/mails",
-      "POST /v1/mails/retry",
-      "GET /v1/payments",
-      "POST /v1/payments/{id}/refund",
-      "POST /v1/payments/{id}/settlement",
-      "GET /v1/settings",
-      "GET /v1/images",
-      "POST /v1/images",
-      "GET /v1/sign-ins/current",
-      "DELETE /v1/sign-ins/current"}},
-    {Needs::owner,
-     {"PATCH /v1/settings", "POST /v1/settings/test-mail", "POST /v1/settings/stripe-check", "GET /v1/staff",
-      "POST /v1/staff", "DELETE /v1/staff/{name}", "GET /v1/reports/sales", "GET /v1/ledger",
-      "GET /v1/journal", "PUT /v1/pages/{name}", "DELETE /v1/pages/{name}", "POST /v1/page-previews",
-      "DELETE /v1/images/unused"}},
-    {Needs::cluster, {"GET /invalidate", "GET /heartbeat"}},
-};
+/// What openapi.json says about a route of a frontend in a shop with a checkout.
+Needs documented_needs(const boost::json::value& document, const std::string& route) {
+    constexpr std::array<std::string_view, 6> names{"everybody", "office", "own-listener",
+                                                    "staff",     "owner",  "cluster"};
+    const std::size_t space = route.find(' ');
+    const auto& operation =
+        document.at("paths").at(route.substr(space + 1)).at(base::lower_ascii(route.substr(0, space)));
+    const auto* found = std::ranges::find(names, std::string_view(operation.at("x-access").as_string()));
+    REQUIRE(found != names.end());
+    return static_cast<Needs>(found - names.begin());
+}
 
 std::string expected_of(Needs needs, std::string_view caller, bool is_public, bool has_office) {
     if (is_public && !has_office) return needs == Needs::nothing ? "served" : "absent";
@@ -142,22 +82,19 @@ TEST_CASE("every route admits exactly its roles, on both listeners", "[api][staf
                                           {"peer", shop.peer}};
     shop.staff.remove("/v1/staff/former").expect(204);
 
+    const boost::json::value document = boost::json::parse(shop.guest.get("/openapi.json").response.body);
     int tried = 0;
     for (const std::string& route : shop.frontend_routes()) {
-        const auto known = std::ranges::find_if(
-            routes_by_need, [&](const auto& group) { return std::ranges::count(group.second, route) > 0; });
-        if (known == routes_by_need.end()) {
-            FAIL_CHECK("routes_by_need lacks " << route);
-            continue;
-        }
+        CAPTURE(route);
+        const Needs needs = documented_needs(document, route);
         // Three callers have wrong tokens. Stay below the limits for one client and for all.
         const std::string address = "192.0.2." + std::to_string(++tried);
         if (has_office) shop.run_for(base::seconds(3));
         for (auto& [caller, client] : callers) {
             for (const bool is_public : {false, true}) {
-                CAPTURE(route, caller, is_public, has_office);
+                CAPTURE(caller, is_public, has_office);
                 CHECK(outcome_of(is_public ? client.in_public().with("X-Forwarded-For", address) : client,
-                                 route) == expected_of(known->first, caller, is_public, has_office));
+                                 route) == expected_of(needs, caller, is_public, has_office));
                 if (route == "DELETE /v1/sign-ins/current" && (caller == "staff" || caller == "owner"))
                     client = device_of(shop, caller, caller);
             }

@@ -29,9 +29,18 @@ http::Request order(std::string body, http::Headers headers = {}) {
     return request;
 }
 
-int status_of(const PurchaseRequest& request) {
-    const auto* refusal = std::get_if<http::Response>(&request);
-    return refusal == nullptr ? 0 : refusal->status;
+template <typename Input>
+Checked<Input> parse_purchase(const http::Request& request, base::Random& random) {
+    auto purchase = read_input<Input>(request);
+    if (purchase)
+        if (auto refusal = set_key(*purchase, request, random)) return *refusal;
+    return purchase;
+}
+constexpr auto parse_buy = &parse_purchase<OneCopy>;
+constexpr auto parse_order = &parse_purchase<Purchase>;
+
+int status_of(const auto& input) {
+    return input ? 0 : input.error().status;
 }
 
 std::string header_of(const http::Response& response, std::string_view name) {
@@ -50,17 +59,17 @@ PurchaseAnswer bought() {
 TEST_CASE("a purchase has the client's key", "[roles][purchase_http]") {
     base::Random random(1);
     const auto request = parse_buy(buy("2", {{"idempotency-key", "mine"}}), random);
-    REQUIRE(std::holds_alternative<Purchase>(request));
-    CHECK(std::get<Purchase>(request).key == "mine");
-    CHECK(std::get<Purchase>(request).lines == std::vector<shop::Line>{{shop::ItemId{2}, 1}});
+    REQUIRE(request.has_value());
+    CHECK(request->key == "mine");
+    CHECK(request->lines == std::vector<shop::Line>{{shop::ItemId{2}, 1}});
 }
 
 TEST_CASE("a purchase without a key gets a random one", "[roles][purchase_http]") {
     base::Random random(1);
     const auto first = parse_buy(buy("2"), random);
     const auto second = parse_buy(buy("2"), random);
-    CHECK(shop::is_idempotency_key(std::get<Purchase>(first).key));
-    CHECK(std::get<Purchase>(first).key != std::get<Purchase>(second).key);
+    CHECK(shop::is_idempotency_key(first->key));
+    CHECK(first->key != second->key);
 }
 
 TEST_CASE("an invalid key is refused", "[roles][purchase_http]") {
@@ -134,9 +143,9 @@ TEST_CASE("refusals have the same status on both surfaces", "[roles][purchase_ht
 TEST_CASE("an order is found by its number", "[roles][purchase_http]") {
     http::Request request;
     request.captures = {"17"};
-    CHECK(std::get<FindOrderRequest>(parse_find_order(request)).number == 17);
+    CHECK(read_input<OrderPath>(request)->order == shop::OrderNumber{17});
     request.captures = {"seventeen"};
-    CHECK(std::get<http::Response>(parse_find_order(request)).status == 400);
+    CHECK(status_of(read_input<OrderPath>(request)) == 400);
 }
 
 namespace {

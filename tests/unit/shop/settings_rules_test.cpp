@@ -93,7 +93,7 @@ TEST_CASE("an uploaded cover needs its feature level", "[shop][settings]") {
     edit.patch.values.cover = "https://covers.example/1.jpg";
     CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == details_level);
     edit.patch.values.cover = "images/" + image_hash("");
-    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == window_level);
+    CHECK(level_of_catalog_command(encode(CatalogCommand(edit))) == release_0_2_level);
 }
 
 TEST_CASE("the catalog refuses a checkout that was priced under other settings", "[shop][settings]") {

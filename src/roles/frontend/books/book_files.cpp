@@ -124,24 +124,18 @@ http::Response list_rows(shop::CatalogFile& file, const BookFileLimits& limits,
 
 } // namespace
 
-std::variant<shop::CatalogFileOptions, http::Response> parse_file_options(const http::Request& request,
-                                                                          std::string_view currency) {
-    shop::CatalogFileOptions options;
-    options.currency = currency;
-    options.decimals = base::decimals_of(currency);
-    options.encoding = request.parameter("encoding").value_or("");
-    for (const auto& [name, into] :
-         {std::pair{"columns", &options.columns}, {"defaults", &options.defaults}}) {
-        auto texts = parse_field_texts(request.parameter(name).value_or(""));
-        if (!texts)
-            return http::problem(400,
-                                 std::string(name) + " must be FIELD=TEXT[,FIELD=TEXT]..., each field once.");
-        *into = std::move(*texts);
+void BookFileOptions::read(http::Parameters& given) {
+    for (const auto& [name, into] : {std::pair{"defaults", &defaults}, {"columns", &columns}}) {
+        if (auto texts = parse_field_texts(given.text({name}).value_or("")))
+            *into = std::move(*texts);
+        else
+            given.refuse(std::string(name) + " must be FIELD=TEXT[,FIELD=TEXT]..., each field once.");
     }
-    const std::string_view partial = request.parameter("partial").value_or("false");
-    if (partial != "true" && partial != "false") return http::problem(400, "partial must be true or false.");
-    options.partial = partial == "true";
-    return options;
+    encoding = given.text({"encoding"}).value_or("");
+    const auto flag =
+        given.text({.name = "partial", .type = "boolean", .initial = "false"}).value_or("false");
+    if (flag != "true" && flag != "false") given.refuse("partial must be true or false.");
+    partial = flag == "true";
 }
 
 http::Response read_book_file(std::string_view file, const shop::CatalogFileOptions& options,
@@ -170,10 +164,7 @@ BookFileHandler::~BookFileHandler() {
         upload.cancelled = true;
 }
 
-void BookFileHandler::answer(http::Request& request, http::Responder responder, std::string locale) {
-    auto options = parse_file_options(request, currency_);
-    if (auto* refusal = std::get_if<http::Response>(&options))
-        return std::move(responder).send(std::move(*refusal));
+void BookFileHandler::answer(http::Request& request, http::Responder responder, BookFileOptions options) {
     if (stopped_) return std::move(responder).send(reading_cancelled());
     const auto refuse = [&responder] {
         std::move(responder).send(
@@ -193,8 +184,9 @@ void BookFileHandler::answer(http::Request& request, http::Responder responder, 
         finish(upload, http::problem(503, "Reading the file took too long; split it, or try again later."));
     });
     upload.file = std::move(request.body);
-    upload.options = std::get<shop::CatalogFileOptions>(std::move(options));
-    upload.options.locale = std::move(locale);
+    upload.options = std::move(options);
+    upload.options.currency = currency_;
+    upload.options.decimals = base::decimals_of(currency_);
     upload.options.today = base::to_iso8601(scheduler_.wall_now()).substr(0, 10);
     const auto read = [this, &upload] {
         upload.response = read_book_file(upload.file, upload.options, limits_, upload.cancelled);

@@ -8,11 +8,11 @@
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <variant>
 
 #include <bookstore/base/scheduler.hpp>
 #include <bookstore/base/worker.hpp>
 #include <bookstore/http/handler.hpp>
+#include <bookstore/http/parameters.hpp>
 #include <bookstore/import/catalog_file.hpp>
 
 namespace bookstore::roles::frontend {
@@ -25,9 +25,10 @@ struct BookFileLimits {
     base::Duration time = base::seconds(60);  ///< from the end of the upload; 503 beyond
 };
 
-/// The options in the request's query, or 400. `currency` is the shop's.
-std::variant<shop::CatalogFileOptions, http::Response> parse_file_options(const http::Request& request,
-                                                                          std::string_view currency);
+/// The options in the request's query.
+struct BookFileOptions : shop::CatalogFileOptions {
+    void read(http::Parameters& given);
+};
 
 /// The answer for `file`. Any thread. Ends early, with 503, when `cancelled` is set.
 http::Response read_book_file(std::string_view file, const shop::CatalogFileOptions& options,
@@ -42,8 +43,8 @@ public:
     BookFileHandler(const BookFileHandler&) = delete;
     BookFileHandler& operator=(const BookFileHandler&) = delete;
 
-    /// `locale` is the shop's.
-    void answer(http::Request& request, http::Responder responder, std::string locale = {});
+    /// Adds the currency and the day to `options`.
+    void answer(http::Request& request, http::Responder responder, BookFileOptions options = {});
     /// Answers pending and later requests with 503.
     void stop();
 

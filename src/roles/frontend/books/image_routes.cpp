@@ -1,18 +1,15 @@
-#include "roles/frontend/books/image_routes.hpp"
+// The covers and other images that the owner uploads.
 
 #include <deque>
 #include <set>
 
 #include <bookstore/base/hash.hpp>
-#include <bookstore/base/text.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/shop/quoted_key.hpp>
+
+#include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
-
-using boost::asio::awaitable;
 
 /// Limits the files that are on their way from or to the order servers, whose connections also carry
 /// purchases. A call waits only for earlier ones, which end at their deadlines.
@@ -44,31 +41,32 @@ private:
     std::deque<net::Promise<bool>> waiting_;
 };
 
+struct ImagePath {
+    std::string hash;
+    void read(http::Parameters& given) { hash = given.segment("hash"); }
+};
+
+/// A recent upload may be in a form that is not saved yet.
+struct ImageAge {
+    std::uint64_t seconds = 3'600;
+    void read(http::Parameters& given) {
+        given.number("min_age_s", seconds, {0, 31'536'000, "a number of seconds, at most 31536000"});
+    }
+};
+
 class ImageRoutes {
 public:
-    using Answer = awaitable<http::Response>;
-    using Member = Answer (ImageRoutes::*)(http::Request&);
-
     explicit ImageRoutes(const RouteContext& context) : context_(context) {}
 
-    Answer answer(Member member, http::Request request) {
-        if (member == &ImageRoutes::read && !has_order_replica()) co_return co_await read(request);
-        const bool has_level =
-            co_await context_.selector.wait_for_level(shop::images_level, request.deadline);
-        if (!has_level) co_return context_.selector.level_refusal(shop::images_level);
-        co_return co_await (this->*member)(request);
-    }
-
-    Answer read(http::Request& request);
-    Answer upload(http::Request& request);
-    Answer usage(http::Request& request);
-    Answer remove_unused(http::Request& request);
+    Handling read(http::Request& request, ImagePath path);
+    Handling upload(http::Request& request, Checked<shop::ChangeTerms> given_terms);
+    Handling usage(http::Request& request);
+    Handling remove_unused(http::Request& request, ImageAge age);
 
 private:
     static constexpr std::size_t reads_at_once = 16, changes_at_once = 4;
     /// Each replica overwrites them on its disk.
     static constexpr std::uint64_t removed_bytes_at_once = 1u << 20;
-    static constexpr std::uint64_t age_seconds_max = 31'536'000;
     static constexpr base::Duration unready_attempt_time = base::milliseconds(500);
 
     bool has_order_replica() const { return context_.selector.up(cluster::Role::order) > 0; }
@@ -92,7 +90,7 @@ private:
     Call<std::set<std::uint64_t>> find_used(base::TimePoint deadline);
 
     const RouteContext& context_;
-    const NodeContext& node_ = context_.link.context();
+    const NodeContext& node_ = context_.node;
     ImageLane reads_{reads_at_once}, changes_{changes_at_once};
     std::size_t last_sender_ = 0; ///< of the replicas that are not ready; it is asked first
 };
@@ -113,12 +111,14 @@ Call<std::string> ImageRoutes::read_anywhere(std::string hash, base::TimePoint d
     co_return co_await context_.link.ask(method::read_image, hash, deadline);
 }
 
-ImageRoutes::Answer ImageRoutes::read(http::Request& request) {
-    const std::string& hash = request.captures.at(0);
+Handling ImageRoutes::read(http::Request& request, ImagePath path) {
+    if (has_order_replica())
+        CO_CHECK(co_await context_.levels.require(shop::release_0_2_level, request.deadline));
+    const std::string& hash = path.hash;
     base::result<std::string> file = std::string();
     if (shop::is_image_url(std::string(shop::image_url_prefix) + hash))
         file = co_await reads_.run(read_anywhere(hash, request.deadline));
-    if (!file) co_return http::problem_from(file.error());
+    if (!file) co_return file.error();
     if (file->empty()) co_return http::problem(404, "There is no such image.", "unknown-image");
 
     const std::string tag = '"' + hash + '"';
@@ -134,7 +134,7 @@ ImageRoutes::Answer ImageRoutes::read(http::Request& request) {
     co_return response;
 }
 
-ImageRoutes::Answer ImageRoutes::upload(http::Request& request) {
+Handling ImageRoutes::upload(http::Request& request, Checked<shop::ChangeTerms> given_terms) {
     if (request.body.size() > shop::image_bytes_max) // http.body-bytes may allow more
         co_return http::problem(413, "An image has at most " + std::to_string(shop::image_bytes_max) +
                                          " bytes; scale it down.");
@@ -142,9 +142,7 @@ ImageRoutes::Answer ImageRoutes::upload(http::Request& request) {
         co_return http::problem(
             415, "The body must be a JPEG, PNG or WebP file. Send the file itself, not a form.");
     const base::WallTime now = node_.scheduler.wall_now();
-    const auto parsed = parse_change_terms(request, now);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    const auto& terms = std::get<shop::ChangeTerms>(parsed);
+    CO_TRY(terms, std::move(given_terms));
     if (terms.expected) co_return http::problem(412, "Images have no versions; send no condition.");
 
     const json::StoredImage stored{std::string(shop::image_url_prefix) + shop::image_hash(request.body)};
@@ -161,40 +159,30 @@ ImageRoutes::Answer ImageRoutes::upload(http::Request& request) {
     if (!std::holds_alternative<shop::Done>(*outcome))
         co_return http::problem(409,
                                 "Another image has a similar hash. Save the file anew, with any change.");
-    co_return http::json_response(record::to_json(stored), 201).with("Location", "../" + stored.url);
+    co_return Reply(stored, 201).with("Location", "../" + stored.url);
 }
 
-ImageRoutes::Answer ImageRoutes::usage(http::Request& request) {
-    const auto found = co_await page(0, 0, request.deadline);
-    if (!found) co_return http::problem_from(found.error());
-    const json::ImageUsage shown{found->count, found->bytes, node_.config.images_bytes_max};
-    co_return http::json_response(record::to_json(shown));
+Handling ImageRoutes::usage(http::Request& request) {
+    CO_TRY(found, co_await page(0, 0, request.deadline));
+    co_return json::ImageUsage{found.count, found.bytes, node_.config.images_bytes_max};
 }
 
 Call<std::set<std::uint64_t>> ImageRoutes::find_used(base::TimePoint deadline) {
     std::set<std::uint64_t> ids;
     FindUsedImages wanted;
     do {
-        const auto found = co_await context_.link.ask(method::find_used_images, wanted, deadline);
-        if (!found) co_return found.error();
-        ids.insert(found->ids.begin(), found->ids.end());
-        wanted.after = found->next;
+        CO_TRY(found, co_await context_.link.ask(method::find_used_images, wanted, deadline));
+        ids.insert(found.ids.begin(), found.ids.end());
+        wanted.after = found.next;
     } while (wanted.after != FindUsedImages().after);
     co_return ids;
 }
 
-ImageRoutes::Answer ImageRoutes::remove_unused(http::Request& request) {
-    // A recent upload may be in a form that is not saved yet.
-    const std::uint64_t age =
-        base::parse_unsigned(request.parameter("min_age_s").value_or("3600")).value_or(UINT64_MAX);
-    if (age > age_seconds_max)
-        co_return http::problem(400, "The parameter \"min_age_s\" must be a number of seconds, at most " +
-                                         std::to_string(age_seconds_max) + ".");
+Handling ImageRoutes::remove_unused(http::Request& request, ImageAge age) {
     const base::WallTime until{static_cast<std::int64_t>(node_.scheduler.wall_now()) -
-                               1'000 * static_cast<std::int64_t>(age)};
+                               1'000 * static_cast<std::int64_t>(age.seconds)};
     const base::TimePoint stop = request.deadline - (request.deadline - node_.scheduler.now()) / 2;
-    const auto used = co_await find_used(request.deadline);
-    if (!used) co_return http::problem_from(used.error());
+    CO_TRY(used, co_await find_used(request.deadline));
 
     json::RemovedImages done;
     for (std::uint64_t after = 0; !done.more;) {
@@ -205,7 +193,7 @@ ImageRoutes::Answer ImageRoutes::remove_unused(http::Request& request) {
         std::uint64_t bytes = 0;
         for (const ListedImage& image : found->images) {
             after = image.id;
-            if (image.at > until || used->contains(image.id)) continue;
+            if (image.at > until || used.contains(image.id)) continue;
             batch.ids.push_back(image.id);
             bytes += image.bytes;
             if (bytes >= removed_bytes_at_once) break;
@@ -219,26 +207,21 @@ ImageRoutes::Answer ImageRoutes::remove_unused(http::Request& request) {
         else
             after = batch.ids.front() - 1; // one was uploaded again
     }
-    co_return http::json_response(record::to_json(done));
+    co_return done;
 }
 
 } // namespace
 
-std::vector<http::Route> image_routes(const RouteContext& context) {
-    using http::Access, http::Verb;
-    const auto to = [routes = std::make_shared<ImageRoutes>(context)](ImageRoutes::Member member) {
-        return [routes, member](http::Request request) { return routes->answer(member, std::move(request)); };
-    };
-    return {
-        {Verb::get, "/images/{hash}?*", to(&ImageRoutes::read)},
-        {.verb = Verb::post,
-         .pattern = "/v1/images",
-         .handler = to(&ImageRoutes::upload),
-         .access = Access::administrator,
-         .body_bytes_max = shop::image_bytes_max},
-        {Verb::get, "/v1/images", to(&ImageRoutes::usage), Access::administrator},
-        {Verb::delete_, "/v1/images/unused?min_age_s", to(&ImageRoutes::remove_unused), Access::owner},
-    };
+void image_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    using enum http::Access;
+    constexpr std::uint64_t level = shop::release_0_2_level;
+    const auto route = routes.of(std::make_shared<ImageRoutes>(context));
+    route(get, "/images/{hash}", {.access = open, .any_query = true}, &ImageRoutes::read);
+    route(post, "/v1/images", {administrator, level, BodyType::any, shop::image_bytes_max},
+          &ImageRoutes::upload);
+    route(get, "/v1/images", {administrator, level}, &ImageRoutes::usage);
+    route(delete_, "/v1/images/unused", {owner, level}, &ImageRoutes::remove_unused);
 }
 
 } // namespace bookstore::roles::frontend

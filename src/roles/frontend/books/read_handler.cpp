@@ -1,7 +1,6 @@
 #include "roles/frontend/books/read_handler.hpp"
 
 #include <optional>
-#include <variant>
 
 #include <prometheus/counter.h>
 
@@ -21,7 +20,8 @@ using boost::asio::awaitable;
 
 constexpr const char* cache_source = "cache"; ///< value of Bookstore-Source
 
-http::Response to_response(const CachedResponse& answer, std::string source) {
+/// Of a CachedResponse or a QueryAnswer, without the body.
+http::Response response_head(const auto& answer, std::string source) {
     http::Response response;
     response.status = answer.status;
     if (answer.status != 200) response.content_type = "application/problem+json";
@@ -29,7 +29,6 @@ http::Response to_response(const CachedResponse& answer, std::string source) {
     response.headers.emplace_back("Bookstore-Version", std::to_string(answer.version));
     response.headers.emplace_back("Bookstore-Source", std::move(source));
     if (answer.change_number != 0) response.headers.emplace_back("ETag", entity_tag(answer.change_number));
-    response.body = answer.body;
     return response;
 }
 
@@ -68,46 +67,55 @@ ReadHandler::ReadHandler(const NodeContext& context, LeasedCache& cache, LeaseRe
                          ReplicaSelector& selector, FrontendMetrics& metrics)
     : context_(context), cache_(cache), lease_(lease), selector_(selector), metrics_(metrics) {}
 
-awaitable<http::Response> ReadHandler::answer(ReadRequest parsed, http::Request request) {
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const Query& query = std::get<Query>(parsed);
+Handling ReadHandler::answer(const http::Request& request, Query query) {
     if (query.unlisted && !comes_from_staff(request, context_.config.credentials))
         co_return http::bearer(request.headers) ? http::credential_wrong() : http::credential_missing();
+    CO_TRY(found, co_await find(query, request.deadline, request.target));
+    auto response =
+        response_head(found, found.replica ? "replica " + std::to_string(*found.replica) : cache_source);
+    response.body = std::move(found.body);
+    co_return unless_known(with_times(std::move(response), request, found.times), request);
+}
+
+Checking<ReadHandler::Found> ReadHandler::find(const Query& query, base::TimePoint deadline,
+                                               std::string_view target) {
+    const auto found_in = [](const CachedResponse& answer, const Fetched* fetched) {
+        Found found{{static_cast<std::uint16_t>(answer.status), answer.body, answer.version, {}}};
+        found.change_number = answer.change_number;
+        if (fetched != nullptr)
+            std::tie(found.replica, found.times) = std::tie(fetched->replica, fetched->times);
+        return found;
+    };
     const std::string key = query.cache_key();
     while (true) {
         // Check the lease after each wait: the process may have been paused.
         if (!cache_.live(context_.scheduler.now()) && !MUTANT("hits-without-lease")) {
             const bool is_awaited = selector_.awaits(cluster::Role::catalog) && lease_.running() &&
-                                    context_.scheduler.now() < request.deadline;
+                                    context_.scheduler.now() < deadline;
             if (!is_awaited && !selector_.any_alive(cluster::Role::catalog))
                 co_return http::problem_from(Errc::not_ready, "No catalog replica is up.");
-            const bool is_live = co_await lease_.wait_until_live(request.deadline);
+            const bool is_live = co_await lease_.wait_until_live(deadline);
             if (is_live || is_awaited) continue;
             co_return http::problem_from(Errc::not_ready,
                                          "This frontend has no lease from the catalog's leader, "
                                          "so it cannot know what is current.");
         }
         if (const auto level = query.feature_level();
-            level > 1 && level > selector_.feature_level(cluster::Role::catalog))
-            co_return selector_.level_refusal(level);
+            level > 1 && level > selector_.levels.of(cluster::Role::catalog))
+            co_return selector_.levels.refusal(level);
         if (const auto* cached = cache_.find(key)) {
-            auto response = to_response(*cached, cache_source);
-            if (!request.target.empty() && response.body.size() < http::large_body_bytes)
-                cache_.name_target(key, request.target);
-            co_return unless_known(std::move(response), request);
+            Found found = found_in(*cached, nullptr);
+            if (!target.empty() && found.body.size() < http::large_body_bytes)
+                cache_.name_target(key, target);
+            co_return found;
         }
 
         net::Promise<FetchResult> waiter;
-        const auto fetch_deadline = join_or_start(key, query, request.deadline, waiter);
+        const auto fetch_deadline = join_or_start(key, query, deadline, waiter);
         const auto fetched = co_await std::move(waiter).wait();
-        if (fetched) {
-            const Fetched& result = **fetched;
-            auto response = to_response(result.answer, "replica " + std::to_string(result.replica));
-            response = with_times(std::move(response), request, result.times);
-            co_return unless_known(std::move(response), request);
-        }
+        if (fetched) co_return found_in((*fetched)->answer, fetched->get());
         // The fetch had the earlier deadline of another read.
-        if (fetch_deadline < request.deadline && context_.scheduler.now() < request.deadline) continue;
+        if (fetch_deadline < deadline && context_.scheduler.now() < deadline) continue;
         co_return failure_response(fetched.error(), query);
     }
 }
@@ -176,7 +184,9 @@ ReadHandler::FetchResult ReadHandler::finish(const InFlightFetch& fetch, unsigne
     auto fetched = std::make_shared<Fetched>();
     fetched->answer = {answer->status, std::move(answer->body), answer->version, std::move(answer->tags)};
     fetched->answer.change_number = answer->change_number;
-    fetched->answer.head = http::prepare_head(to_response(fetched->answer, cache_source));
+    http::Response response = response_head(fetched->answer, cache_source);
+    response.body = fetched->answer.body;
+    fetched->answer.head = http::prepare_head(response);
     fetched->replica = replica;
     fetched->times = answer->times;
     if (fetch.query.is_cacheable())

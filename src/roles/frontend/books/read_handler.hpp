@@ -28,9 +28,13 @@ public:
     ReadHandler(const NodeContext& context, LeasedCache& cache, LeaseRenewer& lease,
                 ReplicaSelector& selector, FrontendMetrics& metrics);
 
-    /// /search, /lookup, /v1/books and /v1/books/{id}: `parsed` is what the request asks for, or its refusal.
-    /// The cache remembers the answer under the target of `request`, unless that is empty.
-    boost::asio::awaitable<http::Response> answer(ReadRequest parsed, http::Request request);
+    struct Found : QueryAnswer {
+        std::optional<unsigned> replica = {}; ///< nothing: from the cache
+    };
+    /// The arguments outlive the call. `target`, unless it is empty, becomes a name of the cached answer.
+    Checking<Found> find(const Query& query, base::TimePoint deadline, std::string_view target = {});
+    /// Answers a request that reads the catalogue.
+    Handling answer(const http::Request& request, Query query);
 
 private:
     struct Fetched {

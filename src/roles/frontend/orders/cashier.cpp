@@ -5,7 +5,6 @@
 #include <set>
 
 #include <bookstore/base/mutant.hpp>
-#include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
 
 #include "roles/link/stripe_link.hpp"
@@ -61,7 +60,7 @@ struct Cashier::Impl {
 
     /// Tells the order group, which tells the staff. The checkout does not wait for that.
     void note_account(const std::string& refusal) {
-        if (shop.feature_level() < shop::outbox_level) return;
+        if (shop.feature_level() < shop::release_0_2_level) return;
         account_note = shop::NoteStripeAccount{refusal, context.scheduler.wall_now()};
         if (!std::exchange(noting, true))
             net::spawn(context.executor, "Stripe account", [this] { return send_account_notes(); });
@@ -127,18 +126,16 @@ Call<shop::Reservation> Cashier::check(shop::Reservation checkout, bool give_up,
     if (!checkout.is_open() || checkout.session.empty()) co_return checkout;
     if (!impl_->stripe_link) co_return Errc::not_ready;
     if (!give_up && (!impl_->may_poll(checkout.id) || MUTANT("trusts-webhooks-alone"))) co_return checkout;
-    const auto state = co_await impl_->stripe_link->check(checkout, give_up, deadline);
-    if (!state) co_return state.error();
-    if (*state == stripe::Session::State::open || *state == stripe::Session::State::processing)
+    CO_TRY(state, co_await impl_->stripe_link->check(checkout, give_up, deadline));
+    if (state == stripe::Session::State::open || state == stripe::Session::State::processing)
         co_return checkout;
     const FindReservations wanted{checkout.id};
-    auto found = co_await impl_->shop.find(wanted, deadline);
-    if (!found) co_return found.error();
-    if (found->empty()) co_return Errc::not_found;
-    co_return std::move(found->front());
+    CO_TRY(found, co_await impl_->shop.find(wanted, deadline));
+    if (found.empty()) co_return Errc::not_found;
+    co_return std::move(found.front());
 }
 
-boost::asio::awaitable<http::Response> Cashier::receive(http::Request request) {
+Handling Cashier::receive(const http::Request& request) {
     const NodeContext& context = impl_->context;
     StripeLink* link = impl_->stripe_link.get();
     if (link == nullptr) co_return http::problem(400, "This shop does not use Stripe.");

@@ -4,6 +4,8 @@
 /// The steps between a checkout and Stripe (docs/design/payments.md). Each can be repeated, by any
 /// process and at the same time.
 
+#include <bookstore/protocol/route.hpp>
+
 #include "roles/link/shop_link.hpp"
 
 namespace bookstore::roles::payments {
@@ -26,7 +28,7 @@ public:
     Call<shop::Reservation> check(shop::Reservation checkout, bool give_up, base::TimePoint deadline);
 
     /// POST /v1/stripe/events.
-    boost::asio::awaitable<http::Response> receive(http::Request request);
+    Handling receive(const http::Request& request);
 
 private:
     struct Impl;

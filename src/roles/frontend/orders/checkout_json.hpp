@@ -1,7 +1,7 @@
 #pragma once
 
 /// \file
-/// The JSON documents of reservations, checkouts and changes to orders in docs/openapi.json.
+/// The JSON documents of reservations and checkouts in docs/openapi.json.
 
 #include <bookstore/protocol/json.hpp>
 
@@ -88,81 +88,6 @@ struct CheckoutPage {
     std::optional<shop::EntryNumber> next = {};
     static constexpr auto fields() {
         return list(field("checkouts", &CheckoutPage::checkouts), field("next", &CheckoutPage::next));
-    }
-};
-
-// The bodies of changes to an order. fill() enters one into its command.
-
-struct NoMembers {
-    static constexpr auto fields() { return list(); }
-    void fill(shop::ChangeOrder& /*command*/) const {}
-};
-
-struct Payment {
-    std::optional<std::int64_t> amount;
-    std::string method{shop::money_method::bank};
-    static constexpr auto fields() {
-        return list(field("amount", &Payment::amount, {.min = 1, .optional = true}),
-                    field("method", &Payment::method, {.optional = true}));
-    }
-    record::Problem problem() const {
-        using namespace shop::money_method;
-        return method == bank || method == cash || method == card ? record::Problem()
-                                                                  : "method must be bank, cash or card";
-    }
-    void fill(shop::ChangeOrder& command) const {
-        if (amount || method != shop::money_method::bank) command.payment = shop::Payment{amount, method};
-    }
-};
-
-struct NewReturn : shop::Return {
-    std::string method = {}; ///< by which the staff has paid the refund
-    static constexpr auto fields() {
-        return shop::Return::fields() + list(field("method", &NewReturn::method, {.optional = true}));
-    }
-    // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): readers know a record's exact type
-    record::Problem problem() const {
-        if (auto found = shop::Return::problem()) return found;
-        return method.empty() ? record::Problem() : Payment{{}, method}.problem();
-    }
-    void fill(shop::ChangeOrder& command) const {
-        command.returned = {lines, restock, refund};
-        if (!method.empty()) command.payment = shop::Payment{{}, method};
-    }
-};
-
-struct NewInvoice {
-    std::optional<shop::Billing> billing;
-    static constexpr auto fields() {
-        return list(field("billing", &NewInvoice::billing, {.optional = true}));
-    }
-};
-
-struct Tracking {
-    std::string tracking; ///< empty: none
-    static constexpr auto fields() { return list(field("tracking", &Tracking::tracking, {.max = 200})); }
-    void fill(shop::ChangeOrder& command) const { command.text = tracking; }
-};
-
-struct Shipment {
-    std::string tracking;
-    static constexpr auto fields() {
-        return list(field("tracking", &Shipment::tracking, {.max = 200, .optional = true}));
-    }
-    void fill(shop::ChangeOrder& command) const { command.text = tracking; }
-};
-
-struct Cancellation {
-    std::string reason;
-    bool restock = true;
-    static constexpr auto fields() {
-        return list(field("reason", &Cancellation::reason, {.max = 200, .optional = true}),
-                    field("restock", &Cancellation::restock, {.optional = true}));
-    }
-    void fill(shop::ChangeOrder& command) const {
-        command.text = reason;
-        command.returned.restock = restock;
-        command.opens_account = !restock;
     }
 };
 

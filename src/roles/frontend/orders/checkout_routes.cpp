@@ -1,7 +1,5 @@
 // Quotes and checkouts.
 
-#include "roles/frontend/orders/checkout_routes.hpp"
-
 #include <numeric>
 
 #include <boost/algorithm/string/case_conv.hpp>
@@ -10,18 +8,14 @@
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/client_address.hpp>
-#include <bookstore/http/problem.hpp>
 #include <bookstore/outside/stripe.hpp>
-#include <bookstore/protocol/http_api.hpp>
-#include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 #include "roles/frontend/orders/checkout_json.hpp"
+#include "roles/frontend/orders/order_routes.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
-
-using boost::asio::awaitable;
 
 /// The key opens personal data.
 constexpr std::size_t checkout_key_bytes_min = 20;
@@ -45,41 +39,36 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
     return shown;
 }
 
-using PricingHandler = awaitable<http::Response> (*)(const RouteContext&, const shop::Settings&,
-                                                     const http::Request&);
-
-/// The catalog refuses prices that come from other settings than its own. So a request that a save overtakes
-/// is handled again.
-awaitable<http::Response> under_current_settings(const RouteContext& context, PricingHandler handler,
-                                                 http::Request request) {
-    auto view = co_await context.settings.read(request.deadline);
-    if (!view) co_return http::problem_from(view.error());
+/// The catalog is "not ready" for prices that come from other settings than its own: released programs know
+/// no other outcome for that. So a request that a save overtakes is handled again.
+Handling under_current_settings(const RouteContext& context, base::TimePoint deadline,
+                                std::function<Handling(const shop::Settings&)> handle) {
+    CO_TRY(used, co_await context.settings.read(deadline));
     for (;;) {
-        const SettingsCache::View used = *view;
-        http::Response response = co_await handler(context, used->settings, request);
-        if (response.status != 503) co_return response;
-        view = co_await context.settings.read(request.deadline);
-        if (!view || (*view)->settings.version == used->settings.version) co_return response;
+        Reply reply = co_await handle(used->settings);
+        if (reply.status != 503) co_return reply;
+        const auto current = co_await context.settings.read(deadline);
+        if (!current || (*current)->settings.version == used->settings.version) co_return reply;
+        used = *current;
     }
 }
 
-awaitable<http::Response> quote_under(const RouteContext& context, const shop::Settings& settings,
-                                      const http::Request& request) {
-    auto body = record::parse_json<json::NewQuote>(request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
-    const auto tariff = tariff_for(settings, body.value->delivery,
-                                   boost::to_upper_copy(body.value->country, std::locale::classic()));
+Handling quote_under(const RouteContext& context, const shop::Settings& settings, const json::NewQuote& body,
+                     base::TimePoint deadline) {
+    const auto tariff =
+        tariff_for(settings, body.delivery, boost::to_upper_copy(body.country, std::locale::classic()));
     if (!tariff.value) co_return http::problem(400, tariff.problem);
-    const QuoteRequest wanted{body.value->lines, *tariff.value, settings.version};
-    const auto outcome = co_await context.link.ask(method::quote, wanted, request.deadline);
-    if (!outcome) co_return http::problem_from(outcome.error());
-    const auto* quoted = std::get_if<shop::Quoted>(&*outcome);
-    co_return quoted != nullptr ? http::json_response(record::to_json(quoted->quote))
-                                : change_response(*outcome, 0);
+    const QuoteRequest wanted{body.lines, *tariff.value, settings.version};
+    CO_TRY(outcome, co_await context.link.ask(method::quote, wanted, deadline));
+    if (const auto* quoted = std::get_if<shop::Quoted>(&outcome)) co_return quoted->quote;
+    co_return change_response(outcome, 0);
 }
 
-awaitable<http::Response> answer_quote(const RouteContext& context, http::Request request) {
-    return under_current_settings(context, &quote_under, std::move(request));
+Handling answer_quote(const RouteContext& context, http::Request& request, json::NewQuote body) {
+    return under_current_settings(context, request.deadline,
+                                  [&, body = std::move(body)](const shop::Settings& settings) {
+                                      return quote_under(context, settings, body, request.deadline);
+                                  });
 }
 
 // ---- A new checkout ----
@@ -116,7 +105,7 @@ shop::SaleFacts sale_facts(const cluster::Config& config, const shop::Settings& 
 struct Caller {
     std::uint32_t client = 0; ///< see shop::Quota
     bool is_staff = false;
-    bool accounts = false; ///< the shop has shop::account_level
+    bool accounts = false; ///< orders have accounts
     base::WallTime now{};
 };
 
@@ -158,47 +147,22 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     return {std::move(command), {}};
 }
 
-/// Returns the id of the data, or the refusal.
-awaitable<std::variant<std::uint64_t, http::Response>>
-store_customer(ShopLink& link, shop::StoreCustomer command, base::TimePoint deadline) {
-    const auto outcome = co_await link.ask(method::store_customer, command, deadline);
-    if (!outcome) co_return http::problem_from(outcome.error());
-    if (const auto* stored = std::get_if<shop::CustomerStored>(&*outcome)) co_return stored->id;
-    if (const auto* refused = std::get_if<shop::Refused>(&*outcome))
+/// Returns the id of the data.
+Checking<std::uint64_t> store_customer(ShopLink& link, shop::StoreCustomer command,
+                                       base::TimePoint deadline) {
+    CO_TRY(outcome, co_await link.ask(method::store_customer, command, deadline));
+    if (const auto* stored = std::get_if<shop::CustomerStored>(&outcome)) co_return stored->id;
+    if (const auto* refused = std::get_if<shop::Refused>(&outcome))
         co_return refusal_response(refused->refusal());
-    if (std::holds_alternative<shop::KeyReused>(*outcome))
+    if (std::holds_alternative<shop::KeyReused>(outcome))
         co_return refusal_response(shop::KeyReused().refusal());
-    co_return http::problem_from(base::Errc::overloaded);
+    co_return base::Errc::overloaded;
 }
 
-/// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
-awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reserve command,
-                                        shop::StoreCustomer customer, base::TimePoint deadline) {
-    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
-    shop::NewCheckout& terms = command.checkout.value();
-    shop::CatalogCommand proposed = command;
-    auto outcome = co_await context.link.propose(proposed, deadline);
-    customer.compare_only = !terms.anonymous && outcome && std::holds_alternative<shop::Reserved>(*outcome);
-    if (customer.compare_only) { // the setting `invoices` may have changed since
-        const auto& made = std::get<shop::Reserved>(*outcome).reservation.checkout;
-        customer.customer.billing.reset();
-        if (made && made->sale && made->sale->invoice)
-            customer.customer.billing = customer.customer.as_billing();
-    }
-    if (customer.compare_only || (outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome))) {
-        auto stored = co_await store_customer(context.link, customer, deadline);
-        if (auto* refusal = std::get_if<http::Response>(&stored)) co_return std::move(*refusal);
-        terms.customer = std::get<std::uint64_t>(stored);
-        proposed = command;
-        if (!customer.compare_only) outcome = co_await context.link.propose(proposed, deadline);
-    }
-    if (!outcome) co_return change_failure(outcome.error(), true);
-    const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
-    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff);
-
-    base::result<shop::Reservation> checkout = reserved->reservation;
-    if (checkout->is_open() && checkout->session.empty())
-        checkout = co_await context.cashier.open(*checkout, customer.customer.email, deadline);
+/// Answers with a checkout that the catalog has made. Opens its session at Stripe if it needs one.
+Handling open_checkout(const RouteContext& context, shop::Reservation made, std::string email,
+                       base::TimePoint deadline) {
+    const auto checkout = co_await context.cashier.open(std::move(made), std::move(email), deadline);
     if (!checkout && checkout.error() == base::Errc::invalid_argument)
         co_return http::problem(
             422,
@@ -212,8 +176,42 @@ awaitable<http::Response> make_checkout(const RouteContext& context, shop::Reser
         co_return http::problem_from(base::Errc::not_ready,
                                      "The copies are reserved, but Stripe has not answered yet. "
                                      "Repeat the request with the same Idempotency-Key.");
-    co_return http::json_response(record::to_json(shown_checkout(*checkout)), 201)
+    co_return Reply(shown_checkout(*checkout), 201)
         .with("Location", "/v1/checkouts/" + std::to_string(number(checkout->id)));
+}
+
+/// Answers a repeated request. The catalog has no personal data, so the order group compares the customer.
+Handling reopen_checkout(const RouteContext& context, shop::Reservation made, shop::StoreCustomer customer,
+                         bool anonymous, base::TimePoint deadline) {
+    customer.compare_only = true;
+    customer.customer.billing.reset(); // the setting `invoices` may have changed since
+    if (made.checkout && made.checkout->sale && made.checkout->sale->invoice)
+        customer.customer.billing = customer.customer.as_billing();
+    if (!anonymous) CO_CHECK(co_await store_customer(context.link, customer, deadline));
+    co_return co_await open_checkout(context, std::move(made), customer.customer.email, deadline);
+}
+
+/// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
+Handling make_checkout(const RouteContext& context, shop::Reserve command, shop::StoreCustomer customer,
+                       base::TimePoint deadline) {
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
+    shop::NewCheckout& terms = command.checkout.value();
+    shop::CatalogCommand proposed = command;
+    auto outcome = co_await context.link.propose(proposed, deadline);
+    const bool is_new = outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome);
+    if (is_new) {
+        CO_TRY(id, co_await store_customer(context.link, customer, deadline));
+        terms.customer = id;
+        proposed = command;
+        outcome = co_await context.link.propose(proposed, deadline);
+    }
+    if (!outcome) co_return change_failure(outcome.error(), true);
+    const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
+    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff);
+    if (is_new)
+        co_return co_await open_checkout(context, reserved->reservation, customer.customer.email, deadline);
+    co_return co_await reopen_checkout(context, reserved->reservation, std::move(customer), terms.anonymous,
+                                       deadline);
 }
 
 http::Response no_checkout() {
@@ -221,29 +219,28 @@ http::Response no_checkout() {
                               "configuration no [checkout] payment.");
 }
 
-/// The command that repeats the checkout with `key`, which earlier settings may have allowed. not_found: the
-/// key is new.
-Call<shop::Reserve> repeated_checkout(ShopLink& link, json::NewCheckout wanted, std::string key,
-                                      base::TimePoint deadline) {
-    const FindReservations by_key{{}, std::move(key)};
-    const auto found = co_await link.find(by_key, deadline);
-    if (!found) co_return found.error();
-    const auto made = found->empty() ? std::nullopt : found->front().checkout;
-    if (!made || (!wanted.payment.empty() && wanted.payment != made->method)) co_return base::Errc::not_found;
-    shop::Reserve command{"", std::move(wanted.lines)};
-    command.expected_total = wanted.expected_total;
-    // It names no version of the settings, so it cannot make a new checkout.
-    command.checkout =
-        shop::NewCheckout{.method = made->method,
-                          .delivery = wanted.delivery.empty() ? made->delivery : wanted.delivery,
-                          .seconds = 1,
-                          .anonymous = !wanted.customer};
-    co_return command;
+/// Answers `refusal`, unless earlier settings have allowed a checkout with this key.
+Handling refuse_new_checkout(const RouteContext& context, const json::NewCheckout& wanted,
+                             const std::string& key, shop::StoreCustomer customer, http::Response refusal,
+                             base::TimePoint deadline) {
+    const FindReservations by_key{{}, key};
+    CO_TRY(found, co_await context.link.find(by_key, deadline));
+    const auto made = found.empty() ? std::nullopt : found.front().checkout;
+    if (!made || (!wanted.payment.empty() && wanted.payment != made->method)) co_return refusal;
+    shop::Reserve asked{.key = key, .lines = wanted.lines, .expected_total = wanted.expected_total};
+    asked.checkout = {.method = made->method,
+                      .delivery = wanted.delivery.empty() ? made->delivery : wanted.delivery,
+                      .anonymous = !wanted.customer};
+    Reply reply = refusal_response(shop::KeyReused().refusal());
+    if (asked.has_made(found.front()))
+        reply =
+            co_await reopen_checkout(context, found.front(), std::move(customer), !wanted.customer, deadline);
+    co_return std::move(reply).with("Idempotency-Key", key);
 }
 
-awaitable<http::Response> checkout_under(const RouteContext& context, const shop::Settings& settings,
-                                         const http::Request& request) {
-    const NodeContext& node = context.link.context();
+Handling checkout_under(const RouteContext& context, const shop::Settings& settings,
+                        const http::Request& request, const Checked<json::NewCheckout>& body) {
+    const NodeContext& node = context.node;
     if (!settings.has_checkout() && !settings.is_saved()) co_return no_checkout();
     const std::string key(request.header("Idempotency-Key").value_or(""));
     if (!shop::is_idempotency_key(key) || shop::unquoted_key(key).size() < checkout_key_bytes_min)
@@ -252,64 +249,71 @@ awaitable<http::Response> checkout_under(const RouteContext& context, const shop
             "The Idempotency-Key of a checkout opens personal data, so it must be 20 to 255 "
             "random, visible ASCII characters.",
             "bad-idempotency-key");
-    const auto body = record::parse_json<json::NewCheckout>(request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
+    if (!body) co_return body.error();
     const bool staff = is_staff(node.config, request);
     const bool trusted = staff && !node.config.credentials.administrators.empty();
     const Caller caller{trusted ? 0 : client_number(node.config, request), staff,
-                        context.selector.has_level(shop::account_level), node.scheduler.wall_now()};
-    auto command = checkout_command(node.config, settings, *body.value, caller);
+                        context.levels.has_accounts(), node.scheduler.wall_now()};
+    auto command = checkout_command(node.config, settings, *body, caller);
     std::optional<http::Response> refusal;
     if (!command.value) refusal = http::problem(400, command.problem);
     if (!settings.has_checkout()) refusal = no_checkout();
     const auto add = [](std::int64_t sum, const shop::Line& line) { return sum + line.quantity; };
-    const std::int64_t copies =
-        std::accumulate(body.value->lines.begin(), body.value->lines.end(), std::int64_t{0}, add);
+    const std::int64_t copies = std::accumulate(body->lines.begin(), body->lines.end(), std::int64_t{0}, add);
     if (!refusal && !trusted && settings.copies_max > 0 && copies > settings.copies_max)
         refusal = http::problem(
             429, "One checkout can have at most " + std::to_string(settings.copies_max) + " copies.",
             "too-many");
-    base::result<shop::Reserve> reserve = base::Errc::not_found;
-    if (command.value && !refusal) reserve = std::move(*command.value);
-    if (refusal && settings.is_saved())
-        reserve = co_await repeated_checkout(context.link, *body.value, key, request.deadline);
-    if (refusal && reserve.error() == base::Errc::not_found) co_return std::move(*refusal);
-    if (!reserve) co_return http::problem_from(reserve.error());
-
-    reserve->key = key;
-    reserve->author.at = caller.now;
     shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
-                                 body.value->customer.value_or(shop::Customer()), reserve->author.at,
+                                 body->customer.value_or(shop::Customer()), caller.now,
                                  trusted ? 0 : settings.mails_per_address_max};
-    if (!caller.accounts &&
-        record::feature_level_of<shop::Customer>(record::encode(customer.customer)) >= shop::account_level)
-        co_return context.selector.level_refusal(shop::account_level);
+    if (refusal && !settings.is_saved()) co_return std::move(*refusal);
+    if (refusal)
+        co_return co_await refuse_new_checkout(context, *body, key, customer, std::move(*refusal),
+                                               request.deadline);
+
+    INVARIANT(command.value.has_value());
+    shop::Reserve reserve = std::move(*command.value);
+    reserve.key = key;
+    reserve.author.at = caller.now;
+    CO_CHECK(context.levels.check(customer.customer));
     if (caller.accounts && settings.always_invoices())
         customer.customer.billing = customer.customer.as_billing();
-    auto response =
-        co_await make_checkout(context, std::move(*reserve), std::move(customer), request.deadline);
-    co_return std::move(response).with("Idempotency-Key", key);
+    Reply reply = co_await make_checkout(context, std::move(reserve), std::move(customer), request.deadline);
+    co_return std::move(reply).with("Idempotency-Key", key);
 }
 
-awaitable<http::Response> create_checkout(const RouteContext& context, http::Request request) {
+Handling create_checkout(const RouteContext& context, http::Request& request,
+                         Checked<json::NewCheckout> body) {
     if (!request.header("Idempotency-Key"))
-        request.headers.emplace_back("Idempotency-Key", context.link.context().random.uuid());
-    return under_current_settings(context, &checkout_under, std::move(request));
+        request.headers.emplace_back("Idempotency-Key", context.node.random.uuid());
+    return under_current_settings(context, request.deadline,
+                                  [&, body = std::move(body)](const shop::Settings& settings) {
+                                      return checkout_under(context, settings, request, body);
+                                  });
 }
 
 // ---- An existing checkout ----
 
-/// The checkout in the path, if the client may read it.
-awaitable<std::variant<shop::Reservation, http::Response>> find_checkout(const RouteContext& context,
-                                                                         const http::Request& request) {
-    const FindReservations wanted{
-        shop::EntryNumber{json::parse_positive(request.captures.at(0)).value_or(0)}};
-    if (number(wanted.id) == 0) co_return http::problem(400, "A checkout's id is a positive integer.");
-    auto found = co_await context.link.find(wanted, request.deadline);
-    if (!found) co_return http::problem_from(found.error());
-    if (!found->empty() && found->front().checkout &&
-        may_read(context.link.context().config, request, found->front().key))
-        co_return std::move(found->front());
+struct CheckoutPath : FindReservations {
+    void read(http::Parameters& given) { id = shop::EntryNumber{given.id("id", "A checkout's id")}; }
+};
+
+struct CheckoutsAfter : FindReservations {
+    void read(http::Parameters& given) { read_after(given, after, "the id of a checkout"); }
+};
+
+struct Release {
+    bool force = false;
+    void read(http::Parameters& given) { given.flag("force", force); }
+};
+
+/// The checkout, if the client may read it.
+Checking<shop::Reservation> find_checkout(const RouteContext& context, const http::Request& request,
+                                          const FindReservations& wanted) {
+    CO_TRY(found, co_await context.link.find(wanted, request.deadline));
+    if (!found.empty() && found.front().checkout && may_read(context.config, request, found.front().key))
+        co_return std::move(found.front());
     co_return http::problem(
         404,
         "There is no such checkout, it is somebody else's, or it ended more than a day ago. "
@@ -317,36 +321,24 @@ awaitable<std::variant<shop::Reservation, http::Response>> find_checkout(const R
         "unknown-checkout");
 }
 
-awaitable<http::Response> read_checkout(const RouteContext& context, http::Request request) {
-    auto found = co_await find_checkout(context, request);
-    if (auto* refusal = std::get_if<http::Response>(&found)) co_return std::move(*refusal);
-    auto& checkout = std::get<shop::Reservation>(found);
-    if (checkout.is_open() && !checkout.session.empty()) {
-        // Without Stripe's answer, the checkout is shown as it is.
-        const auto now = context.link.context().scheduler.now();
-        auto checked = co_await context.cashier.check(checkout, false, now + (request.deadline - now) / 2);
-        if (checked) checkout = std::move(*checked);
-    }
-    co_return http::json_response(record::to_json(shown_checkout(checkout)));
+Handling read_checkout(const RouteContext& context, http::Request& request, CheckoutPath path) {
+    CO_TRY(checkout, co_await find_checkout(context, request, path));
+    const auto now = context.node.scheduler.now();
+    const auto checked = co_await context.cashier.check(checkout, false, now + (request.deadline - now) / 2);
+    co_return shown_checkout(checked ? *checked : checkout); // without Stripe's answer, as it is
 }
 
-awaitable<http::Response> give_up_checkout(const RouteContext& context, http::Request request) {
+Handling give_up_checkout(const RouteContext& context, http::Request& request, Release how,
+                          Checked<CheckoutPath> path) {
     using Action = shop::ChangeReservation::Action;
-    const NodeContext& node = context.link.context();
-    const std::string force(request.parameter("force").value_or("false"));
-    if (force != "true" && force != "false")
-        co_return http::problem(400, "The parameter \"force\" must be true or false.");
-    const bool staff = is_staff(node.config, request);
-    if (force == "true" && !staff) co_return http::credential_missing();
-    auto found = co_await find_checkout(context, request);
-    if (auto* refusal = std::get_if<http::Response>(&found)) co_return std::move(*refusal);
+    if (how.force && !is_staff(context.config, request)) co_return http::credential_missing();
+    CO_CHECK(path);
+    CO_TRY(found, co_await find_checkout(context, request, *path));
 
-    base::result<shop::Reservation> checkout = std::get<shop::Reservation>(std::move(found));
-    const shop::Author author =
-        staff ? author_of(node, request) : shop::Author{"", node.scheduler.wall_now()};
-    if (checkout->is_open() && (force == "true" || checkout->session.empty())) {
-        auto release = shop::ChangeReservation::of(force == "true" ? Action::force_release : Action::release,
-                                                   *checkout, author);
+    base::result<shop::Reservation> checkout = std::move(found);
+    if (checkout->is_open() && (how.force || checkout->session.empty())) {
+        auto release = shop::ChangeReservation::of(how.force ? Action::force_release : Action::release,
+                                                   *checkout, author_of(context.node, request));
         checkout = co_await context.link.change(std::move(release), request.deadline);
     }
     if (checkout && checkout->is_open())
@@ -362,37 +354,32 @@ awaitable<http::Response> give_up_checkout(const RouteContext& context, http::Re
                             "checkout-state");
 }
 
-awaitable<http::Response> list_checkouts(const RouteContext& context, http::Request request) {
-    const auto parsed = parse_page(request, "the id of a checkout", FindReservations::count_max);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    const FindReservations wanted{{}, "", shop::EntryNumber{std::get<PageRequest>(parsed).after}};
-    const auto found = co_await context.link.find(wanted, request.deadline);
-    if (!found) co_return http::problem_from(found.error());
+Handling list_checkouts(const RouteContext& context, http::Request& request, CheckoutsAfter wanted) {
+    CO_TRY(found, co_await context.link.find(wanted, request.deadline));
     json::CheckoutPage page;
-    std::ranges::transform(*found, std::back_inserter(page.checkouts), &shown_checkout);
-    if (found->size() == FindReservations::count_max) page.next = found->back().id;
-    co_return http::json_response(record::to_json(page));
+    std::ranges::transform(found, std::back_inserter(page.checkouts), &shown_checkout);
+    if (found.size() == FindReservations::count_max) page.next = found.back().id;
+    co_return page;
 }
 
-awaitable<http::Response> receive_event(const RouteContext& context, http::Request request) {
-    return context.cashier.receive(std::move(request));
+Handling receive_event(const RouteContext& context, http::Request& request) {
+    return context.cashier.receive(request);
 }
 
 } // namespace
 
-std::vector<http::Route> checkout_routes(const RouteContext& context) {
+void checkout_routes(Routes& routes, const RouteContext& context) {
     using enum http::Verb;
-    constexpr auto open = http::Access::open;
-    http::Route events = checkout_route(context, post, "/v1/stripe/events", &receive_event, open);
-    events.body_bytes_max = outside::stripe::event_bytes_max;
-    return {
-        checkout_route(context, post, "/v1/quotes", &answer_quote, open),
-        checkout_route(context, post, "/v1/checkouts", &create_checkout, open),
-        checkout_route(context, get, "/v1/checkouts?after", &list_checkouts),
-        checkout_route(context, get, "/v1/checkouts/{id}", &read_checkout, open),
-        checkout_route(context, delete_, "/v1/checkouts/{id}?force", &give_up_checkout, open),
-        std::move(events),
-    };
+    const auto route = routes.of(context);
+    route(post, "/v1/quotes", for_customers, &answer_quote);
+    route(post, "/v1/checkouts", for_customers, &create_checkout);
+    route(get, "/v1/checkouts", for_staff, &list_checkouts);
+    route(get, "/v1/checkouts/{id}", for_customers, &read_checkout);
+    route(delete_, "/v1/checkouts/{id}", for_customers, &give_up_checkout);
+    // The signature alone decides about an event.
+    route(post, "/v1/stripe/events",
+          {http::Access::open, for_customers.level, BodyType::any, outside::stripe::event_bytes_max},
+          &receive_event);
 }
 
 } // namespace bookstore::roles::frontend

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include <prometheus/gauge.h>
 
@@ -30,32 +29,6 @@ constexpr cluster::RetryPolicy journal_retries{.attempt_min = base::milliseconds
                                                .attempt_max = base::seconds(2),
                                                .pause_max = base::milliseconds(100)};
 
-struct JournalRequest {
-    ReadJournal wanted;
-    base::Duration wait{};
-};
-
-std::variant<JournalRequest, http::Response> parse_journal(const http::Request& request) {
-    auto parsed = parse_page(request, "the number of an entry", ReadJournal::limit_max);
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
-    const auto& page = std::get<PageRequest>(parsed);
-    ReadJournal wanted;
-    wanted.after = shop::EntryNumber{page.after};
-    wanted.limit = page.limit.value_or(journal_limit_default);
-    for (const std::string name : {"item", "order"})
-        if (const auto text = request.parameter(name); text && !json::parse_positive(*text))
-            return http::problem(400, "The parameter \"" + name + "\" must be a positive integer.");
-    const auto value_of = [&](std::string_view name) {
-        return json::parse_positive(request.parameter(name).value_or("")).value_or(0);
-    };
-    wanted.item = shop::ItemId{value_of("item")};
-    wanted.order = shop::OrderNumber{value_of("order")};
-    const std::uint64_t wait = value_of("wait");
-    if (wait > journal_wait_seconds_max || (wait == 0 && request.parameter("wait").value_or("0") != "0"))
-        return http::problem(400, "The parameter \"wait\" must be 0 to 60 seconds.");
-    return JournalRequest{wanted, base::seconds(static_cast<std::int64_t>(wait))};
-}
-
 http::Response journal_response(const ReadJournal& wanted, const base::result<ReadJournalAnswer>& answer) {
     if (!answer) return http::problem_from(answer.error());
     if (wanted.after > answer->last) {
@@ -66,13 +39,19 @@ http::Response journal_response(const ReadJournal& wanted, const base::result<Re
                                  "with after=0.",
                              "beyond-journal", R"("last":)" + last);
     }
-    std::string body = R"({"entries":[)";
-    for (const ShownEntry& entry : answer->entries)
-        body.append(body.back() == '[' ? "" : ",").append(entry.json);
-    return http::json_response(body + R"(],"next":)" + std::to_string(number(answer->next)) + "}");
+    return journal_page(*answer);
 }
 
 } // namespace
+
+void JournalQuery::read(http::Parameters& given) {
+    read_after(given, wanted.after, "the number of an entry");
+    wanted.limit = journal_limit_default;
+    given.number("limit", wanted.limit, {.max = ReadJournal::limit_max});
+    given.number("wait", wait_seconds, {0, journal_wait_seconds_max, "0 to 60 seconds"});
+    given.number("item", wanted.item);
+    given.number("order", wanted.order);
+}
 
 bool JournalWindow::append(const ShownEntry& entry) {
     if (entry.kept && *entry.kept != last()) return false;
@@ -108,13 +87,16 @@ JournalHandler::JournalHandler(const NodeContext& context, ReplicaSelector& sele
       long_polls_(
           context.metrics.gauge("bookstored_journal_readers", "Requests that wait for the journal.")) {}
 
-void JournalHandler::answer(const http::Request& request, http::Responder responder) {
-    auto parsed = parse_journal(request);
-    if (auto* refusal = std::get_if<http::Response>(&parsed))
-        return std::move(responder).send(std::move(*refusal));
-    const auto& [wanted, wait] = std::get<JournalRequest>(parsed);
+void JournalHandler::answer(const http::Request& request, http::Responder responder,
+                            Checked<JournalQuery> query) {
+    // The whole journal is an export of all sales.
+    if (!request.parameter("item") && !request.parameter("order") &&
+        !http::is_owner(context_.config.credentials, request))
+        return std::move(responder).send(http::owners_only());
+    if (!query) return std::move(responder).send(query.error());
+    const base::Duration wait = base::seconds(query->wait_seconds);
     const std::uint64_t id = ++last_id_;
-    Reader& reader = readers_.emplace(id, Reader{id, wanted, std::move(responder)}).first->second;
+    Reader& reader = readers_.emplace(id, Reader{id, query->wanted, std::move(responder)}).first->second;
     if (wait > base::Duration::zero() && !stopping_) {
         const auto end = [this, id] { end_wait(id); };
         // A read may begin just before the wait ends.
@@ -210,12 +192,11 @@ void JournalHandler::start_reads() {
 }
 
 awaitable<void> JournalHandler::read(Reader& reader) {
-    const std::function<bool()> has_level = [this] {
-        return selector_.shop_feature_level() >= shop::journal_level;
-    };
-    const bool reached = co_await selector_.wait_for_level(has_level, reader.read_deadline);
-    if (!reached && selector_.shop_feature_level() != 0) // 0: unknown
-        co_return finish(reader, selector_.level_refusal(shop::journal_level));
+    const compat::ShopLevels& levels = selector_.levels;
+    const std::function<bool()> has_journal = [&] { return levels.of_shop() >= shop::journal_level; };
+    const bool reached = co_await levels.wait_until(has_journal, reader.read_deadline);
+    if (!reached && levels.of_shop() != 0) // 0: unknown
+        co_return finish(reader, levels.refusal(shop::journal_level));
     const shop::EntryNumber seen = window_ ? window_->last() : shop::EntryNumber{};
     const auto page = co_await ask(reader.wanted, reader.read_deadline);
     if (page && page->last < seen) drop_window(); // the journal was set back

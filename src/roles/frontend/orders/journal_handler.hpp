@@ -10,13 +10,18 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <bookstore/http/handler.hpp>
 #include <bookstore/protocol/protocol.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/replica_selector.hpp"
 
 namespace bookstore::roles::frontend {
+
+struct JournalQuery {
+    ReadJournal wanted;
+    std::int64_t wait_seconds = 0;
+    void read(http::Parameters& given);
+};
 
 /// The latest entries of the journal, from which a frontend answers the readers that wait. Has every entry
 /// after some number, up to last(). Pure.
@@ -62,7 +67,7 @@ public:
 
     JournalHandler(const NodeContext& context, ReplicaSelector& selector);
 
-    void answer(const http::Request& request, http::Responder responder);
+    void answer(const http::Request& request, http::Responder responder, Checked<JournalQuery> query);
     /// Ends all waits, also those of later requests.
     void stop();
 

@@ -1,89 +1,69 @@
-// GET /v1/orders, GET /v1/overdue, GET /v1/reports/sales and GET /v1/ledger.
+// Reads of orders, the sales report and the ledger.
 
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/problem.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/protocol/http_api.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/papers/papers.hpp>
 
-#include "roles/frontend/orders/checkout_routes.hpp"
-#include "roles/frontend/orders/paper_routes.hpp"
+#include "roles/frontend/orders/order_routes.hpp"
 #include "roles/frontend/orders/sales_report.hpp"
-#include <bookstore/protocol/order_queries.hpp>
 
 namespace bookstore::roles::frontend {
 namespace {
 
-using boost::asio::awaitable;
+// ---- Orders ----
 
-// ---- Lists ----
-
-std::variant<ListOrders, http::Response> parse_order_list(const http::Request& request) {
-    constexpr std::size_t orders_default = 100, email_bytes_max = 254;
-    namespace status = shop::order_status;
-    const auto parsed = parse_page(request, "an order number", base::limits::page_orders_max);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) return *refusal;
-    const auto is_among = [&request](std::string_view name, std::initializer_list<std::string_view> values) {
-        const auto value = request.parameter(name);
-        return !value || std::ranges::count(values, *value) > 0;
-    };
-    if (!is_among("status", {status::open, status::completed, status::cancelled}))
-        return http::problem(400, R"(The parameter "status" must be open, completed or cancelled.)");
-    if (!is_among("payment", {shop::payment_status::unpaid, shop::payment_status::paid}))
-        return http::problem(400, R"(The parameter "payment" must be unpaid or paid.)");
-    if (!is_among("flagged", {"true", "false"}))
-        return http::problem(400, R"(The parameter "flagged" must be true or false.)");
-    if (!is_among("needs", {"payment", "packing"}))
-        return http::problem(400, R"(The parameter "needs" must be payment or packing.)");
-    if (!is_among("sort", {"number", "newest"}))
-        return http::problem(400, R"(The parameter "sort" must be number or newest.)");
-
-    ListOrders wanted;
-    if (const auto email = request.parameter("email")) {
-        wanted.email = shop::ascii_email(base::normalise(*email).value_or(""));
-        if (wanted.email.empty() || wanted.email.size() > email_bytes_max)
-            return http::problem(400, R"(The parameter "email" must be text of 1 to )" +
-                                          std::to_string(email_bytes_max) + " bytes in UTF-8.");
-    }
-    wanted.status = request.parameter("status").value_or("");
-    wanted.payment = request.parameter("payment").value_or("");
-    wanted.flagged = request.parameter("flagged") == "true";
-    wanted.newest = request.parameter("sort") == "newest";
-    wanted.after = shop::OrderNumber{std::get<PageRequest>(parsed).after};
-    wanted.limit = std::get<PageRequest>(parsed).limit.value_or(orders_default);
-    return wanted;
+Handling show_order(const RouteContext& context, http::Request& request, OrderPath path) {
+    const bool staff = is_staff(context.config, request);
+    CO_TRY(found, co_await context.levels.read_order(context.link, path.order, staff, request.deadline));
+    if (const auto& order = found.order; order && may_read(context.config, request, order->key))
+        co_return shown_order(context, std::move(found), staff);
+    co_return http::problem(404,
+                            "There is no such order, or it is somebody else's. To read an order, send "
+                            "the Idempotency-Key of its purchase or an administrator's credential.",
+                            "unknown-order");
 }
 
-awaitable<http::Response> answer_order_list(const RouteContext& context, http::Request request) {
-    auto parsed = parse_order_list(request);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    auto& wanted = std::get<ListOrders>(parsed);
-    wanted.with_mails = context.selector.has_level(shop::outbox_level);
-    const bool has_accounts = context.selector.has_level(shop::account_level);
-    const std::string need(request.parameter("needs").value_or(""));
-    if (has_accounts) wanted.needs = need; // earlier replicas take only the two filters below
-    if (need == "payment" && wanted.payment.empty()) wanted.payment = shop::payment_status::unpaid;
-    if (need == "packing" && wanted.status.empty()) wanted.status = shop::order_status::open;
-    auto found = co_await context.link.ask(method::list_orders, wanted, request.deadline);
-    if (!found) co_return http::problem_from(found.error());
-    std::erase_if(found->orders,
-                  [&](const ShownOrder& order) { return !has_need(order, order.person, need); });
-    const cluster::Config& config = context.link.context().config;
+struct OrderFilter : ListOrders {
+    void read(http::Parameters& given) {
+        using namespace shop::order_status;
+        constexpr std::size_t orders_default = 100, email_bytes_max = 254;
+        given.choice("status", status, {open, completed, cancelled});
+        given.choice("payment", payment, {shop::payment_status::unpaid, shop::payment_status::paid});
+        if (const auto text = given.text({.name = "email", .min = 1, .max = email_bytes_max})) {
+            email = shop::ascii_email(base::normalise(*text).value_or(""));
+            if (email.empty() || email.size() > email_bytes_max)
+                given.refuse("email",
+                             "must be text of 1 to " + std::to_string(email_bytes_max) + " bytes in UTF-8");
+        }
+        given.flag("flagged", flagged);
+        given.choice("needs", needs, {"payment", "packing"});
+        std::string sort = "number";
+        given.choice("sort", sort, {"number", "newest"});
+        newest = sort == "newest";
+        read_after(given, after, "an order number");
+        limit = orders_default;
+        given.number("limit", limit, {.max = base::limits::page_orders_max});
+    }
+};
+
+Handling answer_order_list(const RouteContext& context, http::Request& request, OrderFilter filter) {
+    const ListOrders wanted = context.levels.fitted(filter);
+    CO_TRY(found, co_await context.link.ask(method::list_orders, wanted, request.deadline));
+    std::erase_if(found.orders,
+                  [&](const ShownOrder& order) { return !has_need(order, order.person, filter.needs); });
     const auto view = co_await context.settings.read_or_last();
-    for (ShownOrder& order : found->orders) {
-        order.complete(config.currency, true, has_accounts);
-        add_paper_fields(view->settings, order);
-    }
-    co_return http::json_response(record::to_json(*found)).with("Cache-Control", "no-store");
+    for (ShownOrder& order : found.orders)
+        complete_order(context, view->settings, order, true);
+    co_return Reply(found).with("Cache-Control", "no-store");
 }
 
-awaitable<http::Response> answer_overdue(const RouteContext& context, http::Request request) {
+Handling answer_overdue(const RouteContext& context, http::Request& request) {
     const auto found = co_await context.link.ask(method::find_overdue, no_request, request.deadline);
     if (lacks_method(found)) co_return feature_level_response(shop::NoteTime::feature_level);
-    if (!found) co_return http::problem_from(found.error());
-    co_return http::json_response(record::to_json(*found)).with("Cache-Control", "no-store");
+    if (!found) co_return found.error();
+    co_return Reply(*found).with("Cache-Control", "no-store");
 }
 
 // ---- Reports ----
@@ -121,26 +101,23 @@ struct PendingReport {
     bool client_left = false;
 };
 
-awaitable<http::Response> compile_report(const RouteContext& context, const PendingReport& pending) {
-    const NodeContext& node = context.link.context();
+Handling compile_report(const RouteContext& context, const PendingReport& pending) {
+    const NodeContext& node = context.node;
     const auto call_deadline = [&] {
         return std::min(pending.deadline, node.scheduler.now() + node.config.http.request_time);
     };
-    const bool has_level = co_await context.selector.wait_for_level(shop::checkout_level, call_deadline());
-    if (!has_level) co_return context.selector.level_refusal(shop::checkout_level);
+    const auto view = co_await context.settings.read_or_last();
+    CO_CHECK(co_await context.levels.require(for_owners.level, call_deadline()));
 
     SalesSum sum;
-    ReadSales wanted{pending.request.scope};
-    if (context.selector.has_level(shop::account_level))
-        wanted.by = pending.request.by;
-    else if (pending.request.by == "country" || pending.request.by == "method")
-        co_return context.selector.level_refusal(shop::account_level);
+    ReadSales wanted{pending.request.scope(view->settings.time_zone)};
+    CO_CHECK(context.levels.fit(wanted, pending.request.by));
     for (bool more = true; more;) {
         auto page = co_await context.link.ask(method::read_sales, wanted, call_deadline());
         if (pending.client_left || node.scheduler.now() >= pending.deadline)
             co_return http::problem_from(base::Errc::timed_out,
                                          "The report took too long. Ask for fewer days.");
-        if (!page && page.error() != base::Errc::too_large) co_return http::problem_from(page.error());
+        if (!page && page.error() != base::Errc::too_large) co_return page.error();
         if (page)
             for (SalesPart& part : page->parts)
                 sum.add(std::move(part));
@@ -155,71 +132,62 @@ awaitable<http::Response> compile_report(const RouteContext& context, const Pend
     co_return report_response(pending.request, sum, node.config.currency);
 }
 
-awaitable<void> send_report(RouteContext context, std::shared_ptr<PendingReport> pending) {
-    http::Response response = co_await compile_report(context, *pending);
-    std::move(pending->responder).send(std::move(response));
+boost::asio::awaitable<void> send_report(const RouteContext& context,
+                                         std::shared_ptr<PendingReport> pending) {
+    Reply reply = co_await compile_report(context, *pending);
+    std::move(pending->responder).send(std::move(reply));
 }
 
-void start_report(const RouteContext& context, const http::Request& request, http::Responder responder) {
-    const NodeContext& node = context.link.context();
-    auto parsed = parse_report(request, context.settings.last()->settings.time_zone);
-    if (auto* refusal = std::get_if<http::Response>(&parsed))
-        return std::move(responder).send(std::move(*refusal));
-    const auto pending = std::make_shared<PendingReport>(
-        PendingReport{std::get<ReportRequest>(std::move(parsed)), node.scheduler.now() + report_time_max,
-                      std::move(responder)});
+void start_report(const RouteContext& context, http::Request&, http::Responder responder,
+                  ReportRequest wanted) {
+    const auto pending = std::make_shared<PendingReport>(PendingReport{
+        std::move(wanted), context.node.scheduler.now() + report_time_max, std::move(responder)});
     const auto on_close = [weak = std::weak_ptr(pending)] {
         if (const auto report = weak.lock()) report->client_left = true;
     };
     if (!pending->responder.park(pending->deadline, on_close))
         return std::move(pending->responder).send(http::problem_from(base::Errc::overloaded));
-    const auto task = [context, pending] { return send_report(context, pending); };
-    net::spawn(node.executor, "sales report", task);
+    const auto task = [&context, pending] { return send_report(context, pending); };
+    net::spawn(context.node.executor, "sales report", task);
 }
 
-/// The days of a report depend on the time zone in the settings.
-awaitable<void> start_report_later(RouteContext context, http::Request request, http::Responder responder) {
-    co_await context.settings.read_or_last();
-    start_report(context, request, std::move(responder));
-}
-
-awaitable<http::Response> answer_ledger(const RouteContext& context, http::Request request) {
-    const cluster::Config& config = context.link.context().config;
-    const auto view = co_await context.settings.read(request.deadline);
-    if (!view) co_return http::problem_from(view.error());
-    const std::string& time_zone = (*view)->settings.time_zone;
-    const auto parsed = parse_ledger_request(request, time_zone);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    if (!context.selector.has_level(shop::account_level))
-        co_return context.selector.level_refusal(shop::account_level);
-    auto page =
-        co_await context.link.ask(method::read_ledger, std::get<ReadLedger>(parsed), request.deadline);
-    if (!page) co_return http::problem_from(page.error());
-    for (LedgerTransaction& posted : page->transactions) {
+Handling answer_ledger(const RouteContext& context, http::Request& request, LedgerRequest wanted) {
+    CO_CHECK(context.levels.check(shop::release_0_2_level));
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    const std::string& time_zone = view->settings.time_zone;
+    const ReadLedger read = wanted.in(time_zone);
+    CO_TRY(page, co_await context.link.ask(method::read_ledger, read, request.deadline));
+    for (LedgerTransaction& posted : page.transactions) {
         posted.day = base::to_iso8601(base::local_time(posted.at, time_zone)).substr(0, 10);
-        if (posted.currency.empty()) posted.currency = config.currency;
+        if (posted.currency.empty()) posted.currency = context.config.currency;
         posted.decimals = base::decimals_of(posted.currency);
     }
-    co_return http::json_response(record::to_json(*page)).with("Cache-Control", "no-store");
+    co_return Reply(page).with("Cache-Control", "no-store");
 }
 
 } // namespace
 
-std::vector<http::Route> order_list_routes(const RouteContext& context) {
-    const auto report = [context](http::Request& request, http::Responder responder) {
-        if (context.settings.current()) return start_report(context, request, std::move(responder));
-        const auto task = [context, request, to = std::make_shared<http::Responder>(std::move(responder))] {
-            return start_report_later(context, request, std::move(*to));
-        };
-        net::spawn(context.link.context().executor, "sales report", task);
-    };
-    return {checkout_route(context, http::Verb::get,
-                           "/v1/orders?status&payment&email&flagged&needs&sort&after&limit",
-                           &answer_order_list),
-            checkout_route(context, http::Verb::get, "/v1/overdue", &answer_overdue),
-            checkout_route(context, http::Verb::get, "/v1/ledger?from&to&after", &answer_ledger,
-                           http::Access::owner),
-            {http::Verb::get, "/v1/reports/sales?from&to&by&format&currency", report, http::Access::owner}};
+void order_list_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    const auto route = routes.of(context);
+    route(get, "/v1/orders/{number}", {http::Access::open}, &show_order);
+    route(get, "/v1/orders", for_staff, &answer_order_list);
+    route(get, "/v1/overdue", for_staff, &answer_overdue);
+    route(get, "/v1/ledger", for_owners, &answer_ledger);
+    route(get, "/v1/reports/sales", {http::Access::owner}, &start_report);
+}
+
+void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
+                    bool staff) {
+    order.complete(context.config.currency, staff, context.levels.has_accounts());
+    if (order.is_checkout()) papers::describe_delivery(settings, order);
+}
+
+http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, bool staff, int status) {
+    auto order = ShownOrder::of(std::move(found.order).value_or(shop::OrderView()), std::move(found.customer),
+                                std::move(found.unsent_mails));
+    complete_order(context, context.settings.last()->settings, order, staff);
+    return Reply(order, status).with("ETag", entity_tag(order.version));
 }
 
 } // namespace bookstore::roles::frontend

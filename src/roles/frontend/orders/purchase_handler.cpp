@@ -1,17 +1,14 @@
 #include "roles/frontend/orders/purchase_handler.hpp"
 
-#include <variant>
-
 #include <prometheus/counter.h>
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/http/router.hpp>
 #include <bookstore/net/loop.hpp>
-#include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/event_feed.hpp"
-#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
 
@@ -43,8 +40,9 @@ public:
 
     void admit() {
         if (is_closed()) return refuse_as_closed();
-        if (has_feature_level()) return dispatch(attempts_.try_next(handler_.batcher_.open_batch()));
-        const auto waiting = [self = shared_from_this()] { return wait_for_feature_level(self); };
+        if (!purchase.expected_total || handler_.selector_.levels.has(total_level))
+            return dispatch(attempts_.try_next(handler_.batcher_.open_batch()));
+        const auto waiting = [self = shared_from_this()] { return wait_for_total(self); };
         net::spawn(handler_.context_.executor, "purchase", waiting);
     }
 
@@ -64,10 +62,9 @@ public:
     }
 
 private:
-    bool is_closed() const { return !admitted_ && handler_.settings_.refuses_purchases(); }
-    bool has_feature_level() const {
-        return !purchase.expected_total || handler_.selector_.has_level(shop::SellAtTotal::feature_level);
-    }
+    static constexpr std::uint64_t total_level = shop::SellAtTotal::feature_level;
+
+    bool is_closed() const { return !admitted_ && handler_.settings_.selling() != Selling::without_payment; }
     static awaitable<void> wait_for_settings(std::shared_ptr<PurchaseAttempt> self) {
         const auto current = co_await self->handler_.settings_.read(self->deadline_);
         if (current)
@@ -75,21 +72,14 @@ private:
         else
             self->complete(current.error());
     }
-    static awaitable<void> wait_for_feature_level(std::shared_ptr<PurchaseAttempt> self) {
-        const std::function<bool()> has_level = [&self] { return self->has_feature_level(); };
-        const bool reached = co_await self->handler_.selector_.wait_for_level(has_level, self->deadline_);
-        if (reached)
-            self->admit();
-        else
-            self->refuse_for_feature_level();
-    }
-    void refuse_for_feature_level() {
-        const ReplicaSelector& selector = handler_.selector_;
+    static awaitable<void> wait_for_total(std::shared_ptr<PurchaseAttempt> self) {
+        const ReplicaSelector& selector = self->handler_.selector_;
+        const auto reached = co_await selector.levels.require(total_level, self->deadline_);
+        if (reached) co_return self->admit();
         if (selector.up(cluster::Role::catalog) == 0 || selector.up(cluster::Role::order) == 0)
-            return complete(base::Errc::not_ready); // the level is not known
-        handler_.metrics_.purchase_refused();
-        refuse(
-            selector.level_refusal(shop::SellAtTotal::feature_level).with("Idempotency-Key", purchase.key));
+            co_return self->complete(base::Errc::not_ready); // the level is not known
+        self->handler_.metrics_.purchase_refused();
+        self->refuse(reached.error().with("Idempotency-Key", self->purchase.key));
     }
     void refuse_as_closed() { refuse(shop_closed(handler_.settings_, has_credential_)); }
     void refuse(http::Response response) {
@@ -149,26 +139,10 @@ PurchaseHandler::PurchaseHandler(ShopLink& link, ReplicaSelector& selector, clus
       events_(events),
       batcher_(context_) {}
 
-void PurchaseHandler::buy(const http::Request& request, http::Responder responder) {
-    start(&buy_response, parse_buy(request, context_.random), request, std::move(responder));
-}
-
-void PurchaseHandler::create_order(http::Request& request, http::Responder responder,
-                                   const http::Handler& reserved) {
-    if (auto refusal = refuse_unless_json(request.header("Content-Type")))
-        return std::move(responder).send(std::move(*refusal));
-    PurchaseRequest parsed = parse_order(request, context_.random);
-    // A valid purchase has no such member, so its body is parsed only once.
-    if (!std::holds_alternative<Purchase>(parsed) && record::has_member(request.body, "reservation"))
-        return reserved(request, std::move(responder));
-    start(&order_response, std::move(parsed), request, std::move(responder));
-}
-
-void PurchaseHandler::start(ToResponse to_response, PurchaseRequest parsed, const http::Request& request,
+void PurchaseHandler::start(ToResponse to_response, Purchase purchase, const http::Request& request,
                             http::Responder responder) {
-    if (auto* refusal = std::get_if<http::Response>(&parsed))
+    if (auto refusal = set_key(purchase, request, context_.random))
         return std::move(responder).send(std::move(*refusal));
-    auto& purchase = std::get<Purchase>(parsed);
     if (in_flight_ >= in_flight_max) {
         metrics_.purchase_refused();
         return std::move(responder).send(response(to_response, base::Errc::overloaded, purchase.key));
@@ -188,31 +162,6 @@ http::Response PurchaseHandler::response(ToResponse to_response, const Answer& a
     // A client that sent no key needs ours to repeat the purchase safely.
     if (response.status == 503) response.with("Idempotency-Key", key);
     return response;
-}
-
-awaitable<http::Response> PurchaseHandler::find_order(http::Request request) {
-    const auto parsed = parse_find_order(request);
-    if (const auto* refusal = std::get_if<http::Response>(&parsed)) co_return *refusal;
-    const auto wanted = std::get<FindOrderRequest>(parsed);
-    const bool staff = is_staff(context_.config, request);
-    const bool with_mails = selector_.has_level(shop::outbox_level) && staff;
-    const ReadOrder read{shop::OrderNumber{wanted.number},        "", {}, true, with_mails,
-                         selector_.has_level(shop::account_level)};
-    auto answer = co_await link_.ask(method::read_order, read, request.deadline);
-    if (lacks_method(answer)) { // no order changes while its group has such a replica
-        const auto plain = co_await link_.ask(method::find_order, wanted, request.deadline);
-        if (!plain) co_return http::problem_from(plain.error());
-        answer = ReadOrderAnswer();
-        if (plain->order) answer->order = shop::OrderView::of(*plain->order);
-    }
-    if (!answer) co_return http::problem_from(answer.error());
-    if (answer->order && may_read(context_.config, request, answer->order->key))
-        co_return shown_order(context_.config, settings_.last()->settings, selector_, std::move(*answer),
-                              staff);
-    co_return http::problem(404,
-                            "There is no such order, or it is somebody else's. To read an order, send "
-                            "the Idempotency-Key of its purchase or an administrator's credential.",
-                            "unknown-order");
 }
 
 } // namespace bookstore::roles::frontend

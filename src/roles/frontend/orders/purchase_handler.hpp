@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Purchases and orders: sent to an order replica, and with the same key to another one when that fails.
+/// Purchases: sent to an order replica, and with the same key to another one when that fails.
 #include <memory>
 #include <string>
 
@@ -27,17 +27,19 @@ public:
     PurchaseHandler(ShopLink& link, ReplicaSelector& selector, cluster::RetryBudget& budget,
                     SettingsCache& settings, FrontendMetrics& metrics, EventFeed& events);
 
-    void buy(const http::Request& request, http::Responder responder); ///< GET, POST /buy?item=N
-    /// POST /v1/orders. `reserved` answers a body with the member "reservation".
-    void create_order(http::Request& request, http::Responder responder, const http::Handler& reserved);
-    boost::asio::awaitable<http::Response> find_order(http::Request request); ///< GET /v1/orders/{number}
+    void buy(const http::Request& request, http::Responder responder, OneCopy purchase) {
+        start(&buy_response, std::move(purchase), request, std::move(responder));
+    }
+    void create_order(const http::Request& request, http::Responder responder, Purchase purchase) {
+        start(&order_response, std::move(purchase), request, std::move(responder));
+    }
 
 private:
     using Answer = base::result<PurchaseAnswer>;
     using ToResponse = http::Response (*)(const Answer&); ///< buy_response or order_response
     class PurchaseAttempt;
 
-    void start(ToResponse to_response, PurchaseRequest parsed, const http::Request& request,
+    void start(ToResponse to_response, Purchase purchase, const http::Request& request,
                http::Responder responder);
     http::Response response(ToResponse to_response, const Answer& answer, const std::string& key) const;
 

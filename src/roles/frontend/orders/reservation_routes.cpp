@@ -2,103 +2,82 @@
 
 #include <boost/url/pct_string_view.hpp>
 
-#include <bookstore/http/problem.hpp>
-#include <bookstore/protocol/http_api.hpp>
-#include <bookstore/record/json_reader.hpp>
-#include <bookstore/shop/quoted_key.hpp>
-
 #include "roles/frontend/orders/checkout_json.hpp"
-#include "roles/frontend/orders/checkout_routes.hpp"
+#include "roles/frontend/orders/order_routes.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
 
-using boost::asio::awaitable;
+/// A key may have slashes, which stay encoded in a segment. So the handler decodes it from the target.
+struct ReservationPath {
+    static void read(http::Parameters& given) { given.segment("key"); }
+};
 
-/// The heartbeat that gave checkout_route() the order group's level has also told of any checkout.
-awaitable<std::optional<http::Response>> refuse_stranger(const RouteContext& context,
-                                                         const http::Request& request) {
-    if (is_staff(context.link.context().config, request)) co_return std::nullopt;
+/// The heartbeat that gave the route the order group's level has also told of any checkout.
+Checking<void> admit_buyer(const RouteContext& context, const http::Request& request) {
+    if (is_staff(context.config, request)) co_return Checked<void>();
     const auto current = co_await context.settings.read(request.deadline);
-    if (context.settings.refuses_purchases())
+    if (context.settings.selling() != Selling::without_payment)
         co_return shop_closed(context.settings, http::bearer(request.headers).has_value());
-    if (!current) co_return http::problem_from(current.error());
-    co_return std::nullopt;
+    co_return current ? Checked<void>() : current.error();
 }
 
-awaitable<http::Response> create_reservation(const RouteContext& context, http::Request request) {
-    auto closed = co_await refuse_stranger(context, request);
-    if (closed) co_return std::move(*closed);
-    const NodeContext& node = context.link.context();
-    const auto terms = parse_change_terms(request, {});
-    if (const auto* refusal = std::get_if<http::Response>(&terms)) co_return *refusal;
-    auto body = record::parse_json<json::NewReservation>(request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
-    const std::string key(request.header("Idempotency-Key").value_or(node.random.uuid()));
-    shop::Reserve& reserve = *body.value;
-    reserve.key = key;
-    reserve.author = author_of(node, request);
+Handling create_reservation(const RouteContext& context, http::Request& request,
+                            Checked<shop::ChangeTerms> terms, Checked<json::NewReservation> body) {
+    CO_CHECK(co_await admit_buyer(context, request));
+    CO_CHECK(terms);
+    CO_TRY(reserve, std::move(body));
+    const std::string key = reserve.key = terms->key.empty() ? context.node.random.uuid() : terms->key;
+    reserve.author = author_of(context.node, request);
     shop::CatalogCommand command = std::move(reserve);
     const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
     if (!outcome) co_return change_failure(outcome.error(), true).with("Idempotency-Key", key);
     const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
     if (reserved == nullptr) co_return reservation_refusal(*outcome);
     const shop::Reservation& made = reserved->reservation;
-    co_return http::json_response(
-        record::to_json(json::ShownReservation{made.key, made.lines, made.total, made.expires_at}), 201)
+    co_return Reply(json::ShownReservation{made.key, made.lines, made.total, made.expires_at}, 201)
         .with("Location", "/v1/reservations/" + http::percent_encode(made.key))
         .with("Idempotency-Key", made.key);
 }
 
-/// Returns the reservation with `key` after the action, or the refusal.
-awaitable<std::variant<shop::Reservation, http::Response>>
-change_reservation(const RouteContext& context, const http::Request& request, json::ReservedOrder named,
-                   shop::ChangeReservation::Action action) {
-    auto closed = co_await refuse_stranger(context, request);
-    if (closed) co_return std::move(*closed);
+/// Returns the reservation as it is after the action.
+Checking<shop::Reservation> change_reservation(const RouteContext& context, const http::Request& request,
+                                               const json::ReservedOrder& named,
+                                               shop::ChangeReservation::Action action) {
+    CO_CHECK(co_await admit_buyer(context, request));
     const FindReservations wanted{{}, named.reservation};
-    const auto found = co_await context.link.find(wanted, request.deadline);
-    if (!found) co_return http::problem_from(found.error());
-    if (found->empty())
+    CO_TRY(found, co_await context.link.find(wanted, request.deadline));
+    if (found.empty())
         co_return http::problem(404,
                                 "There is no reservation with this key, or it ended more than a day ago.",
                                 "unknown-reservation");
-    const shop::Reservation& reservation = found->front();
+    const shop::Reservation& reservation = found.front();
     if (reservation.checkout)
         co_return http::problem(409, "This key is that of a checkout; use /v1/checkouts.", "checkout-state");
     if (named.expected_total && named.expected_total != reservation.total)
         co_return reservation_refusal(shop::TotalChanged{reservation.lines});
     if (!reservation.is_open()) co_return reservation;
-    auto command =
-        shop::ChangeReservation::of(action, reservation, author_of(context.link.context(), request));
-    auto changed = co_await context.link.change(std::move(command), request.deadline);
-    if (!changed) co_return http::problem_from(changed.error());
-    co_return std::move(*changed);
+    auto command = shop::ChangeReservation::of(action, reservation, author_of(context.node, request));
+    CO_TRY(changed, co_await context.link.change(std::move(command), request.deadline));
+    co_return std::move(changed);
 }
 
-awaitable<http::Response> release_reservation(const RouteContext& context, http::Request request) {
-    // A key may have slashes, which stay encoded in Request::captures.
+Handling release_reservation(const RouteContext& context, http::Request& request, ReservationPath) {
     std::string segment = request.target.substr(0, request.target.find('?'));
     segment.erase(0, segment.rfind('/') + 1);
     const auto encoded = boost::urls::make_pct_string_view(segment);
     if (!encoded || segment.empty()) co_return http::problem(400, "The key must be percent-encoded.");
-    json::ReservedOrder named{encoded->decode()};
-    auto changed = co_await change_reservation(context, request, std::move(named),
-                                               shop::ChangeReservation::Action::release);
-    if (auto* refusal = std::get_if<http::Response>(&changed)) co_return std::move(*refusal);
-    const shop::OrderNumber order = std::get<shop::Reservation>(changed).order;
-    if (order == shop::OrderNumber{}) co_return no_content();
+    const json::ReservedOrder named{encoded->decode()};
+    CO_TRY(ended,
+           co_await change_reservation(context, request, named, shop::ChangeReservation::Action::release));
+    if (ended.order == shop::OrderNumber{}) co_return no_content();
     co_return http::problem(409, "The reservation was bought. Its copies can be returned.",
-                            "reservation-bought", R"("order":)" + std::to_string(number(order)));
+                            "reservation-bought", R"("order":)" + std::to_string(number(ended.order)));
 }
 
-awaitable<http::Response> buy_reservation(const RouteContext& context, http::Request request) {
-    const auto body = record::parse_json<json::ReservedOrder>(request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
-    auto changed =
-        co_await change_reservation(context, request, *body.value, shop::ChangeReservation::Action::buy);
-    if (auto* refusal = std::get_if<http::Response>(&changed)) co_return std::move(*refusal);
-    const shop::Reservation& bought = std::get<shop::Reservation>(changed);
+Handling buy_reservation(const RouteContext& context, http::Request& request, json::ReservedOrder named) {
+    CO_TRY(bought,
+           co_await change_reservation(context, request, named, shop::ChangeReservation::Action::buy));
     if (bought.order == shop::OrderNumber{})
         co_return http::problem(410, "The reservation has expired or was released; nothing was bought.",
                                 "reservation-ended");
@@ -109,15 +88,15 @@ awaitable<http::Response> buy_reservation(const RouteContext& context, http::Req
 
 } // namespace
 
-std::vector<http::Route> reservation_routes(const RouteContext& context) {
-    const http::Access access = purchase_access(context.link.context().config);
-    return {
-        checkout_route(context, http::Verb::post, "/v1/reservations", &create_reservation, access),
-        checkout_route(context, http::Verb::delete_, "/v1/reservations/{key}", &release_reservation, access)};
+void reservation_routes(Routes& routes, const RouteContext& context) {
+    const RouteRules for_buyers{purchase_access(context.config), for_customers.level};
+    const auto route = routes.of(context);
+    route(http::Verb::post, "/v1/reservations", for_buyers, &create_reservation);
+    route(http::Verb::delete_, "/v1/reservations/{key}", for_buyers, &release_reservation);
 }
 
-http::Route reserved_order_route(const RouteContext& context) {
-    return checkout_route(context, http::Verb::post, "/v1/orders", &buy_reservation);
+http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context) {
+    return routes.bind(&context, for_customers, &buy_reservation);
 }
 
 http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff) {

@@ -8,7 +8,6 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/base/time_zone.hpp>
-#include <bookstore/http/problem.hpp>
 
 #include "import/book_csv.hpp"
 
@@ -35,13 +34,18 @@ std::string report_day_name(std::chrono::sys_days day) {
     return base::to_iso8601(base::WallTime{since_1970.count()}).substr(0, 10);
 }
 
-/// The first moment of each day from `first` to `last`.
-std::vector<base::WallTime> starts_of_days(std::chrono::sys_days first, std::chrono::sys_days last,
-                                           const std::string& time_zone) {
-    std::vector<base::WallTime> starts;
-    for (auto day = first; day <= last; day += std::chrono::days(1))
-        starts.push_back(base::start_of_day(day, time_zone));
-    return starts;
+/// The parameters "from" and "to".
+auto read_days(http::Parameters& given, bool required) {
+    const auto read = [&](const char* name) {
+        const auto text = given.text({.name = name, .required = required});
+        const auto day = parse_report_day(text.value_or(""));
+        if (!day && (text || required))
+            given.refuse(R"(The parameters "from" and "to" must be days such as 2026-12-31.)");
+        return day;
+    };
+    const auto from = read("from"), to = read("to");
+    if (from && to && *to < *from) given.refuse(R"(The day "to" must not be before the day "from".)");
+    return std::pair(from, to);
 }
 
 // ---- Rows ----
@@ -54,10 +58,10 @@ bool is_lower_rate(const SalesPart& a, const SalesPart& b) {
     return rank(a.rate) < rank(b.rate);
 }
 
-void add_day_rows(SalesReport& report, const std::vector<std::string>& days, std::vector<SalesPart> parts) {
-    for (const std::string& day : days) {
+void add_day_rows(SalesReport& report, const ReportRequest& request, std::vector<SalesPart> parts) {
+    for (auto day = request.first; day <= request.last; day += std::chrono::days(1)) {
         ReportRow& row = report.rows.emplace_back();
-        row.day = day;
+        row.day = report_day_name(day);
         row.orders = 0;
         row.by_rate.emplace();
     }
@@ -118,36 +122,34 @@ std::string_view first_report_columns(const std::string& by) {
 
 } // namespace
 
-std::variant<ReportRequest, http::Response> parse_report(const http::Request& request,
-                                                         const std::string& time_zone) {
-    const auto from = parse_report_day(request.parameter("from").value_or(""));
-    const auto to = parse_report_day(request.parameter("to").value_or(""));
-    if (!from || !to)
-        return http::problem(400, R"(The parameters "from" and "to" must be days such as 2026-12-31.)");
-    if (*to < *from) return http::problem(400, R"(The day "to" must not be before the day "from".)");
-    if (std::cmp_greater_equal((*to - *from).count(), SalesScope::days_max))
-        return http::problem(400, "A report has at most " + std::to_string(SalesScope::days_max) +
-                                      " days; ask for several reports.");
-    const std::string_view by = request.parameter("by").value_or("day");
-    if (by != "day" && by != "book" && by != "tax" && by != "country" && by != "method")
-        return http::problem(400, R"(The parameter "by" must be day, book, tax, country or method.)");
-    const std::string_view format = request.parameter("format").value_or("json");
-    if (format != "json" && format != "csv")
-        return http::problem(400, R"(The parameter "format" must be json or csv.)");
+void ReportRequest::read(http::Parameters& given) {
+    const auto [from, to] = read_days(given, true);
+    first = from.value_or(first);
+    last = to.value_or(last);
+    if (std::cmp_greater_equal((last - first).count(), SalesScope::days_max))
+        given.refuse("A report has at most " + std::to_string(SalesScope::days_max) +
+                     " days; ask for several reports.");
+    given.choice("by", by, {"day", "book", "tax", "country", "method"});
+    std::string format = "json";
+    given.choice("format", format, {"json", "csv"});
+    as_csv = format == "csv";
+    const auto code = given.text({"currency"});
+    currency = code.value_or("");
+    if (code && !base::is_currency(currency))
+        given.refuse("currency", "must be a code of ISO 4217, such as EUR");
+}
 
-    ReportRequest parsed{{}, std::string(by), format == "csv"};
-    parsed.currency = request.parameter("currency").value_or("");
-    if (request.parameter("currency") && !base::is_currency(parsed.currency))
-        return http::problem(400, R"(The parameter "currency" must be a code of ISO 4217, such as EUR.)");
-    for (auto day = *from; day <= *to; day += std::chrono::days(1))
-        parsed.days.push_back(report_day_name(day));
-    parsed.scope = {starts_of_days(*from, *to + std::chrono::days(1), time_zone), by == "book"};
-    return parsed;
+SalesScope ReportRequest::scope(const std::string& time_zone) const {
+    std::vector<base::WallTime> starts;
+    for (auto day = first; day <= last + std::chrono::days(1); day += std::chrono::days(1))
+        starts.push_back(base::start_of_day(day, time_zone));
+    return {std::move(starts), by == "book"};
 }
 
 SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts,
                         const std::string& shop_currency) {
-    SalesReport report{request.days.front(), request.days.back(), request.by, request.currency};
+    SalesReport report{report_day_name(request.first), report_day_name(request.last), request.by,
+                       request.currency};
     for (SalesPart& part : parts)
         if (part.currency.empty()) part.currency = shop_currency;
     choose_currency(report, parts, shop_currency);
@@ -162,7 +164,7 @@ SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> par
         rows.add(std::move(part));
     }
     if (request.by == "day")
-        add_day_rows(report, request.days, rows.parts());
+        add_day_rows(report, request, rows.parts());
     else if (request.by == "book")
         add_book_rows(report, rows.parts());
     else
@@ -204,23 +206,20 @@ std::string to_csv(const SalesReport& report, bool with_header) {
     return csv;
 }
 
-std::variant<ReadLedger, http::Response> parse_ledger_request(const http::Request& request,
-                                                              const std::string& time_zone) {
-    ReadLedger wanted;
-    const auto from = parse_report_day(request.parameter("from").value_or(""));
-    const auto to = parse_report_day(request.parameter("to").value_or(""));
-    if ((request.parameter("from") && !from) || (request.parameter("to") && !to))
-        return http::problem(400, R"(The parameters "from" and "to" must be days such as 2026-12-31.)");
-    if (from && to && *to < *from)
-        return http::problem(400, R"(The day "to" must not be before the day "from".)");
-    if (from) wanted.since = base::start_of_day(*from, time_zone);
-    if (to) wanted.until = base::start_of_day(*to + std::chrono::days(1), time_zone);
-    if (const auto after = request.parameter("after")) {
-        const char* last = after->data() + after->size();
-        if (const auto [end, error] = std::from_chars(std::to_address(after->begin()), last, wanted.after);
-            error != std::errc() || end != last)
-            return http::problem(400, R"(The parameter "after" must be the id of a transaction.)");
+void LedgerRequest::read(http::Parameters& given) {
+    std::tie(first, last) = read_days(given, false);
+    if (const auto text = given.text({"after", "integer"})) {
+        const char* end = text->data() + text->size();
+        if (const auto [stop, error] = std::from_chars(std::to_address(text->begin()), end, after);
+            error != std::errc() || stop != end)
+            given.refuse("after", "must be the id of a transaction");
     }
+}
+
+ReadLedger LedgerRequest::in(const std::string& time_zone) const {
+    ReadLedger wanted{after};
+    if (first) wanted.since = base::start_of_day(*first, time_zone);
+    if (last) wanted.until = base::start_of_day(*last + std::chrono::days(1), time_zone);
     return wanted;
 }
 

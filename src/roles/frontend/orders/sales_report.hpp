@@ -3,25 +3,30 @@
 /// \file
 /// The requests and documents of GET /v1/reports/sales and GET /v1/ledger. Pure.
 
-#include <variant>
-
-#include <bookstore/http/message.hpp>
-
+#include <bookstore/http/parameters.hpp>
 #include <bookstore/protocol/order_queries.hpp>
 
 namespace bookstore::roles::frontend {
 
+// A time zone is a name of the IANA database.
+
 struct ReportRequest {
-    std::vector<std::string> days; ///< "2026-12-01", from the first to the last
-    std::string by;                ///< day, book, tax, country or method
+    std::chrono::sys_days first, last;
+    std::string by = "day"; ///< or book, tax, country or method
     bool as_csv = false;
-    SalesScope scope = {};
-    std::string currency = {}; ///< empty: see make_report()
+    std::string currency; ///< empty: see make_report()
+
+    void read(http::Parameters& given);
+    SalesScope scope(const std::string& time_zone) const;
 };
 
-/// The request, or 400. `time_zone` is a name of the IANA database.
-std::variant<ReportRequest, http::Response> parse_report(const http::Request& request,
-                                                         const std::string& time_zone);
+struct LedgerRequest {
+    std::optional<std::chrono::sys_days> first, last;
+    std::int64_t after = LedgerTransaction::before_all;
+
+    void read(http::Parameters& given);
+    ReadLedger in(const std::string& time_zone) const;
+};
 
 struct ReportRate {
     std::string rate;
@@ -72,7 +77,7 @@ struct SalesReport {
     }
 };
 
-/// `parts` are those of `request.scope`. Unless the request names a currency, the report has the shop's, or
+/// `parts` are those of `request.scope()`. Unless the request names a currency, the report has the shop's, or
 /// another one if only that has sales.
 SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> parts,
                         const std::string& shop_currency);
@@ -80,9 +85,5 @@ SalesReport make_report(const ReportRequest& request, std::vector<SalesPart> par
 /// For spreadsheets: amounts are decimals, and titles stay text. A report by day has a line for each day and
 /// rate with sales.
 std::string to_csv(const SalesReport& report, bool with_header = true);
-
-/// The request, or 400.
-std::variant<ReadLedger, http::Response> parse_ledger_request(const http::Request& request,
-                                                              const std::string& time_zone);
 
 } // namespace bookstore::roles::frontend

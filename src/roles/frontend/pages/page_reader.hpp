@@ -25,8 +25,15 @@ public:
     bool is_complete() const { return is_complete_; }
 
 private:
-    /// The answer for PageContents::main decides the status. The page is shown without any other that fails.
-    boost::asio::awaitable<void> read(Query query, boost::json::object& into);
+    /// The main answer decides the status. The page is shown without any other that fails.
+    enum class Part : bool { main, other };
+    /// Returns the JSON of the answer, which is empty unless its status is 200.
+    boost::asio::awaitable<std::string> read_json(Query query, Part part);
+    template <typename Answer>
+    boost::asio::awaitable<void> read(Query query, Answer& into, Part part = Part::other) {
+        const std::string text = co_await read_json(std::move(query), part);
+        if (!text.empty()) into = record::own_json<Answer>(text);
+    }
     boost::asio::awaitable<void> read_book(std::uint64_t item);
     boost::asio::awaitable<void> read_list(const PageAddress& address);
     boost::asio::awaitable<void> read_home(const shop::Settings& settings);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/algorithm/string/split.hpp>
@@ -10,7 +11,6 @@
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/static_files.hpp>
-#include <bookstore/protocol/json.hpp>
 #include <bookstore/shop/images.hpp>
 
 #include "import/book_csv.hpp"
@@ -68,19 +68,10 @@ const char* cover_title_size(std::string_view title) {
 }
 
 /// The beginning of the description; without one, the title and the authors.
-std::string preview_text(const ViewObject& book) {
-    const std::string description = text_in(book, "description");
-    if (const std::string start(first_characters(description, 200)); !start.empty())
-        return start == description ? start : start + "…";
-    std::string text = text_in(book, "title");
-    const char* separator = " – ";
-    for (const auto& author : array_in(book, "authors"))
-        text.append(std::exchange(separator, ", ")).append(author.as_string());
-    return text;
-}
-
-bool is_listed_book(const ViewObject& book) {
-    return text_in(book, "listed") != "false";
+std::string preview_text(const shop::Book& book) {
+    if (const std::string start(first_characters(book.description, 200)); !start.empty())
+        return start == book.description ? start : start + "…";
+    return book.authors.empty() ? book.title : book.title + " – " + boost::join(book.authors, ", ");
 }
 
 struct PageViewBuilder {
@@ -105,53 +96,48 @@ struct PageViewBuilder {
         return shop::is_image_url(url) ? absolute(url) : allowed_image(url);
     }
 
-    ViewObject card(const ViewObject& book) const {
+    ViewObject card(const shop::Book& book) const {
         constexpr std::int64_t few_max = 5;
-        const std::int64_t id = book.at("id").as_int64(), stock = book.at("stock").as_int64();
-        const std::string title = text_in(book, "title"), variant = text_in(book, "variant");
-        const ViewList& names = array_in(book, "authors");
+        const std::uint64_t id = number(book.id);
         ViewList authors;
-        for (const auto& name : names)
-            authors.push_back(
-                ViewObject{{"name", name},
-                           {"href", PageAddress{.author = std::string(name.as_string())}.href()},
-                           {"last", &name == &names.back()}});
-        return {{"id", id},
+        for (const std::string& name : book.authors)
+            authors.push_back(ViewObject{{"name", name},
+                                         {"href", PageAddress{.author = name}.href()},
+                                         {"last", &name == &book.authors.back()}});
+        return {{"id", static_cast<std::int64_t>(id)},
                 {"href", "?book=" + std::to_string(id)},
-                {"title", title},
-                {"variant", variant},
-                {"full_title", variant.empty() ? title : title + " (" + variant + ")"},
-                {"topic", book.at("topic")},
-                {"topic_href", PageAddress{.topic = text_in(book, "topic")}.href()},
+                {"title", book.title},
+                {"variant", book.variant},
+                {"full_title", book.variant.empty() ? book.title : book.title + " (" + book.variant + ")"},
+                {"topic", book.topic},
+                {"topic_href", PageAddress{.topic = book.topic}.href()},
                 {"authors", authors},
-                {"has_byline", !names.empty() || !variant.empty()},
-                {"cost", book.at("cost")},
-                {"stock", stock},
-                {"count", stock},
-                {"sold_out", stock == 0},
-                {"few", stock > 0 && stock <= few_max},
-                {"listed", is_listed_book(book)},
-                {"cover", allowed_image(text_in(book, "cover"))},
+                {"has_byline", !book.authors.empty() || !book.variant.empty()},
+                {"cost", book.cost},
+                {"stock", book.stock},
+                {"count", book.stock},
+                {"sold_out", book.stock == 0},
+                {"few", book.stock > 0 && book.stock <= few_max},
+                {"listed", book.listed},
+                {"cover", allowed_image(book.cover)},
                 {"scheme", std::to_string(id % 8)},
                 {"pattern", std::to_string((id % 8 + id / 8) % 6)},
-                {"size", cover_title_size(title)}};
+                {"size", cover_title_size(book.title)}};
     }
 
     /// Leaves out unlisted books, and the book whose page this is.
-    ViewList cards(const ViewObject& answer, std::size_t count_max = SIZE_MAX) const {
+    ViewList cards(const std::vector<shop::Book>& books, std::size_t count_max = SIZE_MAX) const {
         ViewList all;
-        for (const auto& book : array_in(answer, "books"))
-            if (all.size() < count_max && is_listed_book(book.as_object()) &&
-                book.at("id") != address.number && (!address.in_stock || book.at("stock") != 0))
-                all.push_back(card(book.as_object()));
+        for (const shop::Book& book : books)
+            if (all.size() < count_max && book.listed && number(book.id) != address.number &&
+                (!address.in_stock || book.stock != 0))
+                all.push_back(card(book));
         return all;
     }
 
-    std::string link_to_page(const char* name, const std::string& configured = "") const {
-        const auto has_name = [&](const auto& page) { return page.at("name") == name; };
-        if (!configured.empty() || std::ranges::none_of(array_in(contents.pages, "pages"), has_name))
-            return configured;
-        return std::string("?page=") + name;
+    std::string link_to_page(const std::string& name, const std::string& configured = "") const {
+        const bool is_written = std::ranges::count(contents.pages.pages, name, &json::PageTitle::name) > 0;
+        return configured.empty() && is_written ? "?page=" + name : configured;
     }
 
     ViewObject seller() const {
@@ -186,25 +172,24 @@ struct PageViewBuilder {
         return view;
     }
 
-    ViewObject frame(bool is_closed) const {
+    ViewObject frame(Selling selling) const {
         static const ViewObject files = web_file_addresses();
         ViewList pages;
-        for (const auto& page : array_in(contents.pages, "pages")) {
-            const PageAddress to{.kind = PageAddress::Kind::page, .name = text_in(page.as_object(), "name")};
-            pages.push_back(ViewObject{
-                {"title", page.at("title")}, {"href", to.href()}, {"current", to.name == address.name}});
+        for (const json::PageTitle& page : contents.pages.pages) {
+            const PageAddress to{.kind = PageAddress::Kind::page, .name = page.name};
+            pages.push_back(
+                ViewObject{{"title", page.title}, {"href", to.href()}, {"current", to.name == address.name}});
         }
         const bool is_indexed = contents.status == 200 && address.kind != PageAddress::Kind::app &&
                                 address.words.empty() && address.sort.empty() && !address.in_stock &&
                                 address.topics_after.empty();
-        const char* without_payment = is_closed ? "closed" : "false";
         return {{"locale", settings.locale},
                 {"currency", config.currency},
                 {"decimals", std::to_string(base::decimals_of(config.currency))},
                 {"retention_hours", std::to_string(config.sale_retention / std::chrono::hours(1))},
-                {"checkout", settings.has_checkout() ? "true" : without_payment},
-                {"closed", is_closed || settings.paused},
-                {"may_withdraw", settings.has_checkout() || is_closed},
+                {"checkout", checkout_attribute(selling)},
+                {"closed", selling == Selling::closed || settings.paused},
+                {"may_withdraw", selling != Selling::without_payment},
                 {"files", files},
                 {"shop", seller()},
                 {"pages", pages},
@@ -217,8 +202,8 @@ struct PageViewBuilder {
 
     void add_topics(ViewObject& view) const {
         std::vector<std::pair<std::string, std::string>> names; // folded, and as written
-        for (const auto& name : array_in(contents.topics, "topics"))
-            names.emplace_back(base::fold(name.as_string(), base::Umlauts::as_base_letter), name.as_string());
+        for (const std::string& name : contents.topics.topics)
+            names.emplace_back(base::fold(name, base::Umlauts::as_base_letter), name);
         if (!address.topic.empty() &&
             std::ranges::none_of(names, [&](const auto& name) { return name.second == address.topic; }))
             names.emplace_back("", address.topic);
@@ -228,7 +213,7 @@ struct PageViewBuilder {
             {"href", to.href()},
             {"current", address.topic.empty() && address.author.empty() && address.words.empty()}};
         PageAddress more = to;
-        more.topics_after = text_in(contents.topics, "next");
+        more.topics_after = contents.topics.next.value_or("");
         view["more_topics"] = more.topics_after.empty() ? "" : more.href();
         ViewList topics;
         for (const auto& name : names) {
@@ -243,19 +228,17 @@ struct PageViewBuilder {
     void add_home(ViewObject& view) const {
         ViewObject home;
         home["welcome"] = markdown_html(settings.welcome);
-        set_list(home, "picks", cards(contents.picks));
-        set_list(home, "arrivals", cards(contents.arrivals));
+        set_list(home, "picks", cards(contents.picks.books));
+        set_list(home, "arrivals", cards(contents.arrivals.books));
         if (!settings.welcome.empty() || home.at("has_picks").as_bool() || home.at("has_arrivals").as_bool())
             view["home"] = std::move(home);
     }
 
     ViewObject book_list() const {
-        std::string used;
-        for (const auto& word : array_in(contents.main, "words_used"))
-            used.append(used.empty() ? "" : " ").append(word.as_string());
-        const std::string found = used.empty() ? text_in(contents.main, "corrected") : used;
+        const std::string used = boost::join(contents.list.words_used, " ");
+        const std::string found = used.empty() ? contents.list.corrected : used;
         PageAddress next = address;
-        next.after = text_in(contents.main, "next");
+        next.after = contents.list.next.value_or("");
         next.topics_after.clear();
         const bool is_plain = address.query() == PageAddress{.after = address.after}.query();
         ViewObject view{
@@ -272,14 +255,13 @@ struct PageViewBuilder {
         view["sort"] = {{"title", address.sort == "title"},
                         {"price", address.sort == "price"},
                         {"newest", address.sort == "newest"}};
-        set_list(view, "books", cards(contents.main));
+        set_list(view, "books", cards(contents.list.books));
         return view;
     }
 
     ViewObject index() const {
         constexpr std::size_t part_pages = (sitemap_addresses_max - 1) / list_page_books + 1;
-        const ViewList& ids = array_in(contents.main, "ids");
-        const auto count = contents.main.at("count").to_number<std::size_t>();
+        const auto& [ids, count] = contents.listed;
         ViewList links;
         for (std::size_t part = 0; part * sitemap_addresses_max < count; ++part) {
             const std::size_t first_page = part * part_pages + 1;
@@ -289,7 +271,7 @@ struct PageViewBuilder {
                 continue;
             }
             for (std::size_t at = 0; at < ids.size(); at += list_page_books) {
-                const std::int64_t before = at == 0 ? ids[0].as_int64() - 1 : ids[at - 1].as_int64();
+                const std::uint64_t before = at == 0 ? number(ids[0]) - 1 : number(ids[at - 1]);
                 const PageAddress to{.after = at == 0 && part == 0 ? "" : std::to_string(before)};
                 links.push_back(ViewObject{{"label", std::to_string(first_page + at / list_page_books)},
                                            {"href", to.href()}});
@@ -302,69 +284,54 @@ struct PageViewBuilder {
 
     /// In the vocabulary of schema.org. Has no "<", so no text can end its script element.
     std::string json_ld() const {
-        const ViewObject& book = contents.main;
-        const auto named = [](const char* type, const boost::json::value& name) {
+        const shop::Book& book = contents.book;
+        const auto named = [](const char* type, const std::string& name) {
             return ViewObject{{"@type", type}, {"name", name}};
         };
         ViewObject data{{"@context", "https://schema.org"},
                         {"@type", ViewList{"Book", "Product"}},
                         {"url", absolute(address.href())}};
-        for (const auto& [ours, theirs] : {std::pair{"title", "name"},
-                                           {"id", "sku"},
-                                           {"isbn", "isbn"},
-                                           {"isbn", "gtin13"},
-                                           {"variant", "bookEdition"},
-                                           {"published", "datePublished"}})
-            if (const std::string text = text_in(book, ours); !text.empty()) data[theirs] = text;
-        data["description"] = preview_text(book);
-        if (const std::string image = absolute_image(text_in(book, "cover")); !image.empty())
-            data["image"] = image;
-        if (!text_in(book, "publisher").empty())
-            data["publisher"] = named("Organization", book.at("publisher"));
+        for (const auto& [name, text] : {std::pair{"name", book.title},
+                                         {"sku", std::to_string(number(book.id))},
+                                         {"isbn", book.isbn},
+                                         {"gtin13", book.isbn},
+                                         {"bookEdition", book.variant},
+                                         {"datePublished", book.published},
+                                         {"description", preview_text(book)},
+                                         {"image", absolute_image(book.cover)}})
+            if (!text.empty()) data[name] = text;
+        if (!book.publisher.empty()) data["publisher"] = named("Organization", book.publisher);
         ViewList authors;
-        for (const auto& name : array_in(book, "authors"))
+        for (const std::string& name : book.authors)
             authors.push_back(named("Person", name));
         if (!authors.empty()) data["author"] = std::move(authors);
-        const auto cost = book.at("cost").to_number<std::int64_t>();
         data["offers"] = {{"@type", "Offer"},
-                          {"price", shop::csv_price(cost, base::decimals_of(config.currency))},
+                          {"price", shop::csv_price(book.cost, base::decimals_of(config.currency))},
                           {"priceCurrency", config.currency},
-                          {"availability", book.at("stock") == 0 ? "https://schema.org/OutOfStock"
-                                                                 : "https://schema.org/InStock"},
-                          {"inventoryLevel", {{"@type", "QuantitativeValue"}, {"value", book.at("stock")}}}};
+                          {"availability",
+                           book.stock == 0 ? "https://schema.org/OutOfStock" : "https://schema.org/InStock"},
+                          {"inventoryLevel", {{"@type", "QuantitativeValue"}, {"value", book.stock}}}};
         return boost::replace_all_copy(boost::json::serialize(data), "<", "\\u003c");
     }
 
     void add_book(ViewObject& view) const {
-        const ViewObject& book = contents.main;
+        const shop::Book& book = contents.book;
         ViewObject shown = card(book);
-        for (const char* detail : {"publisher", "published", "isbn"}) {
-            shown[detail] = text_in(book, detail);
-            if (shown[detail] != "") shown["has_details"] = true;
-        }
-        set_list(shown, "description", text_as_lines(text_in(book, "description")));
-        set_list(shown, "variants", cards(contents.variants));
-        set_list(shown, "related", cards(contents.related, related_books));
-        if (is_listed_book(book)) shown["json_ld"] = json_ld();
+        record::for_each_field<shop::Book>([&]<typename F>(F) { // the texts that a card lacks
+            if constexpr (std::is_same_v<typename F::Type, std::string>) shown.emplace(F::name, F::of(book));
+        });
+        shown["has_details"] = !(book.publisher + book.published + book.isbn).empty();
+        set_list(shown, "description", text_as_lines(book.description));
+        set_list(shown, "variants", cards(contents.variants.books));
+        set_list(shown, "related", cards(contents.related.books, related_books));
+        if (book.listed) shown["json_ld"] = json_ld();
         view["book"] = std::move(shown);
         view["preview"] = preview_text(book);
-        view["image"] = absolute_image(text_in(book, "cover"));
+        view["image"] = absolute_image(book.cover);
     }
 };
 
 } // namespace
-
-const boost::json::array& array_in(const boost::json::object& object, std::string_view member) {
-    static const boost::json::array none;
-    const auto* found = object.if_contains(member);
-    return found != nullptr && found->is_array() ? found->get_array() : none;
-}
-
-std::string text_in(const boost::json::object& object, std::string_view member) {
-    const auto* found = object.if_contains(member);
-    if (found == nullptr || found->is_null()) return "";
-    return found->is_string() ? std::string(found->get_string()) : boost::json::serialize(*found);
-}
 
 PageAddress PageAddress::of(const http::Request& request) {
     const auto text = [&](std::string_view parameter) {
@@ -412,22 +379,22 @@ std::string PageAddress::href() const {
     return text.empty() ? "./" : text;
 }
 
-boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, bool is_closed,
+boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, Selling selling,
                               const PageAddress& address, const PageContents& contents) {
     using Kind = PageAddress::Kind;
     const PageViewBuilder builder{config, settings, address, contents};
-    ViewObject view = builder.frame(is_closed);
+    ViewObject view = builder.frame(selling);
     if (address.kind == Kind::app) return view;
     if (contents.status == 503) {
         view["unavailable"] = true;
-    } else if (contents.main.empty()) {
+    } else if (!contents.has_main) {
         view["missing"].emplace_object()["is_book"] = address.kind == Kind::book;
     } else if (address.kind == Kind::book) {
         builder.add_book(view);
     } else if (address.kind == Kind::page) {
         view["page"] = {{"name", address.name},
-                        {"title", contents.main.at("title")},
-                        {"html", markdown_html(text_in(contents.main, "markdown"))}};
+                        {"title", contents.page.title},
+                        {"html", markdown_html(contents.page.markdown)}};
     } else if (address.kind == Kind::index) {
         view["index"] = builder.index();
     } else {

@@ -5,9 +5,9 @@
 
 #include <boost/json/value.hpp>
 
-#include <bookstore/cluster/config.hpp>
-#include <bookstore/http/message.hpp>
-#include <bookstore/shop/settings.hpp>
+#include <bookstore/protocol/json.hpp>
+
+#include "roles/frontend/settings/settings_cache.hpp"
 
 namespace bookstore::roles::frontend {
 
@@ -35,19 +35,20 @@ struct PageAddress {
 
 /// The catalog's answers for one page. Those that the page lacks are empty.
 struct PageContents {
-    int status = 200;              ///< or 404 or 503
-    boost::json::object main = {}; ///< the list, the book, the owner's page, or the ids for the index
-    boost::json::object pages = {}, topics = {}, picks = {}, arrivals = {}, variants = {}, related = {};
+    int status = 200;      ///< or 404 or 503
+    bool has_main = false; ///< one of the next four is there
+    shop::Book book = {};
+    json::SortedPage list = {};
+    shop::OwnerPage page = {};
+    json::ListedIds listed = {};
+    json::PageTitles pages = {};
+    json::TopicPage topics = {};
+    json::FoundBooks picks = {}, arrivals = {}, variants = {}, related = {};
     bool unsorted = false; ///< the catalog cannot sort or filter yet
     bool has_index = false;
 };
 
-/// Empty if the member is missing or null.
-const boost::json::array& array_in(const boost::json::object& object, std::string_view member);
-std::string text_in(const boost::json::object& object, std::string_view member);
-
-/// `is_closed`: SettingsCache::is_closed().
-boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, bool is_closed,
+boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, Selling selling,
                               const PageAddress& address, const PageContents& contents);
 
 } // namespace bookstore::roles::frontend

@@ -3,10 +3,8 @@
 #include <zlib.h>
 
 #include <bookstore/base/text.hpp>
-#include <bookstore/http/problem.hpp>
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/protocol/json.hpp>
-#include <bookstore/record/json_reader.hpp>
 
 #include "roles/frontend/pages/owners_style.hpp"
 
@@ -76,25 +74,24 @@ http::Response robots_response(const std::string& shop) {
     return http::text_response(text + "\nSitemap: " + shop + "sitemap.xml\n");
 }
 
-/// `part`: "pages" for all but books, a number for the books in `contents`, or empty for the top file.
 std::string sitemap_xml(const std::string& shop, const std::string& part, const PageContents& contents) {
     std::vector<std::string> addresses;
     if (part.empty() || part == "pages") {
         addresses.emplace_back();
-        for (const auto& page : array_in(contents.pages, "pages"))
-            addresses.push_back("?page=" + http::percent_encode(page.at("name").as_string()));
-        for (const auto& topic : array_in(contents.topics, "topics"))
-            addresses.push_back("?topic=" + http::percent_encode(topic.as_string()));
+        for (const auto& page : contents.pages.pages)
+            addresses.push_back("?page=" + http::percent_encode(page.name));
+        for (const auto& topic : contents.topics.topics)
+            addresses.push_back("?topic=" + http::percent_encode(topic));
     }
-    const auto books = contents.main.at("count").to_number<std::size_t>();
+    const std::size_t books = contents.listed.count;
     const bool is_index = part.empty() && addresses.size() + books > sitemap_addresses_max;
     if (is_index) {
         addresses.assign(1, "sitemap.xml?part=pages");
         for (std::size_t n = 0; n * sitemap_addresses_max < books; ++n)
             addresses.push_back("sitemap.xml?part=" + std::to_string(n + 1));
     } else if (part != "pages") {
-        for (const auto& id : array_in(contents.main, "ids"))
-            addresses.push_back("?book=" + std::to_string(id.as_int64()));
+        for (const shop::ItemId id : contents.listed.ids)
+            addresses.push_back("?book=" + std::to_string(number(id)));
     }
     const std::string root = is_index ? "sitemapindex" : "urlset", element = is_index ? "sitemap" : "url";
     const std::string before = "<" + element + "><loc>" + base::escape_markup(shop),
@@ -113,36 +110,30 @@ struct MarkdownPreview {
     }
 };
 
-http::Response markdown_preview(const http::Request& request) {
-    const auto parsed = record::parse_json<MarkdownPreview>(request.body);
-    if (!parsed.value) return http::problem(400, parsed.problem);
-    return http::json_response("{\"html\":" + record::to_json(markdown_html(parsed.value->markdown)) + "}");
-}
-
 } // namespace
 
-std::vector<http::Route> ShopPages::routes() {
-    using http::Request;
-    using http::Verb;
-    return {
-        {Verb::get, "/?*", [this](Request r) { return page(std::move(r)); }},
-        {Verb::get, "/sitemap.xml?part", [this](Request r) { return sitemap(std::move(r)); }},
-        {Verb::get, "/robots.txt",
-         [this](const Request& r) { return robots_response(shop_address(context_.config, r)); }},
-        {.verb = Verb::post,
-         .pattern = "/v1/page-previews",
-         .handler = &markdown_preview,
-         .access = http::Access::owner,
-         .body_bytes_max = shop::OwnerPage::json_bytes_max},
-    };
+void ShopPages::add_routes(Routes& routes) {
+    using enum http::Verb;
+    using enum http::Access;
+    const auto route = routes.of(*this);
+    route(get, "/", {.access = open, .any_query = true}, &ShopPages::page);
+    route(get, "/sitemap.xml", {open}, &ShopPages::sitemap);
+    route(get, "/robots.txt", {open}, [this](const http::Request& request) {
+        return robots_response(shop_address(context_.config, request));
+    });
+    route(post, "/v1/page-previews",
+          {.access = owner, .body = BodyType::any, .body_bytes_max = shop::OwnerPage::json_bytes_max},
+          [](const http::Request&, const MarkdownPreview& body) {
+              return http::json_response("{\"html\":" + record::to_json(markdown_html(body.markdown)) + "}");
+          });
 }
 
 void ShopPages::follow_heartbeats() {
-    const std::uint64_t level = selector_.feature_level(cluster::Role::catalog);
-    const bool is_closed = settings_.is_closed();
-    if (level == level_ && is_closed == is_closed_) return;
+    const std::uint64_t level = selector_.levels.of(cluster::Role::catalog);
+    const Selling selling = settings_.selling();
+    if (level == level_ && selling == selling_) return;
     level_ = level;
-    is_closed_ = is_closed;
+    selling_ = selling;
     cache_.drop(settings_tag());
 }
 
@@ -153,13 +144,13 @@ boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint d
     if (!settings) co_return nullptr;
     // The heartbeats may not have told of the level yet.
     const std::uint64_t level_min =
-        (*settings)->settings.is_saved() || (*settings)->has_pages ? shop::window_level : 1;
+        (*settings)->settings.is_saved() || (*settings)->has_pages ? shop::release_0_2_level : 1;
     const std::function<bool()> is_known = [this, level_min] {
-        return selector_.feature_level(cluster::Role::catalog) >= level_min;
+        return selector_.levels.of(cluster::Role::catalog) >= level_min;
     };
-    const bool has_level = co_await selector_.wait_for_level(is_known, deadline);
+    const bool reached = co_await selector_.levels.wait_until(is_known, deadline);
     follow_heartbeats();
-    co_return has_level ? *settings : nullptr;
+    co_return reached ? *settings : nullptr;
 }
 
 CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddress& address,
@@ -168,7 +159,7 @@ CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddre
         locale_ = settings.locale;
         renderer_ = std::make_unique<papers::Renderer>(locale_, "UTC"); // pages show no times
     }
-    boost::json::value view = page_view(context_.config, settings, is_closed_, address, contents);
+    boost::json::value view = page_view(context_.config, settings, selling_, address, contents);
     view.get_object()["partial"] = !is_complete;
     http::Response response;
     response.status = address.kind == PageAddress::Kind::app ? 200 : contents.status;
@@ -181,7 +172,7 @@ CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddre
     return prepared_document(std::move(response));
 }
 
-boost::asio::awaitable<http::Response> ShopPages::page(http::Request request) {
+Handling ShopPages::page(const http::Request& request) {
     const PageAddress address = PageAddress::of(request);
     const std::string key = "html/" + address.query();
     follow_heartbeats();
@@ -212,9 +203,8 @@ boost::asio::awaitable<http::Response> ShopPages::page(http::Request request) {
     co_return response;
 }
 
-boost::asio::awaitable<http::Response> ShopPages::sitemap(http::Request request) {
-    const std::string shop = shop_address(context_.config, request),
-                      part(request.parameter("part").value_or(""));
+Handling ShopPages::sitemap(const http::Request& request, SitemapPart wanted) {
+    const std::string shop = shop_address(context_.config, request), part = std::move(wanted.name);
     const bool has_pages = part.empty() || part == "pages";
     const std::uint64_t books_part = has_pages ? 1 : json::parse_positive(part).value_or(0);
     const char* const unknown = "The sitemap has no such part.";
@@ -223,13 +213,13 @@ boost::asio::awaitable<http::Response> ShopPages::sitemap(http::Request request)
     if (const CachedResponse* cached = lease_.live() ? cache_.find(key) : nullptr)
         co_return document_response(*cached, request);
     follow_heartbeats();
-    if (level_ < shop::window_level) co_return selector_.level_refusal(shop::window_level);
+    if (level_ < shop::release_0_2_level) co_return selector_.levels.refusal(shop::release_0_2_level);
     PageReader reader(reads_, context_.scheduler, level_, request.deadline);
     co_await reader.read_sitemap(books_part);
     const PageContents& contents = reader.contents();
     if (!reader.is_complete())
         co_return http::problem_from(base::Errc::not_ready, "No catalog replica could answer in time.");
-    if (contents.status != 200 || (!has_pages && array_in(contents.main, "ids").empty()))
+    if (contents.status != 200 || (!has_pages && contents.listed.ids.empty()))
         co_return http::problem(404, unknown);
     const bool admitted = co_await turns_.admit(http::RequestScheduler::Urgency::normal, request.deadline);
     if (!admitted) co_return http::problem_from(base::Errc::overloaded);

@@ -24,15 +24,20 @@ public:
           settings_(settings),
           selector_(selector) {}
 
-    std::vector<http::Route> routes();
+    void add_routes(Routes& routes);
 
-    /// Call it before a page is taken from the cache. Drops the pages if the feature level has changed or the
-    /// shop has closed: heartbeats report both, without an invalidation.
+    /// Call it before a page is taken from the cache. Drops the pages if the feature level or the way of
+    /// selling has changed: heartbeats report both, without an invalidation.
     void follow_heartbeats();
 
 private:
-    boost::asio::awaitable<http::Response> page(http::Request request);
-    boost::asio::awaitable<http::Response> sitemap(http::Request request);
+    struct SitemapPart {
+        std::string name; ///< "pages" for all but books, the number of a part, or empty for the top file
+        void read(http::Parameters& given) { name = given.text({"part"}).value_or(""); }
+    };
+
+    Handling page(const http::Request& request);
+    Handling sitemap(const http::Request& request, SitemapPart wanted);
     /// Waits for a lease, the feature level and the settings. Null if one of them does not come.
     boost::asio::awaitable<SettingsCache::View> prepare(base::TimePoint deadline);
     CachedResponse render(const shop::Settings& settings, const PageAddress& address,
@@ -48,9 +53,9 @@ private:
     /// pages.
     http::RequestScheduler turns_{context_.executor, context_.scheduler};
     std::unique_ptr<papers::Renderer> renderer_;
-    std::string locale_;      ///< of `renderer_`
-    std::uint64_t level_ = 0; ///< of the catalog group, as the cached pages assume it
-    bool is_closed_ = false;  ///< as the cached pages show it
+    std::string locale_;                         ///< of `renderer_`
+    std::uint64_t level_ = 0;                    ///< of the catalog group, as the cached pages assume it
+    Selling selling_ = Selling::without_payment; ///< as the cached pages show it
 };
 
 } // namespace bookstore::roles::frontend

@@ -15,18 +15,21 @@ extern const std::span<const http::StaticFile> web_files; ///< src/web/dist/book
 
 namespace {
 
+struct WebFilePath {
+    static void read(http::Parameters& given) { given.segment("file"); }
+};
+
 using PageValues = std::vector<std::pair<std::string, std::string>>;
 
 PageValues page_values(const cluster::Config& config, const SettingsCache& cache) {
     const shop::Settings& settings = cache.last()->settings;
-    const char* without_payment = cache.is_closed() ? "closed" : "false";
     const auto retention = std::chrono::duration_cast<std::chrono::hours>(config.sale_retention);
     return {{"name", config.name_prefix + settings.name},
             {"currency", config.currency},
             {"decimals", std::to_string(base::decimals_of(config.currency))},
             {"locale", settings.locale},
             {"retention-hours", std::to_string(retention.count())},
-            {"checkout", settings.has_checkout() ? "true" : without_payment},
+            {"checkout", checkout_attribute(cache.selling())},
             {"upload-bytes", std::to_string(config.upload_bytes_max)}};
 }
 
@@ -48,7 +51,7 @@ public:
         return page_.respond(request);
     }
 
-    boost::asio::awaitable<http::Response> respond(http::Request request) {
+    Handling respond(const http::Request& request) {
         co_await settings_.read_or_last();
         co_return respond_now(request);
     }
@@ -63,20 +66,20 @@ private:
 
 } // namespace
 
-std::vector<http::Route> web_routes(const NodeContext& context, SettingsCache& settings) {
-    using http::Access;
+void web_routes(Routes& routes, const NodeContext& context, SettingsCache& settings) {
+    using enum http::Verb;
+    using enum http::Access;
     const cluster::Config& config = context.config;
-    const auto office = std::make_shared<FilledPage>(config, settings, "office.html");
-    const auto console = std::make_shared<FilledPage>(config, settings, "console.html");
-    return {
-        {http::Verb::get, "/office",
-         [office](http::Request request) { return office->respond(std::move(request)); },
-         config.public_office ? Access::open : Access::internal},
-        {http::Verb::get, "/ui",
-         [console](const http::Request& request) { return console->respond_now(request); }, Access::internal},
-        {http::Verb::get, "/web/{file}",
-         [](const http::Request& request) { return http::static_file_response(web_files, request); }},
+    // Other sites add parameters to their links.
+    const auto rules = [](http::Access access) { return RouteRules{.access = access, .any_query = true}; };
+    const auto page = [&](const char* file) {
+        return routes.of(std::make_shared<FilledPage>(config, settings, file));
     };
+    page("office.html")(get, "/office", rules(config.public_office ? open : internal), &FilledPage::respond);
+    page("console.html")(get, "/ui", rules(internal), &FilledPage::respond_now);
+    routes.of(config)(get, "/web/{file}", rules(open), [](const http::Request& request, WebFilePath) {
+        return http::static_file_response(web_files, request);
+    });
 }
 
 } // namespace bookstore::roles::frontend

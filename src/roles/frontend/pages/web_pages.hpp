@@ -2,9 +2,7 @@
 /// \file
 /// The back office at /office, the console at /ui, and all scripts and styles, from files inside the program.
 /// Their sources are in src/web.
-#include <vector>
-
-#include <bookstore/http/router.hpp>
+#include <bookstore/protocol/route.hpp>
 #include <bookstore/roles/group/node.hpp>
 
 #include "roles/frontend/settings/settings_cache.hpp"
@@ -12,6 +10,6 @@
 namespace bookstore::roles::frontend {
 
 /// The references outlive the routes.
-std::vector<http::Route> web_routes(const NodeContext& context, SettingsCache& settings);
+void web_routes(Routes& routes, const NodeContext& context, SettingsCache& settings);
 
 } // namespace bookstore::roles::frontend

@@ -1,15 +1,14 @@
 // /v1/pages: the owner's pages as data. pages/shop_pages.cpp renders them.
 
-#include <bookstore/http/problem.hpp>
-#include <bookstore/record/json_reader.hpp>
-
-#include "roles/frontend/books/read_handler.hpp"
-#include "roles/frontend/route_context.hpp"
+#include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
 
-using boost::asio::awaitable;
+struct PagePath {
+    std::string name;
+    void read(http::Parameters& given) { name = given.segment("name"); }
+};
 
 /// `version` is 0 for a page that does not exist.
 bool page_meets_conditions(const http::Request& request, std::uint64_t version) {
@@ -18,40 +17,15 @@ bool page_meets_conditions(const http::Request& request, std::uint64_t version) 
     return !fails_if_match(request, tag) && !http::is_not_modified(request, tag);
 }
 
-std::variant<shop::ChangePage, http::Response> parse_page_change(const NodeContext& node,
-                                                                 const http::Request& request) {
-    shop::ChangePage change{request.captures.at(0), request.verb == http::Verb::delete_};
-    if (!change.removes) {
-        if (!shop::is_page_name(change.name))
-            return http::problem(400, "The name of a page has 1 to " +
-                                          std::to_string(shop::OwnerPage::name_bytes_max) +
-                                          " of the characters a to z, 0 to 9 and -, such as about-us.");
-        if (auto refusal = refuse_unless_json(request.header("Content-Type"))) return std::move(*refusal);
-        auto page = record::parse_json<shop::OwnerPage>(request.body);
-        if (!page.value) return http::problem(400, page.problem);
-        change.title = std::move(page.value->title);
-        change.markdown = std::move(page.value->markdown);
-    }
-    auto parsed = parse_change_terms(request, {});
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) return std::move(*refusal);
-    shop::ChangeTerms& terms = change.terms = std::get<shop::ChangeTerms>(std::move(parsed));
-    if (request.header("If-Match") == "*") terms.expected.emplace();
-    if (terms.key.empty()) terms.key = node.random.uuid();
-    terms.author = author_of(node, request);
-    terms.at = terms.author.at;
-    return change;
-}
-
 /// A condition that names no version fails once, and so finds out the page's.
-awaitable<http::Response> change_owner_page(const RouteContext& context, http::Request request) {
-    auto parsed = parse_page_change(context.link.context(), request);
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    const bool has_level = co_await context.selector.wait_for_level(shop::window_level, request.deadline);
-    if (!has_level) co_return context.selector.level_refusal(shop::window_level);
+Handling change_owner_page(const RouteContext& context, const http::Request& request,
+                           shop::ChangePage change) {
+    CO_TRY(terms, read_change_terms(request));
+    change.terms = keyed_terms(context.node, request, std::move(terms));
+    if (request.header("If-Match") == "*") change.terms.expected.emplace();
+    CO_CHECK(co_await context.levels.require(shop::ChangePage::feature_level, request.deadline));
     if (const std::string full = context.selector.full_disks(); !full.empty())
         co_return disk_full_response(full);
-
-    auto& change = std::get<shop::ChangePage>(parsed);
     for (;;) {
         shop::CatalogCommand command = change;
         const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
@@ -60,8 +34,7 @@ awaitable<http::Response> change_owner_page(const RouteContext& context, http::R
         if (const auto* changed = std::get_if<shop::PageChanged>(&*outcome)) {
             if (change.removes) co_return no_content();
             const shop::OwnerPage page{change.name, change.title, change.markdown, changed->version};
-            co_return http::json_response(record::to_json(page))
-                .with("ETag", entity_tag(number(page.version)));
+            co_return Reply(page).with("ETag", entity_tag(number(page.version)));
         }
         const auto* failed = std::get_if<shop::ConditionFailed>(&*outcome);
         if (failed == nullptr) co_return change_response(*outcome, 0);
@@ -74,37 +47,44 @@ awaitable<http::Response> change_owner_page(const RouteContext& context, http::R
     }
 }
 
-ReadRequest parse_page_read(const http::Request& request) {
-    Query query;
-    query.shape = Query::Shape::owner_pages;
-    if (request.captures.empty()) return query;
-    if (!shop::is_page_name(request.captures.front())) return refusal_response(shop::PageRefused().refusal());
-    query.shape = Query::Shape::owner_page;
-    query.topic = request.captures.front();
-    return query;
+Handling save_page(const RouteContext& context, http::Request& request, PagePath path,
+                   Checked<shop::OwnerPage> page) {
+    if (!shop::is_page_name(path.name))
+        co_return http::problem(400, "The name of a page has 1 to " +
+                                         std::to_string(shop::OwnerPage::name_bytes_max) +
+                                         " of the characters a to z, 0 to 9 and -, such as about-us.");
+    if (!page) co_return page.error();
+    shop::ChangePage change{path.name, false, std::move(page->title), std::move(page->markdown)};
+    co_return co_await change_owner_page(context, request, std::move(change));
+}
+
+Handling remove_page(const RouteContext& context, http::Request& request, PagePath path) {
+    return change_owner_page(context, request, {std::move(path.name), true});
+}
+
+Handling list_pages(const RouteContext& context, http::Request& request) {
+    return context.reads.answer(request, Query::of(Query::Shape::owner_pages));
+}
+
+Handling show_page(const RouteContext& context, http::Request& request, PagePath path) {
+    if (!shop::is_page_name(path.name)) co_return refusal_response(shop::PageRefused().refusal());
+    Query query = Query::of(Query::Shape::owner_page);
+    query.topic = std::move(path.name);
+    co_return co_await context.reads.answer(request, std::move(query));
 }
 
 } // namespace
 
-std::vector<http::Route> page_routes(const RouteContext& context, ReadHandler& reads) {
-    using http::Access, http::Request, http::Verb;
-    const auto read = [&reads](Request request) {
-        ReadRequest parsed = parse_page_read(request);
-        return reads.answer(std::move(parsed), std::move(request));
-    };
-    const auto change = [&context](Request request) {
-        return change_owner_page(context, std::move(request));
-    };
-    return {
-        {Verb::get, "/v1/pages", read},
-        {Verb::get, "/v1/pages/{name}", read},
-        {.verb = Verb::put,
-         .pattern = "/v1/pages/{name}",
-         .handler = change,
-         .access = Access::owner,
-         .body_bytes_max = shop::OwnerPage::json_bytes_max},
-        {Verb::delete_, "/v1/pages/{name}", change, Access::owner},
-    };
+void page_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    using enum http::Access;
+    const auto route = routes.of(context);
+    route(get, "/v1/pages", {open}, &list_pages);
+    route(get, "/v1/pages/{name}", {open}, &show_page);
+    route(put, "/v1/pages/{name}",
+          {.access = owner, .body = BodyType::json, .body_bytes_max = shop::OwnerPage::json_bytes_max},
+          &save_page);
+    route(delete_, "/v1/pages/{name}", {owner}, &remove_page);
 }
 
 } // namespace bookstore::roles::frontend

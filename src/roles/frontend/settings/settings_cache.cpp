@@ -5,6 +5,10 @@
 
 namespace bookstore::roles::frontend {
 
+const char* checkout_attribute(Selling selling) {
+    return selling == Selling::closed ? "closed" : selling == Selling::checkout ? "true" : "false";
+}
+
 ConfiguredServices configured_services(const cluster::Config& config) {
     return {!config.mail.server.empty(), !config.stripe.secret_key.empty() && !config.checkout.url.empty()};
 }
@@ -95,19 +99,22 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
 bool SettingsCache::may_have_saved() const {
     const auto has_level = [](const cluster::ReplicaView& replica) {
         return replica.role == cluster::Role::catalog &&
-               replica.last.group_feature_level >= shop::settings_level;
+               replica.last.group_feature_level >= shop::release_0_2_level;
     };
     return view_->settings.is_saved() || !view_->staff.empty() ||
            std::ranges::any_of(monitor_.views(), has_level);
 }
 
-bool SettingsCache::refuses_purchases() const {
+/// A shop that has had a checkout, or is being given one, closes instead of handing out books for free.
+Selling SettingsCache::selling() const {
     const shop::Settings& settings = view_->settings;
+    if (settings.has_checkout()) return Selling::checkout;
     const cluster::Config& file = context_.config;
     const bool is_prepared =
         settings.is_saved() && !settings.deliveries.empty() && !file.checkout.sell_without_payment;
-    return settings.has_checkout() || settings.paused || file.settings.has_checkout() || is_prepared ||
-           monitor_.shop_is_closed();
+    const bool is_closed =
+        settings.paused || file.settings.has_checkout() || is_prepared || monitor_.shop_is_closed();
+    return is_closed ? Selling::closed : Selling::without_payment;
 }
 
 bool SettingsCache::delays_purchases() const {

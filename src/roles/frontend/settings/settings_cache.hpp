@@ -16,6 +16,11 @@ struct ShopView {
     bool has_pages = false; ///< the owner has written some
 };
 
+/// How customers can buy. The staff can always take copies without payment.
+enum class Selling : std::uint8_t { without_payment, checkout, closed };
+/// For the pages' scripts.
+const char* checkout_attribute(Selling selling);
+
 ConfiguredServices configured_services(const cluster::Config& config);
 /// The payments of `settings` that work with this host's file, which may have lost its Stripe key.
 std::vector<std::string> usable_payments(const cluster::Config& config, const shop::Settings& settings);
@@ -39,10 +44,7 @@ public:
 
     // These go by last().
 
-    /// Whether only the staff may take copies without a checkout.
-    bool refuses_purchases() const;
-    /// Customers can neither check out nor buy.
-    bool is_closed() const { return !view_->settings.has_checkout() && refuses_purchases(); }
+    Selling selling() const;
     /// Whether a stranger's purchase has to wait for read(). Without a lease it need not, if the heartbeats
     /// of the order servers can tell of a checkout.
     bool delays_purchases() const;

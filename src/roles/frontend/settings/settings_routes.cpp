@@ -1,23 +1,16 @@
 // The shop as customers see it, its settings, and the checks of mail and Stripe.
 
-#include <boost/algorithm/string/predicate.hpp>
-
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/money.hpp>
-#include <bookstore/http/problem.hpp>
 #include <bookstore/outside/notifications.hpp>
 #include <bookstore/outside/stripe_client.hpp>
 #include <bookstore/papers/papers.hpp>
-#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
-#include <bookstore/record/json_reader.hpp>
 
-#include "roles/frontend/route_context.hpp"
+#include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
 namespace {
-
-using boost::asio::awaitable;
 
 json::Shop describe_shop(const cluster::Config& config, const shop::Settings& settings, bool closed,
                          bool accounts) {
@@ -52,34 +45,34 @@ json::Shop describe_shop(const cluster::Config& config, const shop::Settings& se
 
 /// The last answer to GET /v1/shop: expanding the countries takes too long for each request.
 struct ShopDescription {
-    SettingsCache::View view;
+    const RouteContext& context;
+    SettingsCache::View view = {};
     bool closed = false, accounts = false;
-    std::string json;
+    std::string json = {};
 };
 
 /// Without a lease, only a file that has no prices is shown.
-awaitable<http::Response> answer_shop(const RouteContext& context, ShopDescription& last,
-                                      base::TimePoint deadline) {
+Handling answer_shop(ShopDescription& last, http::Request& request) {
+    const RouteContext& context = last.context;
     SettingsCache::View view = co_await context.settings.read_or_last();
     if (view->settings.is_saved() || !view->settings.deliveries.empty()) {
-        const auto current = co_await context.settings.read(deadline);
-        if (!current) co_return http::problem_from(current.error());
-        view = *current;
+        CO_TRY(current, co_await context.settings.read(request.deadline));
+        view = current;
     }
-    const bool closed = context.settings.is_closed(),
-               accounts = context.selector.has_level(shop::account_level);
-    if (view != last.view || closed != last.closed || accounts != last.accounts)
-        last = {
-            view, closed, accounts,
-            record::to_json(describe_shop(context.link.context().config, view->settings, closed, accounts))};
+    const auto now =
+        std::tuple(view, context.settings.selling() == Selling::closed, context.levels.has_accounts());
+    if (auto then = std::tie(last.view, last.closed, last.accounts); then != now) {
+        then = now;
+        last.json =
+            record::to_json(describe_shop(context.config, view->settings, last.closed, last.accounts));
+    }
     co_return http::json_response(last.json);
 }
 
 // ---- Settings ----
 
 http::Response settings_response(const RouteContext& context, const shop::Settings& settings) {
-    return http::json_response(
-               record::to_json(ShownSettings{settings, configured_services(context.link.context().config)}))
+    return Reply(ShownSettings{settings, configured_services(context.config)})
         .with("ETag", entity_tag(number(settings.version)));
 }
 
@@ -90,11 +83,10 @@ http::Response settings_mismatch() {
                          "version-mismatch");
 }
 
-awaitable<http::Response> show_settings(const RouteContext& context, http::Request request) {
-    const auto view = co_await context.settings.read(request.deadline);
-    if (!view) co_return http::problem_from(view.error());
-    if (fails_if_match(request, entity_tag(number((*view)->settings.version)))) co_return settings_mismatch();
-    co_return settings_response(context, (*view)->settings);
+Handling show_settings(const RouteContext& context, http::Request& request) {
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    if (fails_if_match(request, entity_tag(number(view->settings.version)))) co_return settings_mismatch();
+    co_return settings_response(context, view->settings);
 }
 
 /// Fills the command with the patched settings, or returns the refusal.
@@ -114,27 +106,16 @@ std::optional<http::Response> patch_into(shop::SaveSettings& command, const shop
 
 /// The catalog saves only on top of the version that was patched. If another save came between, the patch is
 /// applied to that one.
-awaitable<http::Response> save_settings(const RouteContext& context, http::Request request) {
-    const NodeContext& node = context.link.context();
-    if (!boost::istarts_with(request.header("Content-Type").value_or(""), "application/merge-patch+json"))
-        if (auto refusal = refuse_unless_json(request.header("Content-Type"))) co_return std::move(*refusal);
-    const auto terms = parse_change_terms(request, {});
-    if (const auto* refusal = std::get_if<http::Response>(&terms)) co_return *refusal;
-    const bool reached = co_await context.selector.wait_for_level(shop::settings_level, request.deadline);
-    if (!reached) co_return context.selector.level_refusal(shop::settings_level);
-
-    const std::string& given_key = std::get<shop::ChangeTerms>(terms).key;
+Handling save_settings(const RouteContext& context, http::Request& request, shop::ChangeTerms terms) {
+    CO_CHECK(co_await context.levels.require(shop::SaveSettings::feature_level, request.deadline));
     shop::SaveSettings command;
     command.patch = base::hash64(request.body);
-    command.terms.key = given_key.empty() ? node.random.uuid() : given_key;
-    command.terms.author = author_of(node, request);
-    command.terms.at = command.terms.author.at;
+    command.terms = keyed_terms(context.node, request, {terms.key});
     for (;;) {
-        const auto view = co_await context.settings.read(request.deadline);
-        if (!view) co_return http::problem_from(view.error());
+        CO_TRY(view, co_await context.settings.read(request.deadline));
         auto refusal =
-            patch_into(command, (*view)->settings, request, configured_services(node.config).stripe);
-        if (refusal && given_key.empty()) co_return std::move(*refusal);
+            patch_into(command, view->settings, request, configured_services(context.config).stripe);
+        if (refusal && terms.key.empty()) co_return std::move(*refusal);
         command.repeat_only = refusal.has_value();
         shop::CatalogCommand proposed = command;
         const auto outcome = co_await context.link.propose(std::move(proposed), request.deadline);
@@ -152,7 +133,7 @@ awaitable<http::Response> save_settings(const RouteContext& context, http::Reque
 
 http::Response check_response(bool ok, std::string code, std::string detail) {
     std::ranges::replace_if(detail, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
-    return http::json_response(record::to_json(ServiceCheck{ok, std::move(code), std::move(detail)}));
+    return Reply(ServiceCheck{ok, std::move(code), std::move(detail)});
 }
 
 outside::Mail test_mail(const NodeContext& node, const shop::Settings& settings,
@@ -163,12 +144,10 @@ outside::Mail test_mail(const NodeContext& node, const shop::Settings& settings,
     return outside::make_mail(node.config, settings.name, date, letter, recipient);
 }
 
-awaitable<http::Response> send_test_mail(const RouteContext& context, http::Request request) {
-    const NodeContext& node = context.link.context();
-    const auto body = record::parse_json<TestMail>(request.body.empty() ? "{}" : request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
+Handling send_test_mail(const RouteContext& context, http::Request& request, OrEmpty<TestMail> body) {
+    const NodeContext& node = context.node;
     shop::Customer recipient;
-    recipient.email = body.value->to;
+    recipient.email = std::move(body.to);
     if (!recipient.email.empty() && recipient.problem())
         co_return http::problem(400, "to must be one address such as name@example.org");
     if (node.outside == nullptr || !configured_services(node.config).mail)
@@ -191,11 +170,11 @@ awaitable<http::Response> send_test_mail(const RouteContext& context, http::Requ
 }
 
 /// Reads the three lists that the shop needs; a restricted key may lack the right to one.
-awaitable<http::Response> check_stripe_key(const RouteContext& context, http::Request request) {
+Handling check_stripe_key(const RouteContext& context, http::Request& request,
+                          Checked<OrEmpty<NoRequest>> body) {
     namespace api = outside::stripe;
-    const NodeContext& node = context.link.context();
-    const auto body = record::parse_json<shop::Done>(request.body.empty() ? "{}" : request.body);
-    if (!body.value) co_return http::problem(400, "The body must be empty, or {}.");
+    const NodeContext& node = context.node;
+    if (!body) co_return http::problem(400, "The body must be empty, or {}.");
     if (node.outside == nullptr || !configured_services(node.config).stripe)
         co_return check_response(
             false, "not-configured",
@@ -217,39 +196,19 @@ awaitable<http::Response> check_stripe_key(const RouteContext& context, http::Re
     co_return check_response(true, "live", "Stripe accepts the key.");
 }
 
-/// Other servers may take longer than a request usually has.
-http::Route service_check_route(const RouteContext& context, std::string pattern, CheckoutHandler check) {
-    const http::Handler run = [&context, check](http::Request request) {
-        return check(context, std::move(request));
-    };
-    const auto parked = [&context, run](http::Request& request, http::Responder responder) {
-        constexpr base::Duration check_time = base::seconds(20);
-        if (auto refusal = refuse_unless_json(request.header("Content-Type"));
-            refusal && !request.body.empty())
-            return std::move(responder).send(std::move(*refusal));
-        const base::TimePoint deadline = context.link.context().scheduler.now() + check_time;
-        if (responder.park(deadline + base::seconds(1), [] {})) request.deadline = deadline;
-        run(request, std::move(responder));
-    };
-    return {http::Verb::post, std::move(pattern), parked, http::Access::owner};
-}
-
 } // namespace
 
-std::vector<http::Route> settings_routes(const RouteContext& context) {
-    using http::Access, http::Request, http::Verb;
-    return {
-        {Verb::get, "/v1/shop",
-         [&context, last = std::make_shared<ShopDescription>()](const Request& r) {
-             return answer_shop(context, *last, r.deadline);
-         }},
-        {Verb::get, "/v1/settings", [&context](Request r) { return show_settings(context, std::move(r)); },
-         Access::administrator},
-        {Verb::patch, "/v1/settings", [&context](Request r) { return save_settings(context, std::move(r)); },
-         Access::owner},
-        service_check_route(context, "/v1/settings/test-mail", &send_test_mail),
-        service_check_route(context, "/v1/settings/stripe-check", &check_stripe_key),
-    };
+void settings_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    using enum http::Access;
+    constexpr RouteRules check{.access = owner, .time = base::seconds(20)}; // other servers may be slow
+    routes.of(std::make_shared<ShopDescription>(ShopDescription{context}))(get, "/v1/shop", {open},
+                                                                           &answer_shop);
+    const auto route = routes.of(context);
+    route(get, "/v1/settings", {administrator}, &show_settings);
+    route(patch, "/v1/settings", {.access = owner, .body = BodyType::merge_patch}, &save_settings);
+    route(post, "/v1/settings/test-mail", check, &send_test_mail);
+    route(post, "/v1/settings/stripe-check", check, &check_stripe_key);
 }
 
 } // namespace bookstore::roles::frontend

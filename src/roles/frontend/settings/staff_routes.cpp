@@ -5,10 +5,7 @@
 
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/text.hpp>
-#include <bookstore/http/problem.hpp>
-#include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/staff_json.hpp>
-#include <bookstore/record/json_reader.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::roles::frontend {
@@ -45,145 +42,119 @@ std::string invitation_link(const cluster::Config& config, const std::string& co
     return (url_has_office ? config.checkout.url : own) + "/office#/join/" + code;
 }
 
-http::Response secret_response(std::string body) {
-    return http::json_response(std::move(body), 201).with("Cache-Control", "no-store");
-}
-
-/// Returns the refusal, if there is one.
-awaitable<std::optional<http::Response>>
-change_staff(const RouteContext& context, const http::Request& request, const shop::ChangeStaff& change) {
-    const bool has_level = co_await context.selector.wait_for_level(shop::settings_level, request.deadline);
-    if (!has_level) co_return context.selector.level_refusal(shop::settings_level);
-
-    const NodeContext& node = context.link.context();
-    auto parsed = parse_change_terms(request, node.scheduler.wall_now());
-    if (auto* refusal = std::get_if<http::Response>(&parsed)) co_return std::move(*refusal);
-    shop::CatalogCommand command = change;
-    shop::ChangeTerms& terms = std::get<shop::ChangeStaff>(command).terms;
-    terms = std::get<shop::ChangeTerms>(std::move(parsed));
+Checking<void> change_staff(const RouteContext& context, const http::Request& request,
+                            shop::ChangeStaff change) {
+    CO_CHECK(co_await context.levels.require(shop::ChangeStaff::feature_level, request.deadline));
+    CO_TRY(terms, read_change_terms(request));
     if (terms.expected) co_return http::problem(412, "The staff has no versions; send no condition.");
     const bool has_key = !terms.key.empty();
     // The key of a sign-in is not stored: with the used link, it would yield the token.
     if (change.action == StaffAction::sign_in) terms.key = "sign-in-" + change.token;
-    if (terms.key.empty()) terms.key = node.random.uuid();
-    terms.author = author_of(node, request);
-    terms.at = terms.author.at;
+    change.terms = keyed_terms(context.node, request, std::move(terms));
 
+    shop::CatalogCommand command = std::move(change);
     const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
     if (!outcome) co_return change_failure(outcome.error(), has_key);
-    if (std::holds_alternative<shop::StaffChanged>(*outcome)) co_return std::nullopt;
+    if (std::holds_alternative<shop::StaffChanged>(*outcome)) co_return Checked<void>();
     co_return change_response(*outcome, 0);
 }
 
-awaitable<http::Response> list_staff(const RouteContext& context, http::Request request) {
-    const auto view = co_await context.settings.read(request.deadline);
-    if (!view) co_return http::problem_from(view.error());
-    const shop::Staff& staff = (*view)->staff;
-    const auto works = [&, now = context.link.context().scheduler.wall_now()](const shop::StaffSecret& code) {
+Handling list_staff(const RouteContext& context, http::Request& request) {
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    const shop::Staff& staff = view->staff;
+    const auto works = [&, now = context.node.scheduler.wall_now()](const shop::StaffSecret& code) {
         return shop::find_by_code(staff, code.hash, now) != nullptr;
     };
     json::StaffList shown;
     for (const shop::Employee& one : staff)
         shown.staff.push_back(
             {one.name, one.role, std::ssize(one.tokens), std::ranges::count_if(one.codes, works)});
-    co_return http::json_response(record::to_json(shown));
+    co_return shown;
 }
 
-awaitable<http::Response> invite_employee(const RouteContext& context, http::Request request) {
-    auto body = record::parse_json<json::Invitation>(request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
-    json::Invitation invitation = std::move(*body.value);
+Handling invite_employee(const RouteContext& context, http::Request& request, json::Invitation invitation) {
     const std::string& name = invitation.name;
     // The name is a segment of the path that removes the person.
     if (name.find('/') != std::string::npos || name == "." || name == "..")
         co_return http::problem(400, "name must not have a slash, and must not be one or two dots");
     if (invitation.role.empty()) {
-        const auto view = co_await context.settings.read(request.deadline);
-        if (!view) co_return http::problem_from(view.error());
-        const auto known = std::ranges::find((*view)->staff, name, &shop::Employee::name);
-        invitation.role = known == (*view)->staff.end() ? shop::staff_role::staff : known->role;
+        CO_TRY(view, co_await context.settings.read(request.deadline));
+        const auto known = std::ranges::find(view->staff, name, &shop::Employee::name);
+        invitation.role = known == view->staff.end() ? shop::staff_role::staff : known->role;
     }
     if (invitation.role != shop::staff_role::staff && invitation.role != shop::staff_role::owner)
         co_return http::problem(400, "role must be staff or owner");
 
-    const NodeContext& node = context.link.context();
     const std::string inviter(http::bearer(request.headers).value_or(""));
     const std::string code =
-        derive_secret(node, request, "code\n" + inviter + "\n" + invitation.role + "\n" + name);
+        derive_secret(context.node, request, "code\n" + inviter + "\n" + invitation.role + "\n" + name);
     const shop::ChangeStaff change{
         .action = StaffAction::invite, .name = name, .role = invitation.role, .code = stored_hash_of(code)};
-    auto refusal = co_await change_staff(context, request, change);
-    if (refusal) co_return std::move(*refusal);
-    invitation.link = invitation_link(node.config, code);
-    co_return secret_response(record::to_json(invitation));
+    CO_CHECK(co_await change_staff(context, request, change));
+    invitation.link = invitation_link(context.config, code);
+    co_return Reply(invitation, 201).with("Cache-Control", "no-store");
 }
 
-awaitable<http::Response> remove_employee(const RouteContext& context, http::Request request) {
-    const shop::ChangeStaff change{.action = StaffAction::remove,
-                                   .name = base::normalise(request.captures.at(0)).value_or("")};
+struct EmployeePath {
+    std::string name;
+    void read(http::Parameters& given) { name = base::normalise(given.segment("name")).value_or(""); }
+};
+
+Handling remove_employee(const RouteContext& context, http::Request& request, EmployeePath path) {
+    const shop::ChangeStaff change{.action = StaffAction::remove, .name = std::move(path.name)};
     if (change.name.empty() || record::check(change))
         co_return refusal_response(shop::Denied{shop::Denied::Reason::unknown_employee}.refusal());
-    const auto refusal = co_await change_staff(context, request, change);
-    co_return refusal.value_or(no_content());
+    CO_CHECK(co_await change_staff(context, request, change));
+    co_return no_content();
 }
 
-awaitable<http::Response> sign_in_employee(const RouteContext& context, http::Request request) {
-    const auto body = record::parse_json<json::SignInCode>(request.body);
-    if (!body.value) co_return http::problem(400, body.problem);
-    const NodeContext& node = context.link.context();
-    const std::string& code = body.value->code;
-    const std::string token =
-        std::string(http::StaffDirectory::token_prefix) + derive_secret(node, request, "token\n" + code);
+Handling sign_in_employee(const RouteContext& context, http::Request& request, json::SignInCode body) {
+    const std::string token = std::string(http::StaffDirectory::token_prefix) +
+                              derive_secret(context.node, request, "token\n" + body.code);
     const shop::ChangeStaff change{
-        .action = StaffAction::sign_in, .code = stored_hash_of(code), .token = stored_hash_of(token)};
+        .action = StaffAction::sign_in, .code = stored_hash_of(body.code), .token = stored_hash_of(token)};
 
     // Neither a repetition nor a stranger's guess reaches the catalog's log.
-    const auto view = co_await context.settings.read(request.deadline);
-    if (!view) co_return http::problem_from(view.error());
-    const shop::Employee* employee = shop::find_by_token((*view)->staff, change.token);
+    CO_TRY(view, co_await context.settings.read(request.deadline));
+    const shop::Employee* employee = shop::find_by_token(view->staff, change.token);
     if (employee == nullptr) {
-        employee = shop::find_by_code((*view)->staff, change.code, node.scheduler.wall_now());
+        employee = shop::find_by_code(view->staff, change.code, context.node.scheduler.wall_now());
         if (employee == nullptr)
             co_return refusal_response(shop::Denied{shop::Denied::Reason::wrong_code}.refusal());
-        auto refusal = co_await change_staff(context, request, change);
-        if (refusal) co_return std::move(*refusal);
+        CO_CHECK(co_await change_staff(context, request, change));
     }
-    const json::SignIn signed_in{token, employee->name, employee->role};
-    co_return secret_response(record::to_json(signed_in));
+    co_return Reply(json::SignIn{token, employee->name, employee->role}, 201)
+        .with("Cache-Control", "no-store");
 }
 
-awaitable<http::Response> sign_out_employee(const RouteContext& context, http::Request request) {
+Handling sign_out_employee(const RouteContext& context, http::Request& request) {
     if (!request.person)
         co_return http::problem(404, "This request has no token from a sign-in. A token of admin-secret-file "
                                      "works until it leaves that file.");
     const shop::ChangeStaff change{.action = StaffAction::sign_out,
                                    .token = stored_hash_of(http::bearer(request.headers).value_or(""))};
-    const auto refusal = co_await change_staff(context, request, change);
-    co_return refusal.value_or(no_content());
+    CO_CHECK(co_await change_staff(context, request, change));
+    co_return no_content();
 }
 
-http::Response show_sign_in(const http::Credentials& credentials, const http::Request& request) {
+Reply show_sign_in(const RouteContext& context, http::Request& request) {
+    const http::Credentials& credentials = context.config.credentials;
     const std::string role(http::is_owner(credentials, request) ? shop::staff_role::owner
                                                                 : shop::staff_role::staff);
-    return http::json_response(
-        record::to_json(json::SignIn{"", http::administrator(credentials, request).value_or(""), role}));
+    return json::SignIn{"", http::administrator(credentials, request).value_or(""), role};
 }
 
 } // namespace
 
-std::vector<http::Route> staff_routes(const RouteContext& context) {
-    using http::Access, http::Verb;
-    const auto show = [&context](const http::Request& request) {
-        return show_sign_in(context.link.context().config.credentials, request);
-    };
-    return {
-        checkout_route(context, Verb::get, "/v1/staff", &list_staff, Access::owner),
-        checkout_route(context, Verb::post, "/v1/staff", &invite_employee, Access::owner),
-        checkout_route(context, Verb::delete_, "/v1/staff/{name}", &remove_employee, Access::owner),
-        checkout_route(context, Verb::post, "/v1/sign-ins", &sign_in_employee, Access::invited),
-        {Verb::get, "/v1/sign-ins/current", show, Access::administrator},
-        checkout_route(context, Verb::delete_, "/v1/sign-ins/current", &sign_out_employee),
-    };
+void staff_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    const auto route = routes.of(context);
+    route(get, "/v1/staff", for_owners, &list_staff);
+    route(post, "/v1/staff", for_owners, &invite_employee);
+    route(delete_, "/v1/staff/{name}", for_owners, &remove_employee);
+    route(post, "/v1/sign-ins", {http::Access::invited, for_staff.level}, &sign_in_employee);
+    route(get, "/v1/sign-ins/current", {http::Access::administrator}, &show_sign_in);
+    route(delete_, "/v1/sign-ins/current", for_staff, &sign_out_employee);
 }
 
 awaitable<base::result<http::Person>> LeasedStaff::find(std::string token, base::TimePoint deadline) {

@@ -4,12 +4,9 @@
 /// Invitations, sign-ins and the tokens of the staff. Codes and tokens never leave the frontend, except in
 /// the answer that hands them out: the catalog gets their hashes.
 
-#include "roles/frontend/route_context.hpp"
+#include "roles/frontend/routes.hpp"
 
 namespace bookstore::roles::frontend {
-
-/// /v1/staff and /v1/sign-ins.
-std::vector<http::Route> staff_routes(const RouteContext& context);
 
 /// Knows tokens only under a lease, so a removal holds at every frontend once it is answered. A
 /// lease lasts too long on a machine whose clocks were stopped, so the leader confirms a token for each

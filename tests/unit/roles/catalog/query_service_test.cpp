@@ -233,13 +233,12 @@ struct Books {
         state.apply(shop::CatalogCommand{std::move(stock)});
         REQUIRE(state.size() == count);
     }
-    http::Response ask(std::vector<std::pair<std::string, std::string>> query = {}) const {
-        http::Request request;
-        request.query = std::move(query);
-        return resync_response(request, state);
+    http::Response ask(const std::vector<std::pair<std::string, std::string>>& query = {}) const {
+        const auto page = read_parameters<ResyncPage>(http::Parameters(query));
+        return page ? resync_response(*page, state) : page.error();
     }
-    std::vector<std::uint64_t> ids(std::vector<std::pair<std::string, std::string>> query = {}) const {
-        const auto answer = ask(std::move(query));
+    std::vector<std::uint64_t> ids(const std::vector<std::pair<std::string, std::string>>& query = {}) const {
+        const auto answer = ask(query);
         REQUIRE(answer.status == 200);
         const auto books = boost::json::parse(answer.body);
         std::vector<std::uint64_t> ids;

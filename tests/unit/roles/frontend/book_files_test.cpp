@@ -8,6 +8,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <bookstore/protocol/route.hpp>
+
 #include "support/virtual_scheduler.hpp"
 
 namespace bookstore::roles::frontend::book_files_test {
@@ -28,7 +30,10 @@ public:
         request.body = three_books;
         const std::size_t at = statuses.size();
         statuses.push_back(0);
-        const auto done = [this, at](const http::Response& response) { statuses[at] = response.status; };
+        const auto done = [this, at](const http::Response& response) {
+            statuses[at] = response.status;
+            last_body = response.body;
+        };
         handler.answer(request, http::Responder(scheduler.executor(), done));
     }
 
@@ -41,7 +46,8 @@ public:
 
     bookstore::test::VirtualScheduler scheduler;
     std::vector<int> statuses;
-    BookFileHandler handler{scheduler, "USD"};
+    std::string last_body;
+    BookFileHandler handler{scheduler, "KWD"};
 };
 
 TEST_CASE("a file with too many rows, or too large an answer, is refused", "[roles][book_files]") {
@@ -66,12 +72,18 @@ TEST_CASE("a cancelled reading ends early", "[roles][book_files]") {
 TEST_CASE("the text of a default may have commas", "[roles][book_files]") {
     http::Request request;
     request.query = {{"defaults", "topic=crime, thrillers,price=9,90"}};
-    const auto options = std::get<shop::CatalogFileOptions>(parse_file_options(request, "JPY"));
+    const auto options = *read_input<BookFileOptions>(request);
     CHECK(options.defaults ==
           std::map<std::string, std::string>{{"topic", "crime, thrillers"}, {"price", "9,90"}});
-    CHECK(options.decimals == 0);
     request.query = {{"columns", GENERATE("title", "title=a,title=b")}};
-    CHECK(std::get<http::Response>(parse_file_options(request, "USD")).status == 400);
+    CHECK(read_input<BookFileOptions>(request).error().status == 400);
+}
+
+TEST_CASE("prices are read with the decimals of the shop's currency", "[roles][book_files]") {
+    Uploads uploads;
+    uploads.send();
+    uploads.wait_for_last();
+    CHECK_THAT(uploads.last_body, Catch::Contains(R"("cost":8990)"));
 }
 
 TEST_CASE("one file is read, one waits, and a third is refused", "[roles][book_files]") {

@@ -80,7 +80,7 @@ TEST_CASE("the event feed keeps the latest events", "[frontend][events]") {
         feed.lease_changed(false, i);
         feed.lease_changed(true, i);
     }
-    const auto shown = boost::json::parse(feed.respond({}).body);
+    const auto shown = boost::json::parse(feed.respond({}, {}).body);
     const auto& events = shown.at("events").as_array();
     REQUIRE(events.size() == frontend::EventFeed::events_max);
     CHECK(events.back().at("id") == shown.at("last"));

@@ -26,6 +26,26 @@ void check_too_large(const http::Response& response, const std::string& reason) 
     CHECK_THAT(response.body, Catch::Contains("report-too-large") && Catch::Contains(reason));
 }
 
+TEST_CASE("orders and the journal are read from replicas that are all slow", "[frontend][faults]") {
+    const auto shop = Shop::open();
+    std::vector<std::unique_ptr<base::Timer>> timers;
+    const auto answer_after = [&](base::Duration time, const SentCall& call, const std::string& bytes) {
+        timers.push_back(shop->scheduler.after(time, [to = call.answer, bytes] { to.set(bytes); }));
+        return Answer();
+    };
+    // The first attempt gets a third of 3 s, and times out. A third of the rest would be too short, too.
+    shop->transport.answerers[method::read_order] = [&](const SentCall& call) {
+        return answer_after(milliseconds(timers.empty() ? 2'000 : 800), call,
+                            encode(ReadOrderAnswer{shop::OrderView()}));
+    };
+    shop->transport.answerers[method::read_journal] = [&](const SentCall& call) {
+        return answer_after(milliseconds(1'300), call, encode(ReadJournalAnswer()));
+    };
+    for (const char* target : {"/v1/orders/1", "/v1/journal"})
+        CHECK(shop->send(Verb::get, target, {}, {{"Authorization", "Bearer admin"}}).status == 200);
+    CHECK(timers.size() == 3);
+}
+
 TEST_CASE("a report is limited in the rows that it shows", "[frontend][sales][limits]") {
     const auto shop = Shop::open();
     serve_sales(*shop, 10, 200'000, 5'000);

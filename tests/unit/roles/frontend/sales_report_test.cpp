@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include <bookstore/base/random.hpp>
-#include <bookstore/record/json.hpp>
+#include <bookstore/protocol/route.hpp>
 #include <bookstore/shop/journal.hpp>
 
 namespace bookstore::roles::frontend::sales_report_test {
@@ -11,15 +11,14 @@ namespace {
 
 namespace happened = shop::entry_type;
 
-std::variant<ReportRequest, http::Response> parsed_report(http::Headers query, const std::string& zone) {
-    http::Request request;
-    request.query = std::move(query);
-    return parse_report(request, zone);
+Checked<ReportRequest> parsed_report(const http::Headers& query) {
+    return read_parameters<ReportRequest>(http::Parameters(query));
 }
 
-ReportRequest report_request(const std::string& from, const std::string& to, const std::string& by = "day",
-                             const std::string& zone = "UTC") {
-    return std::get<ReportRequest>(parsed_report({{"from", from}, {"to", to}, {"by", by}}, zone));
+ReportRequest report_request(const std::string& from, const std::string& to, const std::string& by = "day") {
+    const auto parsed = parsed_report({{"from", from}, {"to", to}, {"by", by}});
+    REQUIRE(parsed.has_value());
+    return *parsed;
 }
 
 /// Orders and their changes on the first three days of December.
@@ -214,7 +213,7 @@ TEST_CASE("a sum beyond 64 bits is marked and stays so", "[roles][sales]") {
 
 TEST_CASE("days begin at midnight in the shop's time zone", "[roles][sales]") {
     const auto starts = [](const std::string& day, const std::string& zone) {
-        const SalesScope scope = report_request(day, day, "day", zone).scope;
+        const SalesScope scope = report_request(day, day).scope(zone);
         return base::to_iso8601(scope.day_starts.at(0)).substr(5, 11) + " " +
                base::to_iso8601(scope.day_starts.at(1)).substr(5, 11);
     };
@@ -229,15 +228,14 @@ TEST_CASE("days begin at midnight in the shop's time zone", "[roles][sales]") {
 }
 
 TEST_CASE("a report needs real days in order, and not too many", "[roles][sales]") {
-    const auto is_refused = [](http::Headers query) {
-        return std::holds_alternative<http::Response>(parsed_report(std::move(query), "UTC"));
-    };
+    const auto is_refused = [](const http::Headers& query) { return !parsed_report(query); };
     for (const char* day : {"", "2026-02-29", "2026-1-01", "2026-+1-01", "1969-12-31", "2026-12-01T00"})
         CHECK(is_refused({{"from", day}, {"to", "2026-12-31"}}));
     CHECK(is_refused({{"from", "2026-12-02"}, {"to", "2026-12-01"}}));
     CHECK(is_refused({{"from", "2026-12-01"}, {"to", "2026-12-01"}, {"by", "week"}}));
     CHECK(is_refused({{"from", "2026-12-01"}, {"to", "2026-12-01"}, {"format", "xlsx"}}));
-    CHECK(report_request("2024-01-01", "2027-01-04").days.size() == SalesScope::days_max);
+    CHECK(report_request("2024-01-01", "2027-01-04").scope("UTC").day_starts.size() ==
+          SalesScope::days_max + 1);
     CHECK(is_refused({{"from", "2024-01-01"}, {"to", "2027-01-05"}}));
 }
 

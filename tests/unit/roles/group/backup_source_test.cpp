@@ -196,7 +196,9 @@ TEST_CASE("an abandoned backup is not completed") {
 
 TEST_CASE("the refusal of a second backup says when to try again") {
     Saving replica;
-    const auto routes = roles::backup_routes(*replica.source);
+    roles::Routes table(replica.group.scheduler);
+    roles::backup_routes(table, *replica.source, cluster::Role::catalog);
+    const auto& routes = table.all;
     const auto ask = [&] {
         http::Request request;
         request.deadline = replica.group.in(base::seconds(3));

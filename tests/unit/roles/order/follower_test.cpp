@@ -205,8 +205,9 @@ TEST_CASE("a change is not sent to a group below the feature level of its comman
     int asked = 0;
     ShopLink link(context, nullptr, [&] { return shop::journal_level - (++asked > 2 ? 1 : 0); });
     const ChangeContext path{link, nullptr};
-    record::Parsed<shop::CatalogCommand> command{shop::Update{shop::ItemId{1}, 1, std::nullopt}, {}};
-    const auto response = test::begin(shop.scheduler, propose_change(path, {}, command));
+    const shop::CatalogCommand command = shop::Update{shop::ItemId{1}, 1, std::nullopt};
+    http::Request request;
+    const auto response = test::begin(shop.scheduler, propose_change(path, request, command));
     REQUIRE(shop.scheduler.run_until([&] { return response->has_value(); }, base::seconds(1)));
     CHECK((*response)->status == 503);
     CHECK_THAT((*response)->body, Catch::Contains("needs feature level 6"));

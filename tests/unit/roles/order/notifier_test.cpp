@@ -225,7 +225,7 @@ TEST_CASE("a shop without the settings has no follower", "[roles][notifier]") {
 }
 
 TEST_CASE("without an outbox, misspelt domains stop the mail only for a while", "[roles][notifier][limits]") {
-    NotifyingShop shop(with_mail(), 1, shop::outbox_level - 1);
+    NotifyingShop shop(with_mail(), 1, shop::release_0_2_level - 1);
     shop.refusals["a@typo.example"] = {.status = 450, .body = "450 4.1.2 Domain not found"};
     shop.check_out("a@typo.example");
     shop.check_out("a@typo.example");

@@ -1,0 +1,155 @@
+// Reads of the catalogue, changes to books, and imports.
+
+#include <algorithm>
+
+#include "roles/frontend/routes.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+template <typename Wanted>
+Handling read_books(const RouteContext& context, http::Request& request, Wanted query) {
+    return context.reads.answer(request, std::move(query));
+}
+
+Handling add_book(const RouteContext& context, http::Request& request, shop::Book book) {
+    return propose_change(context.changes, request, shop::AddBook{std::move(book)});
+}
+
+Handling edit_book(const RouteContext& context, http::Request& request, BookQuery book,
+                   record::Patch<shop::BookEdit> patch) {
+    shop::EditBook edit{shop::ItemId{book.item}, std::move(patch)};
+    if (const auto problem = edit.problem()) co_return http::problem(400, *problem);
+    shop::CatalogCommand command = std::move(edit);
+    co_return co_await propose_change(context.changes, request, std::move(command));
+}
+
+Handling change_stock(const RouteContext& context, http::Request& request, shop::ChangeStock change) {
+    return propose_change(context.changes, request, std::move(change));
+}
+
+// ---- Imports ----
+
+struct BatchOptions {
+    bool dry_run = false;
+    void read(http::Parameters& given) { given.flag("dry_run", dry_run); }
+};
+
+struct ImportPath {
+    shop::EntryNumber id{};
+    void read(http::Parameters& given) { id = shop::EntryNumber{given.id("id", "An import's id")}; }
+};
+
+Handling import_books(const RouteContext& context, http::Request& request, shop::ImportBooks batch,
+                      BatchOptions options) {
+    return propose_change(context.changes, request, std::move(batch), options.dry_run);
+}
+
+/// Adds the import's entries in `page`, the newest first.
+base::result<void> add_imported_changes(shop::UndoImport& step, const ReadJournalAnswer& page) {
+    // The numbers before a shop.restored were skipped.
+    if (!page.entries.empty())
+        step.after = std::min(step.after, page.entries.front().kept.value_or(step.after));
+    for (const ShownEntry& shown : page.entries) {
+        if (shown.number > step.pending || shown.order != shop::OrderNumber{}) continue;
+        const auto entry = record::parse_json<shop::Entry>(shown.json, record::Source::own);
+        if (!entry.value) return base::Errc::corrupt;
+        if (auto made = shop::ImportedChange::of(*entry.value, step.import))
+            step.changes.push_back(std::move(*made));
+    }
+    std::ranges::reverse(step.changes);
+    return {};
+}
+
+/// Reads one page of the journal that ends at `step.pending`.
+Call<void> read_undo_step(ShopLink& link, shop::UndoImport& step, base::TimePoint deadline) {
+    const std::uint64_t last = number(step.pending);
+    for (auto count = std::min<std::uint64_t>(shop::UndoImport::changes_max, last - number(step.import) + 1);
+         count > 0;) {
+        step.after = shop::EntryNumber{last - count};
+        const ReadJournal wanted{step.after, count};
+        CO_TRY(page, co_await link.ask(method::read_journal, wanted, deadline));
+        if (page.next >= step.pending) co_return add_imported_changes(step, page);
+        count = std::min<std::uint64_t>(count - 1, page.entries.size()); // large entries have filled the page
+    }
+    co_return base::Errc::not_ready;
+}
+
+/// Only the catalog's disk has replaced descriptions. Shortens a step that needs too many.
+Call<void> add_former_descriptions(ShopLink& link, shop::UndoImport& step, base::TimePoint deadline) {
+    FindDescriptions wanted;
+    for (std::size_t i = 0; i < step.changes.size(); ++i) {
+        const std::uint64_t version = step.changes[i].mark.description_version;
+        if (version == 0) continue;
+        if (std::ssize(wanted.versions) == FindDescriptions::count_max) {
+            step.after = step.changes[i].entry;
+            step.changes.resize(i);
+        } else {
+            wanted.versions.push_back(static_cast<std::int64_t>(version));
+        }
+    }
+    const base::result<void> done;
+    if (wanted.versions.empty()) co_return done;
+    CO_TRY(found, co_await link.ask(method::find_descriptions, wanted, deadline));
+    if (found.texts.size() != wanted.versions.size()) co_return base::Errc::corrupt;
+    auto text = found.texts.begin();
+    for (shop::ImportedChange& made : step.changes) {
+        if (made.mark.description_version == 0) continue;
+        if (!text->empty()) made.restore_description(std::move(*text));
+        ++text;
+    }
+    co_return done;
+}
+
+/// Does not wait for the order group's level, because the catalog alone can answer.
+Checking<FoundImports> find_imports(ShopLink& link, shop::EntryNumber id, base::TimePoint deadline) {
+    if (link.feature_level() < shop::release_0_2_level)
+        co_return feature_level_response(shop::release_0_2_level);
+    const FindImports wanted{id};
+    CO_TRY(found, co_await link.ask(method::find_imports, wanted, deadline));
+    co_return std::move(found);
+}
+
+Handling list_imports(const RouteContext& context, http::Request& request) {
+    CO_TRY(found, co_await find_imports(context.link, {}, request.deadline));
+    co_return found;
+}
+
+Handling undo_import(const RouteContext& context, http::Request& request, ImportPath path,
+                     OrEmpty<NoRequest>) {
+    CO_TRY(found, co_await find_imports(context.link, path.id, request.deadline));
+    if (found.imports.empty()) co_return refusal_response(shop::UnknownImport().refusal());
+    if (found.imports.front().undone) co_return found.imports.front();
+
+    shop::UndoImport step{.import = path.id, .pending = found.imports.front().pending};
+    CO_CHECK(co_await read_undo_step(context.link, step, request.deadline));
+    CO_CHECK(co_await add_former_descriptions(context.link, step, request.deadline));
+    shop::CatalogCommand command = std::move(step);
+    co_return co_await propose_change(context.changes, request, std::move(command));
+}
+
+} // namespace
+
+void book_routes(Routes& routes, const RouteContext& context) {
+    using enum http::Verb;
+    using enum http::Access;
+    constexpr RouteRules change{.access = administrator, .body = BodyType::json};
+    const auto route = routes.of(context);
+    route(get, "/search", {open}, &read_books<SearchQuery>);
+    route(get, "/lookup", {open}, &read_books<LookupQuery>);
+    route(get, "/v1/books", {open}, &read_books<BookListQuery>);
+    route(get, "/v1/books/{id}", {open}, &read_books<BookQuery>);
+    route(get, "/v1/topics", {open}, &read_books<TopicsQuery>);
+    route(post, "/v1/books", change, &add_book);
+    route(patch, "/v1/books/{id}", change, &edit_book);
+    route(post, "/v1/stock-changes", change, &change_stock);
+    route(post, "/v1/book-batches",
+          {.access = administrator,
+           .body = BodyType::json,
+           .body_bytes_max = shop::ImportBooks::json_bytes_max},
+          &import_books);
+    route(get, "/v1/imports", {administrator}, &list_imports);
+    route(post, "/v1/imports/{id}/undo", change, &undo_import);
+}
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,22 @@
+#pragma once
+
+/// \file
+/// The helpers that a frontend's routes for reservations, checkouts and orders share.
+
+#include "roles/frontend/routes.hpp"
+
+namespace bookstore::roles::frontend {
+
+/// The answer to any outcome of shop::Reserve but Reserved.
+http::Response reservation_refusal(const shop::CatalogOutcome& outcome, const shop::Tariff& tariff = {});
+/// Adds the members that frontends derive.
+void complete_order(const RouteContext& context, const shop::Settings& settings, ShownOrder& order,
+                    bool staff);
+/// The order that `found` has, with its entity tag.
+http::Response shown_order(const RouteContext& context, ReadOrderAnswer found, bool staff, int status = 200);
+/// Gives the order in `found` the tax of its corrected customer's country. After a failure, the request can
+/// be repeated.
+Checking<void> follow_country(const RouteContext& context, const http::Request& request,
+                              ReadOrderAnswer& found, std::string former_country);
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,55 @@
+#pragma once
+
+/// \file
+/// The groups of a frontend's routes, their context, and the rules on who may do what.
+
+#include "roles/frontend/books/read_handler.hpp"
+#include "roles/frontend/orders/cashier.hpp"
+#include "roles/frontend/settings/settings_cache.hpp"
+#include "roles/link/change_route.hpp"
+
+namespace bookstore::roles::frontend {
+
+/// The references outlive the routes.
+struct RouteContext {
+    ShopLink& link;
+    payments::Cashier& cashier;
+    ReplicaSelector& selector;
+    SettingsCache& settings;
+    ReadHandler& reads;
+    ChangeContext changes;
+    const NodeContext& node = link.context();
+    const cluster::Config& config = node.config;
+    const compat::ShopLevels& levels = selector.levels;
+};
+
+/// Each adds the routes of the file with its name.
+using AddRoutes = void(Routes& routes, const RouteContext& context);
+AddRoutes book_routes, image_routes, reservation_routes, checkout_routes, order_change_routes,
+    order_list_routes, customer_routes, paper_routes, mail_routes, settings_routes, staff_routes, page_routes;
+/// POST /v1/orders with a body that names a reservation.
+http::Handler reserved_order_handler(const Routes& routes, const RouteContext& context);
+
+/// Most routes of orders and of the staff have one of these.
+inline constexpr RouteRules for_customers{http::Access::open, shop::checkout_level},
+    for_staff{http::Access::administrator, for_customers.level},
+    for_owners{http::Access::owner, for_customers.level};
+
+/// Of the routes that take copies without payment: a shop with a checkout keeps them for the staff.
+http::Access purchase_access(const cluster::Config& config);
+/// Whether the request has an administrator's credential, on a listener where that counts.
+bool is_staff(const cluster::Config& config, const http::Request& request);
+/// Whether it is from the staff, or has `key` as its Idempotency-Key. Numbers are easy to guess; keys are
+/// not.
+bool may_read(const cluster::Config& config, const http::Request& request, std::string_view key);
+shop::Author author_of(const NodeContext& context, const http::Request& request);
+/// `terms` with the author and the time, and with a random key if they have none.
+shop::ChangeTerms keyed_terms(const NodeContext& context, const http::Request& request,
+                              shop::ChangeTerms terms);
+
+/// 401 or 403 to a request that only the staff may send.
+http::Response staff_only(bool has_credential);
+/// The answer to a customer who wants copies in a shop that does not sell without payment.
+http::Response shop_closed(const SettingsCache& settings, bool has_credential);
+
+} // namespace bookstore::roles::frontend
