@@ -116,6 +116,9 @@ TEST_CASE("a checkout is made once, and only its key opens it", "[api][checkout]
     }
     customer.remove(made.header("Location")).expect(409);
     customer.remove(made.header("Location") + "?force=true").expect(401);
+    customer.with("Authorization", "Bearer guessed")
+        .remove(made.header("Location") + "?force=true")
+        .expect(403);
 }
 
 TEST_CASE("strangers have limits", "[api][checkout][limits]") {

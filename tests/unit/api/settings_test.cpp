@@ -155,6 +155,24 @@ TEST_CASE("a repeated checkout gets its order, whatever was saved since", "[api]
     }
 }
 
+TEST_CASE("a repeated checkout gets its order after the shop's only delivery was replaced",
+          "[api][settings]") {
+    const std::string file = "[checkout]\npayment = later\ndelivery = ";
+    Shop shop({.settings = file + "pickup 0"});
+    const std::string customer = R"({"customer": {"name": "A Reader", "email": "reader@mail.example"}})";
+    const std::string unnamed = copies_of(1, 1, customer),
+                      named = merged(unnamed, R"({"delivery": "pickup"})");
+    const std::string& body = GENERATE(false, true) ? named : unnamed;
+    const Client client = shop.guest.new_key();
+    const Json first = client.post("/v1/checkouts", body).expect(201).json();
+    shop.configure(file + "collect 0");
+    shop.restart_all();
+    CHECK(client.post("/v1/checkouts", body).json() == first);
+    save(shop, R"({"deliveries": [{"name": "counter", "price": 0}]})");
+    CHECK(client.post("/v1/checkouts", body).json() == first);
+    client.post("/v1/checkouts", copies_of(1, 2, customer)).expect(422);
+}
+
 TEST_CASE("a checkout that the owner opens ends purchases without payment at once", "[api][settings]") {
     Shop shop({.frontends = 2});
     const Client stranger = shop.guest.at("frontend-1");

@@ -191,29 +191,6 @@ Handling reopen_checkout(const RouteContext& context, shop::Reservation made, sh
     co_return co_await open_checkout(context, std::move(made), customer.customer.email, deadline);
 }
 
-/// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
-Handling make_checkout(const RouteContext& context, shop::Reserve command, shop::StoreCustomer customer,
-                       base::TimePoint deadline) {
-    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
-    shop::NewCheckout& terms = command.checkout.value();
-    shop::CatalogCommand proposed = command;
-    auto outcome = co_await context.link.propose(proposed, deadline);
-    const bool is_new = outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome);
-    if (is_new) {
-        CO_TRY(id, co_await store_customer(context.link, customer, deadline));
-        terms.customer = id;
-        proposed = command;
-        outcome = co_await context.link.propose(proposed, deadline);
-    }
-    if (!outcome) co_return change_failure(outcome.error(), true);
-    const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
-    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff);
-    if (is_new)
-        co_return co_await open_checkout(context, reserved->reservation, customer.customer.email, deadline);
-    co_return co_await reopen_checkout(context, reserved->reservation, std::move(customer), terms.anonymous,
-                                       deadline);
-}
-
 http::Response no_checkout() {
     return http::problem(404, "This shop has no checkout: its settings have no payments, or its "
                               "configuration no [checkout] payment.");
@@ -236,6 +213,35 @@ Handling refuse_new_checkout(const RouteContext& context, const json::NewCheckou
         reply =
             co_await reopen_checkout(context, found.front(), std::move(customer), !wanted.customer, deadline);
     co_return std::move(reply).with("Idempotency-Key", key);
+}
+
+/// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
+Handling make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve command,
+                       shop::StoreCustomer customer, base::TimePoint deadline) {
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
+    shop::NewCheckout& terms = command.checkout.value();
+    shop::CatalogCommand proposed = command;
+    auto outcome = co_await context.link.propose(proposed, deadline);
+    const bool is_new = outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome);
+    if (is_new) {
+        CO_TRY(id, co_await store_customer(context.link, customer, deadline));
+        terms.customer = id;
+        proposed = command;
+        outcome = co_await context.link.propose(proposed, deadline);
+    }
+    if (!outcome) co_return change_failure(outcome.error(), true);
+    const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
+    // The first request may have left out a delivery or a payment that is no longer the shop's only one.
+    if (std::holds_alternative<shop::KeyReused>(*outcome) &&
+        (wanted.delivery.empty() || wanted.payment.empty())) {
+        const http::Response reused = reservation_refusal(*outcome);
+        co_return co_await refuse_new_checkout(context, wanted, command.key, customer, reused, deadline);
+    }
+    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff);
+    if (is_new)
+        co_return co_await open_checkout(context, reserved->reservation, customer.customer.email, deadline);
+    co_return co_await reopen_checkout(context, reserved->reservation, std::move(customer), terms.anonymous,
+                                       deadline);
 }
 
 Handling checkout_under(const RouteContext& context, const shop::Settings& settings,
@@ -267,7 +273,6 @@ Handling checkout_under(const RouteContext& context, const shop::Settings& setti
     shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
                                  body->customer.value_or(shop::Customer()), caller.now,
                                  trusted ? 0 : settings.mails_per_address_max};
-    if (refusal && !settings.is_saved()) co_return std::move(*refusal);
     if (refusal)
         co_return co_await refuse_new_checkout(context, *body, key, customer, std::move(*refusal),
                                                request.deadline);
@@ -279,8 +284,10 @@ Handling checkout_under(const RouteContext& context, const shop::Settings& setti
     CO_CHECK(context.levels.check(customer.customer));
     if (caller.accounts && settings.always_invoices())
         customer.customer.billing = customer.customer.as_billing();
-    Reply reply = co_await make_checkout(context, std::move(reserve), std::move(customer), request.deadline);
-    co_return std::move(reply).with("Idempotency-Key", key);
+    Reply reply =
+        co_await make_checkout(context, *body, std::move(reserve), std::move(customer), request.deadline);
+    if (!reply.header("Idempotency-Key")) reply.with("Idempotency-Key", key);
+    co_return reply;
 }
 
 Handling create_checkout(const RouteContext& context, http::Request& request,
@@ -331,7 +338,8 @@ Handling read_checkout(const RouteContext& context, http::Request& request, Chec
 Handling give_up_checkout(const RouteContext& context, http::Request& request, Release how,
                           Checked<CheckoutPath> path) {
     using Action = shop::ChangeReservation::Action;
-    if (how.force && !is_staff(context.config, request)) co_return http::credential_missing();
+    if (how.force && !is_staff(context.config, request))
+        co_return staff_only(http::bearer(request.headers).has_value());
     CO_CHECK(path);
     CO_TRY(found, co_await find_checkout(context, request, *path));
 
