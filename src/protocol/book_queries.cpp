@@ -56,7 +56,8 @@ void read_lookups(http::Parameters& given, const std::string& name, Query& query
 } // namespace
 
 void read_topic(http::Parameters& given, const std::string& name, Query& query, bool required) {
-    const auto text = given.text({.name = name, .required = required, .max = limits::topic_bytes_max});
+    const auto text =
+        given.text({.name = name, .required = required, .min = 1, .max = limits::topic_bytes_max});
     if (text) query.topic = json::parse_topic(*text);
     if (!text && required) given.refuse(name, "is missing: /search?topic=T");
     if (text && !query.topic)
@@ -78,7 +79,7 @@ void BookListQuery::read(http::Parameters& given) {
         if (given.peek(name)) return read_lookups(given, name, *this);
     shape = Shape::page;
     read_topic(given, "topic", *this);
-    words = given.text({.name = "q", .max = limits::query_bytes_max});
+    words = given.text({.name = "q", .min = 1, .max = limits::query_bytes_max});
     if (words && (words->empty() || words->size() > limits::query_bytes_max))
         given.refuse("q",
                      "must be words of 1 to " + std::to_string(limits::query_bytes_max) + " bytes together");
@@ -96,7 +97,7 @@ void BookListQuery::read(http::Parameters& given) {
     bool listed = true;
     given.flag("listed", listed);
     unlisted = !listed;
-    if (const auto name = given.text({"author"})) {
+    if (const auto name = given.text({.name = "author", .min = 1, .max = shop::author_rules.max})) {
         author = base::normalise(*name).value_or("");
         if (const auto problem = record::check(author, "The parameter \"author\"", shop::author_rules))
             given.refuse(*problem + ".");
