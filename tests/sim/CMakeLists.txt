@@ -18,7 +18,8 @@ function(simulator_tests name)
   set_tests_properties(${test}_all_mutants ${test}_fresh_seeds PROPERTIES LABELS "sim;long" TIMEOUT 3600 PROCESSORS 4 COST 100)
 endfunction()
 
-simulator_tests(raft HUNT --seeds 5000 --virtual-seconds 1 FRESH_SEEDS 1000
+# The rarest defect, changes-before-own-commit, can take over 5,000 seeds of 3 ms each.
+simulator_tests(raft HUNT --seeds 50000 --virtual-seconds 1 FRESH_SEEDS 1000
                 MUTANTS acks-before-sync ignores-log-in-vote reads-without-confirmation counts-learners)
 simulator_tests(shop HUNT --seeds 1000 FRESH_SEEDS 200
                 MUTANTS hits-without-lease takes-copies-again skips-entry forgets-digest ignores-expected-total
