@@ -109,6 +109,7 @@ Checked<Input> read_input(const http::Request& request) {
 /// 415 unless the request's Content-Type fits.
 std::optional<http::Response> refuse_body_type(const http::Request& request, BodyType type);
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of a std::function that is moved
 /// Collects the routes of a node. Thread: the loop.
 class Routes {
 public:
@@ -251,5 +252,6 @@ private:
     const base::Scheduler& scheduler_;
     RequireLevel require_level_;
 };
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 } // namespace bookstore::roles

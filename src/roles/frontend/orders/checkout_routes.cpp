@@ -340,7 +340,7 @@ Handling give_up_checkout(const RouteContext& context, http::Request& request, R
     using Action = shop::ChangeReservation::Action;
     if (how.force && !is_staff(context.config, request))
         co_return staff_only(http::bearer(request.headers).has_value());
-    CO_CHECK(path);
+    if (!path) co_return path.error();
     CO_TRY(found, co_await find_checkout(context, request, *path));
 
     base::result<shop::Reservation> checkout = std::move(found);

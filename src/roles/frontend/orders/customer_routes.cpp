@@ -72,7 +72,7 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
         if (!found) break;
         taxed = co_await follow_country(context, request, *found, country);
     }
-    CO_CHECK(taxed);
+    if (!taxed) co_return taxed.error();
     co_return shown_order(context, std::move(*found), true);
 }
 

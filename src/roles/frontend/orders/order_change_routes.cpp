@@ -154,6 +154,7 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
     using enum http::Verb;
     const auto route = routes.of(context);
     for_each_order_route([&]<typename Body>(OrderRoute<Body> row) {
+        // NOLINTBEGIN(performance-unnecessary-value-param): a handler that waits takes its inputs by value
         const auto handle = [&context, row](http::Request& request, OrEmpty<Body> body, OrderPath path,
                                             shop::ChangeTerms terms) {
             shop::ChangeOrder command{.action = row.action, .order = path.order, .terms = std::move(terms)};
@@ -165,6 +166,7 @@ void order_change_routes(Routes& routes, const RouteContext& context) {
                 return change_order(context, request, std::move(command), row.status);
             }
         };
+        // NOLINTEND(performance-unnecessary-value-param)
         route(row.verb, "/v1/orders/{number}/" + std::string(row.part), {row.access, for_staff.level},
               handle);
     });

@@ -25,7 +25,7 @@ Checking<void> admit_buyer(const RouteContext& context, const http::Request& req
 Handling create_reservation(const RouteContext& context, http::Request& request,
                             Checked<shop::ChangeTerms> terms, Checked<json::NewReservation> body) {
     CO_CHECK(co_await admit_buyer(context, request));
-    CO_CHECK(terms);
+    if (!terms) co_return terms.error();
     CO_TRY(reserve, std::move(body));
     const std::string key = reserve.key = terms->key.empty() ? context.node.random.uuid() : terms->key;
     reserve.author = author_of(context.node, request);

@@ -202,6 +202,7 @@ struct PageViewBuilder {
 
     void add_topics(ViewObject& view) const {
         std::vector<std::pair<std::string, std::string>> names; // folded, and as written
+        names.reserve(contents.topics.topics.size() + 1);
         for (const std::string& name : contents.topics.topics)
             names.emplace_back(base::fold(name, base::Umlauts::as_base_letter), name);
         if (!address.topic.empty() &&
