@@ -173,6 +173,26 @@ TEST_CASE("a repeated checkout gets its order after the shop's only delivery was
     client.post("/v1/checkouts", copies_of(1, 2, customer)).expect(422);
 }
 
+TEST_CASE("a checkout that has stored only its customer can be repeated under other settings",
+          "[api][settings]") {
+    const bool always = GENERATE(false, true);
+    Shop shop({.settings = pay_later, .books = one_book});
+    save(shop, always ? R"({"invoices": "on-request"})" : R"({"invoices": "always"})");
+    const Client customer = shop.guest.new_key();
+    // The frontend dies while the order server's answer is on its way.
+    shop.set_round_trip("order-0", base::milliseconds(200));
+    const Pending lost = customer.begin("POST", "/v1/checkouts", cart());
+    shop.run_for(base::milliseconds(150));
+    REQUIRE(!lost->has_value());
+    shop.set_round_trip("order-0", base::milliseconds(1));
+    shop.restart("frontend-0");
+    save(shop, always ? R"({"invoices": "always"})" : R"({"invoices": "on-request"})");
+    customer.post("/v1/checkouts", cart("{}", "other@mail.example")).expect(422);
+    const Json made = customer.post("/v1/checkouts", cart()).expect(201).json();
+    CHECK(customer.post("/v1/checkouts", cart()).json() == made);
+    CHECK(shop.staff.get("/v1/orders/1").json("/invoices").as_array().size() == (always ? 1 : 0));
+}
+
 TEST_CASE("a checkout that the owner opens ends purchases without payment at once", "[api][settings]") {
     Shop shop({.frontends = 2});
     const Client stranger = shop.guest.at("frontend-1");

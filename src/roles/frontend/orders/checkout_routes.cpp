@@ -147,10 +147,24 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
     return {std::move(command), {}};
 }
 
-/// Returns the id of the data.
-Checking<std::uint64_t> store_customer(ShopLink& link, shop::StoreCustomer command,
+/// Returns the id of the data. An earlier attempt may have stored it with or without a copy for the invoice,
+/// under other settings or at a lower feature level. That is the same customer, who gets a second row.
+Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreCustomer command,
                                        base::TimePoint deadline) {
-    CO_TRY(outcome, co_await link.ask(method::store_customer, command, deadline));
+    CO_TRY(outcome, co_await context.link.ask(method::store_customer, command, deadline));
+    if (std::holds_alternative<shop::KeyReused>(outcome) && context.levels.has_accounts()) {
+        shop::StoreCustomer earlier = command;
+        earlier.compare_only = true;
+        earlier.customer.billing.reset();
+        if (!command.customer.billing) earlier.customer.billing = command.customer.as_billing();
+        CO_TRY(compared, co_await context.link.ask(method::store_customer, earlier, deadline));
+        outcome = compared;
+        if (std::holds_alternative<shop::CustomerStored>(compared) && !command.compare_only) {
+            ++command.key_hash;
+            CO_TRY(second, co_await context.link.ask(method::store_customer, command, deadline));
+            outcome = second;
+        }
+    }
     if (const auto* stored = std::get_if<shop::CustomerStored>(&outcome)) co_return stored->id;
     if (const auto* refused = std::get_if<shop::Refused>(&outcome))
         co_return refusal_response(refused->refusal());
@@ -187,7 +201,7 @@ Handling reopen_checkout(const RouteContext& context, shop::Reservation made, sh
     customer.customer.billing.reset(); // the setting `invoices` may have changed since
     if (made.checkout && made.checkout->sale && made.checkout->sale->invoice)
         customer.customer.billing = customer.customer.as_billing();
-    if (!anonymous) CO_CHECK(co_await store_customer(context.link, customer, deadline));
+    if (!anonymous) CO_CHECK(co_await store_customer(context, customer, deadline));
     co_return co_await open_checkout(context, std::move(made), customer.customer.email, deadline);
 }
 
@@ -224,7 +238,7 @@ Handling make_checkout(const RouteContext& context, const json::NewCheckout& wan
     auto outcome = co_await context.link.propose(proposed, deadline);
     const bool is_new = outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome);
     if (is_new) {
-        CO_TRY(id, co_await store_customer(context.link, customer, deadline));
+        CO_TRY(id, co_await store_customer(context, customer, deadline));
         terms.customer = id;
         proposed = command;
         outcome = co_await context.link.propose(proposed, deadline);
