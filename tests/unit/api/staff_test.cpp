@@ -34,7 +34,7 @@ Client device_of(Shop& shop, std::string_view name, std::string_view role = "sta
 
 enum class Needs { nothing, office, own_listener, staff, owner, cluster };
 
-/// What openapi.json says about a route of a frontend in a shop with a checkout.
+/// Returns the x-access of a route in openapi.json. It holds for a frontend of a shop with a checkout.
 Needs documented_needs(const boost::json::value& document, const std::string& route) {
     constexpr std::array<std::string_view, 6> names{"everybody", "office", "own-listener",
                                                     "staff",     "owner",  "cluster"};

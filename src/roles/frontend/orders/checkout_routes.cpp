@@ -245,7 +245,7 @@ Handling make_checkout(const RouteContext& context, const json::NewCheckout& wan
     }
     if (!outcome) co_return change_failure(outcome.error(), true);
     const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
-    // The first request may have left out a delivery or a payment that is no longer the shop's only one.
+    // A request without a delivery or a payment gets the shop's only one, which may differ between attempts.
     if (std::holds_alternative<shop::KeyReused>(*outcome) &&
         (wanted.delivery.empty() || wanted.payment.empty())) {
         const http::Response reused = reservation_refusal(*outcome);

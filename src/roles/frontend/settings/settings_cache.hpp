@@ -16,7 +16,7 @@ struct ShopView {
     bool has_pages = false; ///< the owner has written some
 };
 
-/// How customers can buy. The staff can always take copies without payment.
+/// The way in which customers can buy. The staff can always take copies without payment.
 enum class Selling : std::uint8_t { without_payment, checkout, closed };
 /// For the pages' scripts.
 const char* checkout_attribute(Selling selling);
