@@ -1,5 +1,6 @@
 #include <bookstore/shop/catalog_state.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include <bookstore/record/codec.hpp>
@@ -279,6 +280,23 @@ bool CatalogState::matches_quoted_keys() const {
 
 bool CatalogState::counts_invoices_by_year() const {
     return impl_->shop.invoices_by_year;
+}
+
+std::vector<LimitUse> CatalogState::limits(const Settings& in_force) const {
+    using Kind = RememberedOutcomes::Kind;
+    const Holdings& held = impl_->holdings;
+    const auto quota = [&](std::string_view name, std::string_view payment, auto used, auto max) {
+        const bool is_offered = std::ranges::count(in_force.payments, payment) > 0;
+        return LimitUse{name, static_cast<std::uint64_t>(used),
+                        is_offered ? static_cast<std::uint64_t>(max) : 0};
+    };
+    return {quota("unpaid_orders", payment_method::later, held.unpaid_orders().all, in_force.unpaid_max),
+            quota("open_checkouts", payment_method::stripe, held.open_checkouts().all, in_force.open_max),
+            {"held_orders", static_cast<std::uint64_t>(held.needed_bytes()), holdings_bytes_max},
+            {"purchase_keys", sales_bytes(), memory_max()},
+            {"refusal_keys", impl_->outcomes.bytes(Kind::refusal), impl_->refusals_bytes_max()},
+            {"change_keys", impl_->outcomes.bytes(Kind::change), impl_->changes_bytes_max()},
+            {"journal_backlog", journal_bytes(), journal_bytes_max}};
 }
 
 bool CatalogState::crowded_by_refusals() const {

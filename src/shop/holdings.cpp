@@ -142,7 +142,9 @@ void Holdings::make_room() {
 // ---- Indexes ----
 
 void Holdings::index(const Reservation& row, std::int64_t sign) {
-    bytes_ += sign * bytes_with(row.lines, 2 * row.key.size() + row.payment_url.size());
+    const std::int64_t bytes = sign * bytes_with(row.lines, 2 * row.key.size() + row.payment_url.size());
+    bytes_ += bytes;
+    if (row.status == reservation_status::expired) released_bytes_ += bytes;
     sign > 0 ? void(by_key_.emplace(unquoted_key(row.key), row.id))
              : void(by_key_.erase(unquoted_key(row.key)));
     if (row.status == reservation_status::expired)

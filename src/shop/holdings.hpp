@@ -72,6 +72,7 @@ public:
 
     /// Approximate memory; the same on every replica.
     bool is_full() const { return std::cmp_greater_equal(bytes_, CatalogState::holdings_bytes_max); }
+    std::int64_t needed_bytes() const { return bytes_ - released_bytes_; } ///< make_room() frees the rest
     const Count& open_checkouts() const { return open_checkouts_; }
     const Count& unpaid_orders() const { return unpaid_orders_; }
     /// Copies of open orders, which still stand on the shelf.
@@ -92,7 +93,7 @@ private:
     record::Table<Reservation> reservations_;
     record::Table<HeldOrder> orders_;
     record::Table<StrayPayment> payments_;
-    std::int64_t bytes_ = 0;
+    std::int64_t bytes_ = 0, released_bytes_ = 0;
 
     std::map<std::string, EntryNumber, std::less<>> by_key_, by_payment_;
     std::set<std::pair<base::WallTime, EntryNumber>> expiring_; ///< open reservations that nobody can pay

@@ -54,6 +54,12 @@ enum CatalogTable : std::uint8_t {
     invoice_counts_table,
 };
 
+/// A limit of the whole shop refuses requests when `used` reaches `max`. A `max` of 0 means no limit.
+struct LimitUse {
+    std::string_view name;
+    std::uint64_t used = 0, max = 0;
+};
+
 struct Catalog;
 
 /// Thread: the event loop. References to books are valid until the next apply, load or clear. A command takes
@@ -220,6 +226,8 @@ public:
     bool hashes_keys() const;              ///< HashKeys was applied
     bool matches_quoted_keys() const;      ///< MatchQuotedKeys was applied
     bool counts_invoices_by_year() const;  ///< CountInvoicesByYear was applied
+    /// `in_force` has the limits for strangers.
+    std::vector<LimitUse> limits(const Settings& in_force) const;
     /// Refusals use more than half of their memory.
     bool crowded_by_refusals() const;
     /// A command that forgets at most `limit` outcomes of each kind, the oldest, numbered up to `until`. The

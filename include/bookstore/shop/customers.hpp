@@ -99,6 +99,7 @@ public:
     bool empty() const { return counters_.last_row == 0; }
     /// Rises with every correction and erasure.
     std::uint64_t changes() const { return counters_.changes; }
+    std::size_t key_count() const { return keys_.size(); }
     /// Whether a ForgetCustomers with this time would change anything.
     bool has_keys_before(base::WallTime time) const;
     bool has_open_checkout(std::uint64_t id) const;
