@@ -123,6 +123,7 @@ struct CursorRow {
     EntryNumber first_checkout{};
     std::uint64_t shop_id = 0;
     EntryNumber shop_id_after{};
+    std::optional<std::uint64_t> followed;
     static constexpr auto fields() {
         return list(field("number", &CursorRow::number, {.min = 1, .max = entry_number_max}),
                     field("hash", &CursorRow::hash), field("journal_digest", &CursorRow::journal_digest),
@@ -130,7 +131,8 @@ struct CursorRow {
                     field("payments_digest", &CursorRow::payments_digest),
                     field("changes_digest", &CursorRow::changes_digest),
                     field("first_checkout", &CursorRow::first_checkout),
-                    field("shop_id", &CursorRow::shop_id), field("shop_id_after", &CursorRow::shop_id_after));
+                    field("shop_id", &CursorRow::shop_id), field("shop_id_after", &CursorRow::shop_id_after),
+                    field("followed", &CursorRow::followed));
     }
 };
 
@@ -286,6 +288,11 @@ struct OrderState::Impl {
     OrderOutcome apply(const StoreImage& command) { return images.apply(command); }
     OrderOutcome apply(const RemoveImages& command) { return images.apply(command); }
 
+    OrderOutcome apply(const NoteFollowing& command) {
+        cursor.followed = command.followed ? 1U : 0U;
+        return Done{};
+    }
+
     OrderOutcome apply(const SetShopId& command) {
         if (cursor.shop_id != 0) return Done{};
         cursor.shop_id = command.id.value;
@@ -394,6 +401,10 @@ ShopId OrderState::shop_id() const {
     return {impl_->cursor.shop_id, impl_->cursor.shop_id_after};
 }
 
+std::optional<bool> OrderState::is_followed() const {
+    return impl_->cursor.followed ? std::optional(impl_->cursor.followed != 0U) : std::nullopt;
+}
+
 std::vector<OrderNumber> OrderState::open_orders(OrderNumber after, std::size_t limit, bool falling) const {
     std::vector<OrderNumber> found;
     const auto take = [&](auto&& rows) {
@@ -470,6 +481,7 @@ void OrderState::restore(std::uint8_t table, const base::Row& row, OrderNumber l
         const auto value = static_cast<std::uint64_t>(in.integer(INT64_MIN, INT64_MAX));
         if (name == "shop_id") impl_->cursor.shop_id = value;
         if (name == "shop_id_after") impl_->cursor.shop_id_after = EntryNumber{value};
+        if (name == "followed") impl_->cursor.followed = value;
         return;
     }
     case followers_table: {

@@ -541,9 +541,18 @@ struct AdvanceFollower {
     bool operator==(const AdvanceFollower&) const = default;
 };
 
+/// Whether the owner expects a following backup to run.
+struct NoteFollowing {
+    static constexpr std::uint64_t feature_level = release_0_3_level;
+
+    bool followed = false;
+    static constexpr auto fields() { return list(&NoteFollowing::followed); }
+    bool operator==(const NoteFollowing&) const = default;
+};
+
 using OrderCommand =
     std::variant<RecordOrder, FollowJournal, AdvanceFollower, StoreCustomer, ChangeCustomers, ForgetCustomers,
-                 SetShopId, ChangeMails, NoteStripeAccount, StoreImage, RemoveImages>;
+                 SetShopId, ChangeMails, NoteStripeAccount, StoreImage, RemoveImages, NoteFollowing>;
 
 // ---- record::encode() and record::decode(), compiled once ----
 

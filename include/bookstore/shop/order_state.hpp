@@ -39,6 +39,7 @@ class Outbox;
 ///       digest         the sum of the hashes of the rows in `journal` and `movements`
 ///       first_checkout the first entry of a checkout, a stray payment or a change to an order
 ///       shop_id, shop_id_after   the ShopId
+///       followed       1 or 0, by the last NoteFollowing
 ///   open_orders(number, customer)
 ///   payments(entry, hash)
 ///       the entry that made each payment an order or a stray one, and a hash of its id
@@ -95,7 +96,8 @@ public:
     std::vector<OrderRange> recorded(OrderNumber first, std::size_t limit) const;
     Cursor cursor() const;
     ShopId shop_id() const;
-    const Settings* settings() const; ///< null until the first save; valid until the next command
+    std::optional<bool> is_followed() const; ///< nothing until the first NoteFollowing
+    const Settings* settings() const;        ///< null until the first save; valid until the next command
     /// At most `limit` open orders: above `after` in rising order, or below it in falling order.
     std::vector<OrderNumber> open_orders(OrderNumber after, std::size_t limit, bool falling = false) const;
     bool is_open(OrderNumber number) const;

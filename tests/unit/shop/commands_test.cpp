@@ -65,6 +65,7 @@ const std::vector<CatalogOutcome> catalog_outcomes{
 const std::vector<OrderCommand> order_commands{
     RecordOrder{{OrderNumber{17}, "key", base::WallTime{-5}, two_lines, 400}},
     RecordOrder{},
+    NoteFollowing{true},
 };
 
 const std::vector<OrderOutcome> order_outcomes{
@@ -102,6 +103,7 @@ TEST_CASE("the encoding in existing logs does not change", "[shop][codec]") {
     CHECK(encode(OrderCommand{
               RecordOrder{{OrderNumber{9}, "k", base::WallTime{1}, {{ItemId{3}, "T", 1, 5}}, 5}}}) ==
           std::string("\x01\x09\x01k\x02\x01\x03\x01T\x02\x0a\x0a"));
+    CHECK(encode(OrderCommand{NoteFollowing{true}}) == std::string("\x0c\x01"));
     CHECK(encode(OrderOutcome{InvalidCommand{}}) == std::string("\x02"));
 }
 
