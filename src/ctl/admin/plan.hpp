@@ -1,0 +1,53 @@
+#pragma once
+/// \file
+/// A change of a shop's hosts, as lines of shell. A command prints its plan, or carries it out with --run.
+#include <string>
+#include <vector>
+
+#include "ctl/command.hpp"
+
+namespace bookstore::ctl {
+
+/// What must hold on a host before any host is changed. Its command changes nothing, and fails if not.
+struct HostCheck {
+    std::string host;
+    std::string problem; ///< follows the host's name, and says what to do: "has another shop; ..."
+    std::string command;
+    bool is_printed = false; ///< also precedes the printed steps, because it protects data
+};
+
+/// A step must be safe to repeat at any later point of its plan.
+struct HostStep {
+    std::string host;  ///< as ssh knows it; this_machine needs no ssh
+    std::string doing; ///< follows the host's name in the line of progress: "starts its processes"
+    std::string command;
+    /// Files of this machine, as words of shell. If there are some, the step copies them to the folder
+    /// `command`. With --run it creates the folder, and each file arrives whole or not at all.
+    std::string files = {};
+};
+
+struct HostPlan {
+    std::vector<HostCheck> checks = {};
+    std::vector<HostStep> steps = {};
+    /// If ssh cannot reach one of these hosts at the start, its steps are left out.
+    std::vector<std::string> may_be_down = {};
+};
+
+inline const std::string this_machine = "localhost";
+inline constexpr CommandOption run_option{"run", "", "Checks all hosts over ssh, and runs the commands."};
+
+/// `text` as one word of shell.
+std::string shell_word(const std::string& text);
+/// Copies `files` to /etc/bookstored.
+HostStep copy_step(const std::string& host, const std::string& doing, const std::string& files);
+/// The line that an operator runs on this machine.
+std::string printed_step(const HostStep& step);
+
+/// Prints `introduction` and the lines, or JSON with "folder", "checks" and "commands".
+void print_plan(Context& context, const HostPlan& plan, const std::string& introduction);
+/// Connects to every host of the plan and makes all checks; only then takes the steps, one at a time. Uses
+/// no ssh for this machine's host name. In its steps, `bookstorectl` is this program. Progress and the
+/// output of commands go to the standard error. `plan` outlives the call. Throws CommandFailed.
+boost::asio::awaitable<void> run_plan(Context& context, const HostPlan& plan);
+
+} // namespace bookstore::ctl
