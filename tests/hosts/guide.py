@@ -73,7 +73,9 @@ def dependencies_of(packages):
 
 
 def make_packages(command, folder):
-    """Both packages are in `folder` afterwards."""
+    """Both packages are in `folder` afterwards. SHOP_PACKAGES names a folder that has them already."""
+    if ready := os.environ.get('SHOP_PACKAGES'):
+        return sorted(Path(shutil.copy(package, folder)) for package in Path(ready).glob('*.deb'))
     if RELEASE:
         command = command.replace('scripts/package', f'scripts/in-release {RELEASE} scripts/package')
         made = run(*command.replace(' packages', ' /packages').split(), cwd=TOP, timeout=7200)
