@@ -94,11 +94,13 @@ class Packages(unittest.TestCase):
         self.assertNotEqual(before[1], after[1])
         self.assertEqual('active', on(2, 'systemctl is-active bookstored-backup.timer'))
 
-    def test_7_removed_packages_leave_the_data_and_purged_ones_nothing(self):
+    def test_7_removed_and_purged_packages_leave_the_data(self):
         on(2, 'apt-get remove -y bookstored && ! pgrep -x bookstored && test -e /var/lib/bookstored/catalog-1/catalog/state.db')
         on(2, 'apt-get install -y ./newer/*.deb')
         wait_until(is_whole, 'all replicas are up after the installation')
-        on(2, 'apt-get purge -y bookstored bookstorectl')
+        said = on(2, 'apt-get purge -y bookstored bookstorectl')
+        on(2, 'test -e /var/lib/bookstored/catalog-1/catalog/state.db && test -e /etc/bookstored/secret')
+        on(2, said.split('for good: ')[1].splitlines()[0])
         self.assertEqual('', on(2, 'find / -xdev -name "*bookstore*" -not -path "/root/*"'))
         self.assertEqual('running', on(2, 'systemctl is-system-running'))
 
