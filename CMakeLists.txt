@@ -18,7 +18,7 @@ include(Dependencies)
 include(Layers)
 
 # The largest part comes first, so that it starts first. It should take about as long as the other two together.
-bookstore_part(service record shop protocol papers
+bookstore_part(service record shop protocol papers findings
                roles/group roles/link roles/catalog roles/compat roles/order roles/frontend server)
 bookstore_part(platform base verify consensus storage net http rpc cluster replication import outside)
 bookstore_part(commands offline legacy ctl lab)
@@ -43,6 +43,7 @@ bookstore_layer(protocol    NEEDS replication consensus cluster rpc http net sho
 bookstore_layer(papers      NEEDS protocol outside cluster http shop record base LIBRARIES Boost::json ICU::i18n PkgConfig::cmark)
 bookstore_embed_folder(papers src/papers/templates papers::template_files)
 bookstore_embed_folder(papers src/papers/languages papers::language_files)
+bookstore_layer(findings    NEEDS papers protocol outside cluster http net shop record base LIBRARIES Boost::json)
 
 set(below_roles protocol outside cluster replication consensus storage rpc http net import shop record base)
 bookstore_layer(roles/group    NEEDS ${below_roles})
@@ -50,12 +51,12 @@ bookstore_layer(roles/link     NEEDS roles/group ${below_roles})
 bookstore_layer(roles/catalog  NEEDS roles/link roles/group ${below_roles})
 bookstore_layer(roles/compat   NEEDS roles/link roles/group ${below_roles})
 bookstore_layer(roles/order    NEEDS roles/compat roles/link roles/group papers ${below_roles})
-bookstore_layer(roles/frontend NEEDS roles/compat roles/link roles/group papers ${below_roles} LIBRARIES ZLIB::ZLIB)
+bookstore_layer(roles/frontend NEEDS roles/compat roles/link roles/group findings papers ${below_roles} LIBRARIES ZLIB::ZLIB)
 bookstore_embed(roles/frontend docs/openapi.json roles::frontend::openapi_json)
 bookstore_embed_folder(roles/frontend src/web/dist/bookstored roles::frontend::web_files)
 bookstore_layer(server NEEDS roles/frontend roles/order roles/catalog roles/group ${below_roles} LIBRARIES PkgConfig::systemd)
 
-bookstore_layer(ctl NEEDS legacy offline ${below_roles})
+bookstore_layer(ctl NEEDS legacy offline findings papers ${below_roles})
 bookstore_layer(lab NEEDS ctl verify ${below_roles})
 bookstore_embed(lab etc/classics.csv ctl::demo::classics_csv)
 bookstore_embed_folder(lab etc/classics ctl::demo::classics_files)

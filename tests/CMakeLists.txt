@@ -56,7 +56,7 @@ add_custom_target(unit_tests) # what scripts/test -L unit builds
 set(roles_tests_need server)
 set(api_tests_need server ctl)
 set(ctl_tests_need lab)
-set(asio_layers net http rpc cluster replication offline outside protocol papers roles api ctl lab)
+set(asio_layers net http rpc cluster replication offline outside protocol papers findings roles api ctl lab)
 foreach(layer base record shop import verify consensus storage ${asio_layers})
   if(NOT ${layer}_tests_need)
     set(${layer}_tests_need ${layer})

@@ -179,6 +179,16 @@ void set_mail_address(Config& config, const std::string& text) {
     config.mail.*member = text;
 }
 
+void set_staff(Config& config, const std::string& text) {
+    set_mail_address<&MailSettings::staff>(config, text);
+    config.mail.alerts = text;
+}
+
+/// Runs after set_staff(), as the table has them.
+void set_alerts(Config& config, const std::string& text) {
+    if (!text.empty()) set_mail_address<&MailSettings::alerts>(config, text == "none" ? "" : text);
+}
+
 void set_webhooks(Config& config, const Values& values) {
     if (values.size() > webhooks_max)
         throw ConfigError("allowed are at most " + std::to_string(webhooks_max) + " lines");
@@ -273,7 +283,10 @@ const std::array checkout_table{
     Key{"mail", "from", "ADDRESS", "", "", {}, mailbox_allowed, "The sender of all mails.",
         &set_mail_address<&MailSettings::from>},
     Key{"mail", "staff", "ADDRESS", "", "", {}, mailbox_allowed, "Gets a note of each new order.",
-        &set_mail_address<&MailSettings::staff>},
+        &set_staff},
+    Key{"mail", "alerts", "ADDRESS", "", "", {}, "none, or an address such as owner@example.org",
+        "Gets a mail when something is wrong with the shop, and when all is well again. Without it, staff does. none: nobody.",
+        &set_alerts},
 
     Key{"webhook", "endpoint", "LINE", "", "", {}, "URL SECRET-FILE, e.g. https://erp.example/hook /etc/bookstored/erp-secret",
         "URL SECRET-FILE: gets each entry of the journal, signed as Standard Webhooks specifies. May be repeated.",
@@ -337,6 +350,7 @@ void check_checkout_keys(Config& config, const AsWritten& as_written) {
     const MailSettings& mail = config.mail;
     if (!mail.server.empty()) require_key(!mail.from.empty(), "mail.from", "mail.server");
     if (!mail.staff.empty()) require_key(!mail.server.empty(), "mail.server", "mail.staff");
+    if (!mail.alerts.empty()) require_key(!mail.server.empty(), "mail.server", "mail.alerts");
     if (!mail.user.empty()) require_key(!mail.password_file.empty(), "mail.password-file", "mail.user");
     if (!mail.password_file.empty()) require_key(!mail.user.empty(), "mail.user", "mail.password-file");
     std::error_code unreadable;

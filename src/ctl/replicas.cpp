@@ -4,8 +4,8 @@
 
 #include <bookstore/protocol/heartbeat.hpp>
 
-#include "ctl/admin/doctor_checks.hpp"
 #include "ctl/shop_api.hpp"
+#include <bookstore/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {
@@ -136,7 +136,7 @@ http::ClientRequest with_token(const Context& context, http::ClientRequest reque
 awaitable<std::uint64_t> ask_shop_id(Context& context, std::string except) {
     const auto processes = co_await find_processes(context);
     const auto executor = co_await boost::asio::this_coro::executor;
-    std::vector<doctor::Process> serving;
+    std::vector<findings::Process> serving;
     TaskGroup calls(executor);
     for (const ReplicaAddress& process : processes) {
         if (process.role == "frontend" || process.role == except) continue;
@@ -144,12 +144,12 @@ awaitable<std::uint64_t> ask_shop_id(Context& context, std::string except) {
             auto answer = co_await send_to(context, to->endpoint, "", http::Verb::get, "/readyz");
             if (!answer || answer->status != 200) co_return;
             answer = co_await send_to(context, to->endpoint, "", http::Verb::get, "/metrics");
-            if (answer) serving.emplace_back().samples = doctor::parse_metrics(answer->body);
+            if (answer) serving.emplace_back().samples = findings::parse_metrics(answer->body);
         };
         calls.start(std::move(call));
     }
     co_await calls.wait();
-    co_return doctor::usual_shop_id(serving);
+    co_return findings::usual_shop_id(serving);
 }
 
 } // namespace bookstore::ctl

@@ -91,19 +91,26 @@ bool concerns_staff(const shop::Entry& entry) {
 
 Mail make_mail(const cluster::Config& config, const std::string& shop_name, const shop::Entry& entry,
                const Letter& letter, const std::optional<shop::Customer>& customer) {
-    const std::string& from = config.mail.from;
-    Mail mail{customer ? customer->email : config.mail.staff, ""};
+    // With the time, it differs from the ids of an earlier shop at this domain. Mailboxes drop known ids.
+    const std::string id = std::to_string(number(entry.number)) + "." +
+                           std::to_string(static_cast<std::int64_t>(entry.at)) +
+                           (customer ? ".customer" : ".staff");
+    return make_mail({config.mail.from, shop_name, customer ? customer->email : config.mail.staff,
+                      customer ? customer->name : "", entry.at, id},
+                     letter);
+}
+
+Mail make_mail(const Envelope& envelope, const Letter& letter) {
+    const std::string& from = envelope.from;
+    Mail mail{envelope.to, ""};
     const auto header = [&](std::string_view name, std::string_view value) {
         mail.message.append(name).append(": ").append(value).append("\r\n");
     };
-    header("From", mailbox_of(shop_name, from));
-    header("To", mailbox_of(customer ? customer->name : "", to_one_line(mail.to)));
+    header("From", mailbox_of(envelope.from_name, from));
+    header("To", mailbox_of(envelope.to_name, to_one_line(mail.to)));
     header("Subject", to_header_text(letter.subject));
-    header("Date", mail_date(entry.at));
-    // With the time, it differs from the ids of an earlier shop at this domain. Mailboxes drop known ids.
-    header("Message-ID", "<" + std::to_string(number(entry.number)) + "." +
-                             std::to_string(static_cast<std::int64_t>(entry.at)) +
-                             (customer ? ".customer@" : ".staff@") + from.substr(from.rfind('@') + 1) + ">");
+    header("Date", mail_date(envelope.at));
+    header("Message-ID", "<" + envelope.id + "@" + from.substr(from.rfind('@') + 1) + ">");
     header("Auto-Submitted", "auto-generated");
     header("MIME-Version", "1.0");
     header("Content-Type", "text/plain; charset=utf-8");

@@ -110,13 +110,6 @@ Values order_values(const Shop& settings, roles::ShownOrder order) {
     return values;
 }
 
-/// A mail's first paragraph is its subject.
-outside::Letter write_letter(const Shop& settings, const std::string& name, const Values& values) {
-    const std::string text = Renderer(settings.locale, settings.time_zone).render(name, values);
-    const std::size_t end = text.find("\n\n");
-    return {outside::to_one_line(text.substr(0, end)), text.substr(end + 2)};
-}
-
 /// `on.order_placed` is true for an entry order.placed.
 void add_entry(Values& values, const shop::Entry& entry) {
     values["entry"] = json_of(entry);
@@ -199,6 +192,12 @@ std::string Printer::document() {
 }
 
 // ---- Mails ----
+
+outside::Letter write_letter(const Shop& settings, const std::string& name, const Values& values) {
+    const std::string text = Renderer(settings.locale, settings.time_zone).render(name, values);
+    const std::size_t end = text.find("\n\n");
+    return {outside::to_one_line(text.substr(0, end)), text.substr(end + 2)};
+}
 
 std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
                                                   const roles::ShownOrder& order,

@@ -89,6 +89,56 @@ void answer_announcements(const NodeContext& context) {
     serve(context.transport, method::supported_level, std::move(tell_level));
 }
 
+/// No rule reads comments and histograms' buckets, which are most of the text.
+std::string plain_samples(std::string_view metrics) {
+    std::string kept;
+    while (!metrics.empty()) {
+        const std::string_view line = metrics.substr(0, std::min(metrics.find('\n'), metrics.size() - 1) + 1);
+        if (!line.starts_with('#') && line.find("_bucket{") == std::string_view::npos) kept += line;
+        metrics.remove_prefix(line.size());
+    }
+    return kept;
+}
+
+void answer_reports(const NodeContext& context, const Node& own, std::function<std::string()> more_metrics) {
+    auto report = [&metrics = context.metrics, &own,
+                   more = std::move(more_metrics)](NoRequest, base::TimePoint) -> Call<ProcessReport> {
+        const Readiness readiness = own.readiness();
+        ProcessReport made;
+        if (!readiness.ready) made.unready = readiness.reason;
+        made.metrics = plain_samples(metrics.expose() + (more ? more() : ""));
+        made.status = own.status_report();
+        co_return made;
+    };
+    serve(context.transport, method::report, std::move(report));
+}
+
+/// A text that is lost costs one mail too many or too few, so a failure is only logged.
+Memo memo_in(const std::filesystem::path& file, base::Scheduler& scheduler) {
+    constexpr std::size_t bytes_max = 1 << 20;
+    Memo memo;
+    try {
+        if (std::filesystem::exists(file))
+            memo.at_start = storage::File(file, storage::File::Mode::read).read_at(0, bytes_max);
+    } catch (const std::exception& e) {
+        base::log::warning("cannot read which findings were mailed", {{"reason", e.what()}});
+    }
+    memo.keep = [file, &scheduler, worker = std::shared_ptr<base::Worker>()](std::string text) mutable {
+        if (!worker) worker = base::make_thread_worker(scheduler, "alarm", base::Priority::background);
+        auto job = [file, text = std::move(text)] {
+            storage::File written(file, storage::File::Mode::truncate);
+            written.append(text);
+            written.sync_data();
+        };
+        worker->submit(std::move(job), [](const std::exception_ptr& failure) {
+            if (failure)
+                base::log::warning("cannot store which findings were mailed",
+                                   {{"reason", base::describe(failure)}});
+        });
+    };
+    return memo;
+}
+
 /// The transport of all nodes. Leases and elections must not wait behind large messages.
 rpc::Transport& with_detours(const NodeContext& host) {
     const base::Duration probe_time = std::max(cluster::Health().timeout, host.config.health.timeout);
@@ -133,11 +183,13 @@ Disks files_in(const storage::DataDirectory& directory, base::Scheduler& schedul
         };
         worker->submit(std::move(job), std::move(done));
     };
-    return {open_files_in(directory, scheduler), exists, std::move(erase)};
+    return {open_files_in(directory, scheduler), exists, std::move(erase),
+            memo_in(directory.path() / "alarm", scheduler)};
 }
 
 std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& host, const Disks& disks,
-                                              cluster::HealthMonitor::Probe probe) {
+                                              cluster::HealthMonitor::Probe probe,
+                                              std::function<std::string()> more_metrics) {
     rpc::Transport& transport = with_detours(host);
     const NodeContext context = host.with(*host.time, transport);
     std::vector<std::unique_ptr<Node>> nodes;
@@ -147,11 +199,12 @@ std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& host, const Dis
     if (context.config.role == Role::frontend) {
         nodes.push_back(make_tie_breaker_host(context, Role::catalog, &make_catalog_node, disks));
         nodes.push_back(make_tie_breaker_host(context, Role::order, &make_order_node, disks));
-        nodes.push_back(make_frontend_node(context, std::move(probe)));
+        nodes.push_back(make_frontend_node(context, std::move(probe), disks.alarm));
     }
     nodes.insert(nodes.begin(), make_process_gauges(context, *nodes.back()));
     context.transport.set_gate(context.gate);
     answer_announcements(context);
+    answer_reports(context, *nodes.back(), std::move(more_metrics));
     return nodes;
 }
 

@@ -224,6 +224,9 @@ private:
     roles::NodeContext context();
     bool tolerates(std::string_view fingerprint, rpc::Method method) const;
     std::vector<http::Route> routes();
+    std::string own_metrics() const {
+        return process_metrics(config_, certificates_, reload_refused_, scheduler_->wall_now());
+    }
     void listen();
     void wait_for_signal();
     void on_stop_signal();
@@ -288,7 +291,8 @@ Process::Process(cluster::Config config, Reread reread, Certificates certificate
       client_(loop_, *scheduler_, {}, connect_),
       outside_(is_rehearsal(config_) ? nullptr : outside::make_curl_network(*scheduler_)),
       nodes_(make_nodes(context(), files_in(directory, *scheduler_),
-                        roles::http_probe(client_, config_.credentials.cluster))),
+                        roles::http_probe(client_, config_.credentials.cluster),
+                        [this] { return own_metrics(); })),
       router_(routes(), config_.credentials),
       public_router_(http::public_routes(routes(), config_.public_office), config_.credentials),
       server_(loop_, *scheduler_, router_, config_.http, metrics_),
@@ -372,9 +376,7 @@ std::vector<http::Route> Process::routes() {
           [](http::Request&) { return http::text_response("ok\n"); });
     route(get, "/readyz", internal, [this](http::Request&) { return answer_ready(readiness()); });
     route(get, "/metrics", internal, [this](http::Request&) {
-        http::Response response =
-            http::text_response(metrics_.expose() + process_metrics(config_, certificates_, reload_refused_,
-                                                                    scheduler_->wall_now()));
+        http::Response response = http::text_response(metrics_.expose() + own_metrics());
         response.content_type = "text/plain; version=0.0.4; charset=utf-8";
         return response;
     });

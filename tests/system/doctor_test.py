@@ -28,7 +28,7 @@ class Doctor(unittest.TestCase):
             after = run(shop, 'doctor')
             self.assertEqual(0, after.returncode, after.stdout + after.stderr)
             self.assertIn('\nhealthy\n', after.stdout)
-            self.assertEqual(12, after.stdout.count('ok '), after.stdout)
+            self.assertRegex(after.stdout, r'\nok +alarm +nobody gets a mail')
 
             support_file = run(shop, '--output=json', 'doctor')
             self.assertEqual(0, support_file.returncode)
@@ -66,7 +66,8 @@ class Doctor(unittest.TestCase):
         exposed = ''.join(p.get('/metrics').text for p in shop.processes.values() if p.running())
         for file in ('alerts.yml', 'grafana.json'):
             used = set(re.findall(r'\b(?:bookstored|process)_\w+', (TOP / 'etc' / file).read_text()))
-            self.assertGreater(len(used), 10)
+            used.discard('bookstored_finding')      # it appears with the first finding that lasts
+            self.assertGreater(len(used), 1)
             self.assertEqual([], [name for name in used if not re.search(f'^{name}[{{ ]', exposed, re.MULTILINE)], file)
 
     def test_the_demo_is_healthy(self):

@@ -35,6 +35,7 @@ struct MailSettings {
     std::filesystem::path password_file;
     std::filesystem::path ca_file; ///< empty: the system's authorities
     std::string from, staff;
+    std::string alerts; ///< gets the mails about findings; empty: nobody
 };
 
 struct WebhookEndpoint {

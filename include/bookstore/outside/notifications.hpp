@@ -28,6 +28,12 @@ bool concerns_staff(const shop::Entry& entry);
 /// Replaces line breaks, other control characters, overrides of the direction and invalid UTF-8 by spaces.
 std::string to_one_line(std::string_view text);
 
+struct Envelope {
+    std::string from, from_name, to, to_name;
+    base::WallTime at{};
+    std::string id; ///< the Message-ID before the sender's domain
+};
+Mail make_mail(const Envelope& envelope, const Letter& letter);
 /// Addresses the letter to the customer, or else to the staff. Date and Message-ID come from the entry.
 Mail make_mail(const cluster::Config& config, const std::string& shop_name, const shop::Entry& entry,
                const Letter& letter, const std::optional<shop::Customer>& customer);

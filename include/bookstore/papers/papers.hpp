@@ -52,6 +52,9 @@ private:
     std::string sheets_;
 };
 
+/// Fills a template of plain text, whose first paragraph is the subject.
+outside::Letter write_letter(const Shop& settings, const std::string& name,
+                             const boost::json::object& values);
 /// For an entry that outside::may_concern_customer(). Nothing for a payment that leaves no debt.
 std::optional<outside::Letter> letter_to_customer(const Shop& settings, const shop::Entry& entry,
                                                   const roles::ShownOrder& order,

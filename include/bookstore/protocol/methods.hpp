@@ -85,6 +85,18 @@ struct ClockReading {
     }
 };
 
+/// What a process says about itself, as its answers to GET /readyz, /metrics and /v1/status do.
+struct ProcessReport {
+    std::string unready; ///< why it cannot serve; empty: it can
+    std::string metrics;
+    std::string status; ///< only of a frontend
+    static constexpr auto fields() {
+        return list(field(&ProcessReport::unready, {.binary = true}),
+                    field(&ProcessReport::metrics, {.binary = true}),
+                    field(&ProcessReport::status, {.binary = true}));
+    }
+};
+
 /// Every call can be repeated. The header of a request names the feature level that it needs.
 namespace method {
 inline constexpr Method<Query, QueryAnswer> query{0x1000, Callee::catalog};
@@ -142,6 +154,8 @@ inline constexpr Method<NoRequest, Overdue> find_overdue{0x3011, Callee::catalog
 inline constexpr Method<shop::ShopId, shop::ShopId> offer_shop_id{0x3021, Callee::catalog};
 /// Answers the highest feature level that the process supports.
 inline constexpr Method<NoRequest, std::uint64_t> supported_level{0x3030, Callee::process};
+/// Releases before 0.3.0 lack it.
+inline constexpr Method<NoRequest, ProcessReport> report{0x3050, Callee::process};
 } // namespace method
 
 /// Whether the callee runs an earlier release, which does not have the method. The feature level cannot tell:

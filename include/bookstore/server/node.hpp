@@ -10,8 +10,11 @@ namespace bookstore::server {
 roles::Disks files_in(const storage::DataDirectory& directory, base::Scheduler& scheduler);
 
 /// The nodes of this process. The last one belongs to the role itself and speaks for the process's readiness.
-std::vector<std::unique_ptr<roles::Node>>
-make_nodes(const roles::NodeContext& context, const roles::Disks& disks, cluster::HealthMonitor::Probe probe);
+/// `more_metrics` returns those that `context.metrics` lacks.
+std::vector<std::unique_ptr<roles::Node>> make_nodes(const roles::NodeContext& context,
+                                                     const roles::Disks& disks,
+                                                     cluster::HealthMonitor::Probe probe,
+                                                     std::function<std::string()> more_metrics = {});
 
 /// For a process whose line is retired: its address in the roster on its disk, because its group may still
 /// need its vote. Throws cluster::ConfigError when no group does.

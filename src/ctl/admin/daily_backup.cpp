@@ -18,8 +18,8 @@
 #include <bookstore/storage/file.hpp>
 
 #include "ctl/admin/backup.hpp"
-#include "ctl/admin/doctor_checks.hpp"
 #include "ctl/replicas.hpp"
+#include <bookstore/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {
@@ -57,7 +57,7 @@ awaitable<BackupOfDay> ask_about_backup(Context& context, const DailyRun& run) {
         const auto answer = co_await send_to(context, replica.endpoint, "", http::Verb::get, "/metrics");
         if (!answer || answer->status != 200) continue;
         const double now = base::unix_seconds(context.scheduler.wall_now());
-        for (const doctor::Sample& sample : doctor::parse_metrics(answer->body)) {
+        for (const findings::Sample& sample : findings::parse_metrics(answer->body)) {
             if (sample.name == "bookstored_backup_timestamp_seconds" && local_day(sample.value) == run.day)
                 co_return BackupOfDay::stored;
             if (sample.name == "bookstored_backup_attempt_timestamp_seconds" &&

@@ -3,28 +3,20 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "ctl/admin/doctor_checks.hpp"
 #include "ctl/admin/entrance_check.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
+#include <bookstore/findings/findings.hpp>
 
 namespace bookstore::ctl {
 namespace {
 
 using boost::asio::awaitable;
-using doctor::Process;
-using doctor::Severity;
+using findings::Process;
+using findings::Severity;
 namespace json = boost::json;
 
-/// How far the process's clock is ahead, if its answer was made in the middle of the call.
-void compare_clocks(Process& process, base::WallTime asked, base::WallTime answered) {
-    process.ahead_error = (base::unix_seconds(answered) - base::unix_seconds(asked)) / 2;
-    for (const doctor::Sample& sample : process.samples)
-        if (sample.name == "bookstored_time_seconds")
-            process.ahead = sample.value - base::unix_seconds(asked) - process.ahead_error;
-}
-
-awaitable<void> ask(Context& context, Process& process) {
+awaitable<void> ask(Context& context, Process& process, std::string& metrics) {
     auto answer = co_await send_to(context, process.endpoint, "", http::Verb::get, "/readyz");
     if (answer && answer->status != 200) process.unready = problem_text(*answer);
     const base::WallTime asked = context.scheduler.wall_now(); // the connection is open now
@@ -33,9 +25,8 @@ awaitable<void> ask(Context& context, Process& process) {
         process.failure = answer ? problem_text(*answer) : answer.error().message();
         co_return;
     }
-    process.metrics = answer->body;
-    process.samples = doctor::parse_metrics(answer->body);
-    compare_clocks(process, asked, context.scheduler.wall_now());
+    metrics = answer->body;
+    process.take_metrics(metrics, asked, context.scheduler.wall_now());
     if (!process.name.starts_with("frontend")) co_return;
     const auto status = co_await send_to(context, process.endpoint, "", http::Verb::get, "/v1/status");
     boost::system::error_code ignored; // it stays null
@@ -43,7 +34,7 @@ awaitable<void> ask(Context& context, Process& process) {
 }
 
 /// Frontends send neither of these headers. A proxy that adds none cannot be seen.
-awaitable<void> look_for_proxy(Context& context, doctor::ClientEndpoint& client) {
+awaitable<void> look_for_proxy(Context& context, findings::ClientEndpoint& client) {
     const auto answer = co_await send_to(context, client.endpoint, "", http::Verb::get, "/healthz");
     if (!answer) co_return;
     for (const char* header : {"Via", "Server"})
@@ -51,7 +42,7 @@ awaitable<void> look_for_proxy(Context& context, doctor::ClientEndpoint& client)
 }
 
 /// The package's folder belongs to the package's shop, and most users cannot read it.
-void look_at_backups(const Options& options, doctor::Facts& facts) {
+void look_at_backups(const Options& options, findings::Facts& facts) {
     const auto named = options.setting("backups");
     if (!named && options.config != "/etc/bookstored/bookstored.conf") return;
     std::error_code error;
@@ -64,43 +55,41 @@ void look_at_backups(const Options& options, doctor::Facts& facts) {
 
 // Output
 
-void print_text(const std::vector<doctor::Check>& checks, Context& context) {
+void print_text(const std::vector<findings::Check>& checks, Context& context) {
     TextTable table({{"RESULT", Align::left}, {"CHECK", Align::left}, {"FOUND", Align::left}});
-    std::size_t findings = 0;
-    for (const doctor::Check& check : checks) {
+    std::size_t count = 0;
+    for (const findings::Check& check : checks) {
         if (check.findings.empty())
             table.add({context.style.green("ok"), check.name, printable(check.summary)});
-        for (const doctor::Finding& finding : check.findings) {
+        for (const findings::Finding& finding : check.findings) {
             const std::string severity(to_string(finding.severity));
             table.add({finding.severity == Severity::error ? context.style.red(severity)
                                                            : context.style.yellow(severity),
                        check.name, printable(finding.where + ": " + finding.problem)});
             table.add({"", "", "-> " + printable(finding.remedy)});
-            ++findings;
+            ++count;
         }
     }
     context.out << table.text(context.style)
-                << context.style.bold(findings == 0   ? "healthy"
-                                      : findings == 1 ? "1 finding"
-                                                      : std::to_string(findings) + " findings")
+                << context.style.bold(count == 0   ? "healthy"
+                                      : count == 1 ? "1 finding"
+                                                   : std::to_string(count) + " findings")
                 << "\n";
 }
 
-json::object to_json(const doctor::Check& check) {
-    json::array findings;
-    for (const doctor::Finding& finding : check.findings)
-        findings.push_back(json::object{{"severity", to_string(finding.severity)},
-                                        {"where", finding.where},
-                                        {"problem", finding.problem},
-                                        {"remedy", finding.remedy}});
+json::object to_json(const findings::Check& check) {
+    json::array found;
+    for (const findings::Finding& finding : check.findings)
+        found.push_back(findings::to_json(finding));
     return {{"check", check.name},
             {"summary", check.findings.empty() ? json::value(check.summary) : json::value(nullptr)},
-            {"findings", std::move(findings)}};
+            {"findings", std::move(found)}};
 }
 
-void print_json(const std::vector<doctor::Check>& checks, const doctor::Facts& facts, Context& context) {
+void print_json(const std::vector<findings::Check>& checks, const findings::Facts& facts,
+                const std::map<std::string, std::string>& metrics, Context& context) {
     json::array checked, endpoints, processes;
-    for (const doctor::Check& check : checks)
+    for (const findings::Check& check : checks)
         checked.push_back(to_json(check));
     for (const auto& [endpoint, proxy] : facts.client_endpoints)
         endpoints.push_back(json::object{{"address", net::to_string(endpoint)}, {"proxy", proxy}});
@@ -111,7 +100,7 @@ void print_json(const std::vector<doctor::Check>& checks, const doctor::Facts& f
                                          {"unready", process.unready},
                                          {"clock_ahead_s", process.ahead},
                                          {"status", process.status},
-                                         {"metrics", process.metrics}});
+                                         {"metrics", metrics.at(process.name)}});
     const json::object out{{"at", base::to_iso8601(context.scheduler.wall_now())},
                            {"checks", std::move(checked)},
                            {"endpoints", std::move(endpoints)},
@@ -120,7 +109,7 @@ void print_json(const std::vector<doctor::Check>& checks, const doctor::Facts& f
 }
 
 awaitable<int> examine_shop(Context& context) {
-    doctor::Facts facts;
+    findings::Facts facts;
     look_at_backups(context.options, facts);
     facts.now = base::unix_seconds(context.scheduler.wall_now());
     const auto processes = co_await find_processes(context);
@@ -129,19 +118,20 @@ awaitable<int> examine_shop(Context& context) {
     for (const net::Endpoint& endpoint : context.options.endpoints)
         facts.client_endpoints.push_back({endpoint});
     TaskGroup questions(co_await boost::asio::this_coro::executor);
+    std::map<std::string, std::string> metrics; // by process
     for (Process& process : facts.processes)
-        questions.start([&] { return ask(context, process); });
-    for (doctor::ClientEndpoint& client : facts.client_endpoints)
+        questions.start([&] { return ask(context, process, metrics[process.name]); });
+    for (findings::ClientEndpoint& client : facts.client_endpoints)
         questions.start([&] { return look_for_proxy(context, client); });
     co_await questions.wait();
 
-    std::vector<doctor::Check> checks = doctor::examine(facts);
+    std::vector<findings::Check> checks = findings::examine(facts);
     const auto entrance = co_await doctor::examine_entrance(context, facts);
     if (entrance) checks.push_back(*entrance);
-    context.json() ? print_json(checks, facts, context) : print_text(checks, context);
+    context.json() ? print_json(checks, facts, metrics, context) : print_text(checks, context);
     int status = 0;
-    for (const doctor::Check& check : checks)
-        for (const doctor::Finding& finding : check.findings)
+    for (const findings::Check& check : checks)
+        for (const findings::Finding& finding : check.findings)
             if (status != 1) status = finding.severity == Severity::unknown ? 3 : 1;
     co_return status;
 }

@@ -133,7 +133,7 @@ Check judge_entrance(const EntranceFacts& facts) {
         if (host.failure.empty()) working.push_back(host.name);
     }
     const auto warn = [&](const std::string& where, const std::string& problem, const std::string& remedy) {
-        check.findings.push_back({Severity::warning, where, problem, remedy});
+        check.findings.push_back({"entrance-incomplete", Severity::warning, where, problem, remedy});
     };
     const std::string repair =
         facts.is_recorded ? "run " + std::string(entrance_script) + " on there; see journalctl -u caddy"

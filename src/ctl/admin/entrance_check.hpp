@@ -8,7 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "ctl/admin/doctor_checks.hpp"
+#include <bookstore/findings/findings.hpp>
+
 #include "ctl/admin/entrance.hpp"
 #include "ctl/command.hpp"
 
@@ -24,6 +25,8 @@ boost::asio::awaitable<HostAddresses> addresses_of_host(Context& context, std::s
 std::optional<Entrance> recorded_entrance(const std::filesystem::path& config_file);
 
 namespace doctor {
+
+using findings::Check, findings::Facts, findings::Finding, findings::Process, findings::Severity;
 
 struct EntranceHost {
     std::string name;

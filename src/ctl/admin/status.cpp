@@ -134,6 +134,16 @@ std::string show_versions(const json::array& replicas, const Style& style) {
     return out;
 }
 
+std::string show_findings(const json::array& findings, const Style& style) {
+    std::string out;
+    for (const json::value& finding : findings) {
+        const std::string severity = text(finding, "severity");
+        out += (severity == "error" ? style.red(severity) : style.yellow(severity)) + ": " +
+               text(finding, "where") + ": " + text(finding, "problem") + "\n";
+    }
+    return out.empty() ? out : "\n" + out + "bookstorectl doctor names the remedies.\n";
+}
+
 std::string show_cache(const json::value& cache) {
     const auto count = [&](std::string_view name) { return member_or_default<std::uint64_t>(cache, name); };
     const std::uint64_t hits = count("hits"), reads = hits + count("misses");
@@ -161,7 +171,7 @@ std::string show_status(const json::value& status, const net::Endpoint& frontend
         out += "tie-breaker of the " + text(breaker, "group") + " group: " + text(breaker, "address") + "\n";
     if (find_member<std::string>(status, "shop_id")) out += "shop id: " + text(status, "shop_id") + "\n";
     if (const auto cache = find_member<json::value>(status, "cache")) out += show_cache(*cache);
-    return out;
+    return out + show_findings(member_or_default<json::array>(status, "findings"), style);
 }
 
 awaitable<std::string> read_status(Context& context) {
@@ -220,9 +230,8 @@ const Command status_command{
         "is damaged. Replicas of a role that are at the same version must have the same digest; one that\n"
         "differs is shown in red. Below: slots of a group without a voter, a change of the members, "
         "processes\n"
-        "whose replica lines differ from the members, which version each process runs while they differ, "
-        "and\n"
-        "the frontend's cache.\n",
+        "whose replica lines differ from the members, which version each process runs while they differ,\n"
+        "the frontend's cache, and the findings.\n",
     .options = status_options,
     .run = &status,
 };

@@ -60,7 +60,7 @@ MessageKind kind_of(const rpc::Frame& frame) {
         if (*of_group == GroupMethod::snapshot) return MessageKind::replication;
         return MessageKind::other;
     }
-    if (method == rpc::probe_method) return MessageKind::health;
+    if (method == rpc::probe_method || method == roles::method::report) return MessageKind::health;
     namespace between_roles = roles::method;
     if (method == between_roles::purchase) return MessageKind::purchase;
     if (method == between_roles::query || method == between_roles::find_order) return MessageKind::read;

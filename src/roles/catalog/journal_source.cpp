@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <prometheus/counter.h>
+#include <prometheus/gauge.h>
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
@@ -70,6 +71,10 @@ awaitable<void> JournalSource::stop_selling(shop::Cursor orders, base::TimePoint
     if (!applied || !state.waits_for_order_number()) co_return;
     skipped_to_ = 0;
     found_behind_.Increment();
+    context_.metrics
+        .gauge("bookstored_catalog_behind_timestamp_seconds",
+               "When this leader last found its group behind the order group")
+        .Set(base::unix_seconds(scheduler_.wall_now()));
     base::log::error("the catalog is behind the order group, as after the return of an older disk; taking "
                      "over the missing entries",
                      {{"catalog_at", number(head.number)}, {"orders_at", number(orders.number)}});

@@ -3,6 +3,8 @@
 #include <optional>
 #include <string>
 
+#include <boost/json/serialize.hpp>
+
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/http/problem.hpp>
@@ -22,7 +24,7 @@
 #include "roles/frontend/pages/web_pages.hpp"
 #include "roles/frontend/replica_selector.hpp"
 #include "roles/frontend/settings/staff_routes.hpp"
-#include "roles/frontend/status.hpp"
+#include "roles/frontend/watcher.hpp"
 #include "roles/group/group_member.hpp"
 
 namespace bookstore::roles {
@@ -45,17 +47,21 @@ CacheLimits cache_limits(const cluster::Config& config) {
 
 class FrontendNode final : public Node {
 public:
-    FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe);
+    FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe, Memo alarm);
 
     std::vector<http::Route> routes() override;
     http::CachedResponder cached_responder() override;
     void start() override;
     Readiness readiness() const override;
+    std::string status_report() const override;
     awaitable<void> stop(base::TimePoint deadline) override;
 
 private:
     awaitable<std::string> description(shop::ItemId item, base::TimePoint deadline);
     void purchase_routes(Routes& routes);
+    boost::json::object status() const {
+        return status_of(context_, monitor_, cache_, metrics_, events_, readiness(), settings_);
+    }
 
     // Internal protocol.
     awaitable<base::result<InvalidationAnswer>> invalidate(Invalidation message, base::TimePoint);
@@ -82,6 +88,7 @@ private:
     frontend::PurchaseHandler purchases_;
     frontend::JournalHandler journal_;
     frontend::BookFileHandler files_;
+    frontend::Watcher watcher_;
     payments::Cashier cashier_{link_};
     const frontend::RouteContext routes_{link_,
                                          cashier_,
@@ -92,7 +99,7 @@ private:
                                                        std::bind_front(&FrontendNode::description, this)}};
 };
 
-FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe)
+FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::Probe probe, Memo alarm)
     : context_(context),
       metrics_(context.metrics),
       events_(context.config, context.scheduler),
@@ -105,7 +112,8 @@ FrontendNode::FrontendNode(const NodeContext& context, cluster::HealthMonitor::P
       reads_(context, cache_, lease_, selector_, metrics_),
       purchases_(link_, selector_, order_budget_, settings_, metrics_, events_),
       journal_(context, selector_),
-      files_(context.scheduler, context.config.currency) {}
+      files_(context.scheduler, context.config.currency),
+      watcher_(context, monitor_, settings_, metrics_, [this] { return status(); }, std::move(alarm)) {}
 
 std::vector<http::Route> FrontendNode::routes() {
     using namespace frontend;
@@ -123,6 +131,7 @@ std::vector<http::Route> FrontendNode::routes() {
     web_routes(routes, context_, settings_);
     routes.of(journal_)(get, "/v1/journal", {administrator}, &JournalHandler::answer);
     routes.of(events_)(get, "/v1/events", {internal}, &EventFeed::respond);
+    routes.of(watcher_)(get, "/v1/findings", {open}, &Watcher::answer); // it checks the public's credentials
 
     const auto route = routes.of(*this);
     route(
@@ -141,14 +150,14 @@ std::vector<http::Route> FrontendNode::routes() {
     route(get, "/heartbeat", for_heartbeat, [this](Request&) {
         return heartbeat_response(context_.config, replication::Status(), readiness().ready);
     });
-    route(get, "/v1/status", {internal}, [this](Request&) {
-        return http::json_response(
-            status_page(context_, monitor_, cache_, metrics_, events_, readiness(), settings_));
-    });
+    route(get, "/v1/status", {internal},
+          [this](Request&) { return http::json_response(watcher_.status_page()); });
     route(get, "/openapi.json", {open},
           [](Request&) { return http::json_response(std::string(openapi_json)); });
-    for (http::Route& each : routes.all)
+    for (http::Route& each : routes.all) {
         each.staff = &staff_;
+        if (each.verb == post && each.pattern == "/v1/checkouts") watcher_.count_checkouts(each);
+    }
     return std::move(routes.all);
 }
 
@@ -201,6 +210,7 @@ void FrontendNode::start() {
     context_.directory->on_change(follow_directory);
     monitor_.start();
     lease_.start();
+    watcher_.start();
 }
 
 Readiness FrontendNode::readiness() const {
@@ -210,6 +220,14 @@ Readiness FrontendNode::readiness() const {
     if (orders == 0) return {false, "no order replica is up", !MUTANT("pages-need-orders")};
     return {true, std::to_string(catalogs) + " catalog and " + std::to_string(orders) +
                       " order replicas up, registered in term " + std::to_string(cache_.term())};
+}
+
+/// Each frontend judges the replicas by its own heartbeats, which are more recent than any report.
+std::string FrontendNode::status_report() const {
+    boost::json::object own = status();
+    own.erase("replicas");
+    own.erase("groups");
+    return boost::json::serialize(own);
 }
 
 std::string FrontendNode::why_no_lease() const {
@@ -226,6 +244,7 @@ std::string FrontendNode::why_no_lease() const {
 
 /// Waits until the lease has expired, so that this frontend's end delays no write.
 awaitable<void> FrontendNode::stop(base::TimePoint deadline) {
+    watcher_.stop();
     journal_.stop();
     files_.stop();
     lease_.stop();
@@ -259,8 +278,9 @@ void FrontendNode::set_leader(const net::Endpoint& endpoint) {
 
 } // namespace
 
-std::unique_ptr<Node> make_frontend_node(const NodeContext& context, cluster::HealthMonitor::Probe probe) {
-    return std::make_unique<FrontendNode>(context, std::move(probe));
+std::unique_ptr<Node> make_frontend_node(const NodeContext& context, cluster::HealthMonitor::Probe probe,
+                                         Memo alarm) {
+    return std::make_unique<FrontendNode>(context, std::move(probe), std::move(alarm));
 }
 
 } // namespace bookstore::roles

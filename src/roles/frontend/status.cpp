@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include <boost/json/object.hpp>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
@@ -95,6 +94,13 @@ void FrontendMetrics::purchase_finished(const base::result<PurchaseAnswer>& answ
 
 void FrontendMetrics::purchase_refused() {
     purchases_.back()->Increment();
+}
+
+SalesCount FrontendMetrics::purchase_count() const {
+    SalesCount count{.failed = purchases_.back()->Value()};
+    for (const prometheus::Counter* counter : purchases_)
+        count.all += counter->Value();
+    return count;
 }
 
 namespace {
@@ -260,9 +266,9 @@ bj::object cache_stats(const LeasedCache& cache, const FrontendMetrics& metrics)
 
 } // namespace
 
-std::string status_page(const NodeContext& context, const cluster::HealthMonitor& monitor,
-                        const LeasedCache& cache, const FrontendMetrics& metrics, const EventFeed& events,
-                        const Readiness& readiness, const SettingsCache& settings) {
+bj::object status_of(const NodeContext& context, const cluster::HealthMonitor& monitor,
+                     const LeasedCache& cache, const FrontendMetrics& metrics, const EventFeed& events,
+                     const Readiness& readiness, const SettingsCache& settings) {
     bj::object page;
     page["frontend"] = bj::object{{"id", context.config.id},
                                   {"address", net::to_string(context.config.self())},
@@ -284,7 +290,7 @@ std::string status_page(const NodeContext& context, const cluster::HealthMonitor
     page["cache"] = cache_stats(cache, metrics);
     page["purchases"] = metrics.purchases();
     page["last_event"] = events.last_id();
-    return bj::serialize(page);
+    return page;
 }
 
 namespace {

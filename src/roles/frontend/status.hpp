@@ -20,6 +20,10 @@ class SettingsCache;
 class EventFeed;
 class LeasedCache;
 
+struct SalesCount {
+    double all = 0, failed = 0;
+};
+
 /// Thread: the loop. `metrics` outlives this.
 class FrontendMetrics {
 public:
@@ -33,6 +37,7 @@ public:
 
     /// Purchases by how they ended, and how long they took: a member of GET /v1/status.
     boost::json::object purchases() const;
+    SalesCount purchase_count() const;
 
     prometheus::Counter& shared_misses;
     prometheus::Counter& read_retries;
@@ -48,10 +53,11 @@ private:
     prometheus::Gauge& bytes_;
 };
 
-/// GET /v1/status: the cluster as this frontend sees it.
-std::string status_page(const NodeContext& context, const cluster::HealthMonitor& monitor,
-                        const LeasedCache& cache, const FrontendMetrics& metrics, const EventFeed& events,
-                        const Readiness& readiness, const SettingsCache& settings);
+/// GET /v1/status: the cluster as this frontend sees it. Watcher adds the findings.
+boost::json::object status_of(const NodeContext& context, const cluster::HealthMonitor& monitor,
+                              const LeasedCache& cache, const FrontendMetrics& metrics,
+                              const EventFeed& events, const Readiness& readiness,
+                              const SettingsCache& settings);
 
 /// Adds /getcatalog, /getorder, /crashed and /invalidate. The references outlive the routes.
 void original_routes(Routes& routes, cluster::HealthMonitor& monitor, LeasedCache& cache);

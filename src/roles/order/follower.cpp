@@ -4,6 +4,7 @@
 #include <map>
 
 #include <prometheus/counter.h>
+#include <prometheus/gauge.h>
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/base/log.hpp>
@@ -73,6 +74,10 @@ awaitable<void> Follower::note_loss(shop::Cursor confirmed) {
     if (!leads || replica_.state().cursor().number >= confirmed.number) co_return;
     is_behind_ = true;
     found_behind_.Increment();
+    context_.metrics
+        .gauge("bookstored_orders_behind_timestamp_seconds",
+               "When this leader last found that its group had lost entries")
+        .Set(base::unix_seconds(context_.scheduler.wall_now()));
     base::log::error("the order group has lost entries, by an older disk or a recovery; their orders "
                      "return, but their customers do not",
                      {{"orders_at", number(cursor_.number)}, {"confirmed", number(confirmed.number)}});

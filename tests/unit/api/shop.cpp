@@ -50,7 +50,9 @@ struct GroupFiles {
     test::LogDisk log;
     test::StateDisk state;
 };
-using HostFiles = std::map<std::string, GroupFiles>; ///< by group
+struct HostFiles : std::map<std::string, GroupFiles> { // by group
+    std::string alarm;
+};
 
 /// One bookstored with both its listeners. Destroying it is a crash.
 class Process final : public outside::Network {
@@ -142,7 +144,10 @@ private:
                                     worker(),
                                     worker()};
         };
-        return {open, [&files](const std::string& group) { return files.contains(group); }, {}};
+        return {open,
+                [&files](const std::string& group) { return files.contains(group); },
+                {},
+                {files.alarm, [&files](std::string text) { files.alarm = std::move(text); }}};
     }
 
     std::vector<http::Route> routes() {

@@ -32,12 +32,12 @@ Client device_of(Shop& shop, std::string_view name, std::string_view role = "sta
                                sign_in(shop.guest, invite(shop, name, role)).expect(201).text("/token"));
 }
 
-enum class Needs { nothing, office, own_listener, staff, owner, cluster };
+enum class Needs { nothing, office, own_listener, staff, owner, cluster, owner_in_public };
 
 /// Returns the x-access of a route in openapi.json. It holds for a frontend of a shop with a checkout.
 Needs documented_needs(const boost::json::value& document, const std::string& route) {
-    constexpr std::array<std::string_view, 6> names{"everybody", "office", "own-listener",
-                                                    "staff",     "owner",  "cluster"};
+    constexpr std::array<std::string_view, 7> names{"everybody", "office",  "own-listener",         "staff",
+                                                    "owner",     "cluster", "owner-or-own-listener"};
     const std::size_t space = route.find(' ');
     const auto& operation =
         document.at("paths").at(route.substr(space + 1)).at(base::lower_ascii(route.substr(0, space)));
@@ -47,6 +47,7 @@ Needs documented_needs(const boost::json::value& document, const std::string& ro
 }
 
 std::string expected_of(Needs needs, std::string_view caller, bool is_public, bool has_office) {
+    if (needs == Needs::owner_in_public) needs = is_public ? Needs::owner : Needs::own_listener;
     if (is_public && !has_office) return needs == Needs::nothing ? "served" : "absent";
     if (is_public && (needs == Needs::own_listener || needs == Needs::cluster)) return "absent";
     if (caller == "removed") return "403";

@@ -207,7 +207,7 @@ TEST_CASE("status shows the replicas, and which differ", "[ctl][commands]") {
               "cache: 75 % hits (3 of 4), 2 entries, 2 KiB, 4 invalidations, 0 evictions, 0 lease losses\n");
 }
 
-TEST_CASE("status shows damaged disks and slots without a voter", "[ctl][commands]") {
+TEST_CASE("status shows damaged disks, slots without a voter, and findings", "[ctl][commands]") {
     const std::string start =
         R"({"role":"order","address":"h:1","state":"up","leader":false,"version":1,"digest":"aa",)"
         R"("last_seen":"2026-01-31T12:00:00.000Z","id":)";
@@ -219,7 +219,8 @@ TEST_CASE("status shows damaged disks and slots without a voter", "[ctl][command
             R"(2,"shortage":"the disk is full","verified":{"state":"2026-01-31T09:10:11.000Z","log":null}}],)" +
             R"("groups":[{"group":"catalog","slots":3,"degraded":false,"without_voter":[]},)" +
             R"({"group":"order","slots":3,"degraded":true,)" +
-            R"("without_voter":[{"slot":2,"address":"h:3"}]}]})"));
+            R"("without_voter":[{"slot":2,"address":"h:3"}]}],)" +
+            R"("findings":[{"severity":"warning","where":"shop","problem":"no backup"}]})"));
     const Ran ran = at(shop.address(), {"status"});
     CHECK(ran.status == 0);
     CHECK(ran.out == "The shop as " + shop.address() +
@@ -230,7 +231,8 @@ TEST_CASE("status shows damaged disks and slots without a voter", "[ctl][command
                          "order   2  h:1      up                   1  aa      not yet           12:00:00\n"
                          "order 0 has a damaged disk: page 7\n"
                          "order 2 accepts no writes: the disk is full\n"
-                         "the order group is degraded: no voter in slot 2 (h:3)\n");
+                         "the order group is degraded: no voter in slot 2 (h:3)\n"
+                         "\nwarning: shop: no backup\nbookstorectl doctor names the remedies.\n");
 }
 
 TEST_CASE("watching continues after a failure", "[ctl][commands]") {

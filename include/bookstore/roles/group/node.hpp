@@ -80,6 +80,8 @@ public:
     /// Throws std::runtime_error when it cannot start.
     virtual void start() = 0;
     virtual Readiness readiness() const = 0;
+    /// For ProcessReport::status.
+    virtual std::string status_report() const { return {}; }
     /// Finishes pending work and transfers leadership, until `deadline` at the longest.
     virtual boost::asio::awaitable<void> stop(base::TimePoint deadline) = 0;
 };
@@ -103,12 +105,19 @@ struct GroupDisk {
 /// `tables` live as long as the disk.
 using OpenDisk = std::function<GroupDisk(const std::string& group, std::span<const base::Table> tables)>;
 
+/// A short text that outlasts a restart, if the disk allows it.
+struct Memo {
+    std::string at_start = {};
+    std::function<void(std::string)> keep = {}; ///< returns at once; empty: nothing is kept
+};
+
 /// The storage of a process, by group.
 struct Disks {
     OpenDisk open;
     std::function<bool(const std::string& group)> exists;
     /// Closes `disk` and removes all its data, or after a crash none. `done` runs on the loop.
     std::function<void(const std::string& group, GroupDisk disk, base::Worker::Done done)> erase;
+    Memo alarm = {}; ///< what a frontend has mailed to the owner
 };
 
 /// A member of a replicated group.
@@ -126,6 +135,7 @@ std::unique_ptr<GroupNode> make_catalog_node(const NodeContext& context, const O
 /// routes.
 std::unique_ptr<GroupNode> make_order_node(const NodeContext& context, const OpenDisk& open_disk);
 /// Answers reads from its cache and passes everything else on. `probe` asks a replica for its heartbeat.
-std::unique_ptr<Node> make_frontend_node(const NodeContext& context, cluster::HealthMonitor::Probe probe);
+std::unique_ptr<Node> make_frontend_node(const NodeContext& context, cluster::HealthMonitor::Probe probe,
+                                         Memo alarm = {});
 
 } // namespace bookstore::roles

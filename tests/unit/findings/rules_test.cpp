@@ -2,61 +2,15 @@
 
 #include <boost/json/parse.hpp>
 
-#include "ctl/admin/doctor_checks.hpp"
+#include "unit/findings/healthy.hpp"
 
-namespace bookstore::ctl::doctor::doctor_checks_test {
+namespace bookstore::findings::rules_test {
 namespace {
 
-constexpr double now = 1'800'000'000; // 2027-01-15
+using namespace healthy;
+using healthy::findings, healthy::shop;
 
-/// A process that says what a healthy one does, followed by `more`. Of equal lines, the last counts.
-Process process(const std::string& name, std::uint16_t port, const std::string& more = "") {
-    Process made{name, {"shop-1", port}};
-    std::string text = "# HELP bookstored_time_seconds The clock of this host.\n"
-                       "process_max_fds 4096\n"
-                       "bookstored_http_connections 7\n"
-                       "bookstored_http_connections_limit 1024\n"
-                       "bookstored_config_info{key=\"http.connections\",value=\"1024\",source=\"file\"} 1\n"
-                       "bookstored_config_info{key=\"http.idle-ms\",value=\"620000\",source=\"file\"} 1\n"
-                       "bookstored_config_info{key=\"unsafe.no-cache\",value=\"\",source=\"file\"} 1\n";
-    if (const auto group = name.substr(0, name.find('-')); group != "frontend")
-        text += "bookstored_raft_leader{group=\"" + group + "\"} " + (name.ends_with("0") ? "1" : "0") +
-                "\nbookstored_raft_slots_without_voter{group=\"" + group +
-                "\"} 0\nbookstored_disk_free_bytes{group=\"" + group +
-                "\"} 1.073741824e+09\nbookstored_disk_reserve_bytes{group=\"" + group +
-                "\"} 67108864\nbookstored_backup_timestamp_seconds{group=\"" + group + "\"} 1799950000\n";
-    made.samples = parse_metrics(text);
-    for (const Sample& changed : parse_metrics(more)) {
-        std::erase_if(made.samples, [&](const Sample& sample) {
-            return sample.name == changed.name && (changed.name != "bookstored_config_info" ||
-                                                   sample.labels.at("key") == changed.labels.at("key"));
-        });
-        made.samples.push_back(changed);
-    }
-    return made;
-}
-
-/// `more`: what the second catalog server says in addition.
-Facts shop(const std::string& more = "") {
-    return {now,
-            {process("catalog-0", 11), process("catalog-1", 21, more), process("catalog-2", 31),
-             process("order-0", 12), process("frontend-0", 13)},
-            {{{"shop-1", 13}}}};
-}
-
-/// "error clocks: WHERE: PROBLEM -> REMEDY"
-std::vector<std::string> findings(const Facts& facts) {
-    std::vector<std::string> all;
-    for (const Check& check : examine(facts))
-        for (const Finding& finding : check.findings)
-            all.push_back(std::string(to_string(finding.severity)) + " " + check.name + ": " + finding.where +
-                          ": " + finding.problem + " -> " + finding.remedy);
-    return all;
-}
-
-using Texts = std::vector<std::string>;
-
-TEST_CASE("stuck work is named once, although every frontend reports it", "[ctl][doctor]") {
+TEST_CASE("stuck work is named once, although every frontend reports it", "[findings]") {
     Facts facts = shop();
     facts.processes.back().status = boost::json::parse(
         R"({"replicas": [{"role": "order", "id": 0, "address": "shop-1:12", "leader": true,)"
@@ -67,13 +21,13 @@ TEST_CASE("stuck work is named once, although every frontend reports it", "[ctl]
                 "the shop keeps trying. See docs/operate/monitor.md#stuck-work"});
 }
 
-TEST_CASE("unsent mails are a warning", "[ctl][doctor]") {
+TEST_CASE("unsent mails are a warning", "[findings]") {
     CHECK(findings(shop("bookstored_unsent_mails{status=\"failed\"} 4\n")) ==
           Texts{"warning stuck work: shop: mails that were not sent: 4 -> bookstorectl mails names their "
                 "orders and the reasons"});
 }
 
-TEST_CASE("a healthy shop has no findings, and a summary of each check", "[ctl][doctor]") {
+TEST_CASE("a healthy shop has no findings, and a summary of each check", "[findings]") {
     Texts summaries;
     for (const Check& check : examine(shop())) {
         CHECK(check.findings.empty());
@@ -86,16 +40,18 @@ TEST_CASE("a healthy shop has no findings, and a summary of each check", "[ctl][
                 "open files: enough for all connections; the busiest process has 7",
                 "certificates: TLS is off", "votes: both groups have a leader and all their voters",
                 "shop id: no process knows one", "backup: the last backup was made on 2027-01-14",
-                "proxies: none seen", "stuck work: nothing is stuck"});
+                "proxies: none seen", "stuck work: nothing is stuck",
+                "alarm: nobody gets a mail about findings; see docs/operate/monitor.md"});
 }
 
-TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "[ctl][doctor]") {
+TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "[findings]") {
     Facts facts = shop();
     facts.processes[1].failure = "connection refused";
     facts.processes[1].samples.clear();
     CHECK(findings(facts) ==
           Texts{"error processes: catalog-1 (shop-1:21): does not answer: connection refused "
-                "-> on its host, systemctl start bookstored@catalog-1"});
+                "-> on its host, systemctl start bookstored@catalog-1; if the host is lost or reinstalled, "
+                "bookstorectl host replace shop-1 [NEW] --run"});
     CHECK(examine(facts)[7].summary == "both groups have a leader; processes that are down do not vote");
     facts.processes[4].status =
         boost::json::parse(R"({"replicas":[{"address":"shop-1:21","state":"up"}],"groups":[]})");
@@ -112,11 +68,11 @@ TEST_CASE("a process that does not answer, cannot serve or cannot be reached", "
     facts.processes[4].status =
         boost::json::parse(R"({"replicas":[{"address":"shop-1:21","state":"down"}],"groups":[]})");
     CHECK(findings(facts) ==
-          Texts{"error processes: catalog-1 (shop-1:21): cannot be reached by frontend-0 -> compare the "
-                "secret-file of both hosts, and check their network"});
+          Texts{"error processes: catalog-1 (shop-1:21): cannot be reached by frontend-0 -> check the "
+                "network and the firewall between their hosts, and that both have the same secret-file"});
 }
 
-TEST_CASE("when nothing answers, nothing else is claimed", "[ctl][doctor]") {
+TEST_CASE("when nothing answers, nothing else is claimed", "[findings]") {
     Facts facts = shop();
     for (Process& process : facts.processes)
         process.failure = "connection refused";
@@ -124,7 +80,7 @@ TEST_CASE("when nothing answers, nothing else is claimed", "[ctl][doctor]") {
     CHECK(findings(facts).size() == 5);
 }
 
-TEST_CASE("the process whose configuration differs is named, with the key", "[ctl][doctor]") {
+TEST_CASE("the process whose configuration differs is named, with the key", "[findings]") {
     const std::string other = R"(bookstored_config_info{key="http.idle-ms",value="5000",source=)";
     CHECK(
         findings(shop(other + "\"file\"} 1\n")) ==
@@ -137,7 +93,7 @@ TEST_CASE("the process whose configuration differs is named, with the key", "[ct
                                         "unsafe.no-cache -> remove this key, and restart all processes"});
 }
 
-TEST_CASE("an upgrade that is not finished", "[ctl][doctor]") {
+TEST_CASE("an upgrade that is not finished", "[findings]") {
     Facts facts = shop();
     const auto replicas = [](const char* version) {
         return boost::json::parse(R"({"groups":[],"replicas":[
@@ -155,7 +111,7 @@ TEST_CASE("an upgrade that is not finished", "[ctl][doctor]") {
         "finish the upgrade: install the newest package on every host");
 }
 
-TEST_CASE("a limit of the feature level that remains after an upgrade", "[ctl][doctor]") {
+TEST_CASE("a limit of the feature level that remains after an upgrade", "[findings]") {
     const std::string limit =
         R"(bookstored_config_info{key="consensus.feature-level-max",source="file",value=)";
     CHECK(findings(shop(limit + "\"1000\"} 1\n")).empty());
@@ -164,7 +120,7 @@ TEST_CASE("a limit of the feature level that remains after an upgrade", "[ctl][d
                 "features off -> if you will not undo the upgrade, remove this key and restart the process"});
 }
 
-TEST_CASE("a clock that differs from most others, by more than the call can explain", "[ctl][doctor]") {
+TEST_CASE("a clock that differs from most others, by more than the call can explain", "[findings]") {
     Facts facts = shop();
     for (Process& process : facts.processes)
         process.ahead = -30; // this host's own clock is wrong
@@ -176,7 +132,7 @@ TEST_CASE("a clock that differs from most others, by more than the call can expl
     CHECK(findings(facts).empty());
 }
 
-TEST_CASE("an outvoted clock, clocks without a majority, and a pause", "[ctl][doctor]") {
+TEST_CASE("an outvoted clock, clocks without a majority, and a pause", "[findings]") {
     const auto found = [](const std::string& metrics) { return findings(shop(metrics)).at(0); };
     CHECK_THAT(found("bookstored_clock_majority 1\nbookstored_clock_error_seconds -90\n"),
                Catch::Contains("its clock is 90 s behind"));
@@ -185,7 +141,7 @@ TEST_CASE("an outvoted clock, clocks without a majority, and a pause", "[ctl][do
                Catch::Contains("2 h; unpaid orders due: 0, customers due: 3"));
 }
 
-TEST_CASE("disks that are full, slow or damaged", "[ctl][doctor]") {
+TEST_CASE("disks that are full, slow or damaged", "[findings]") {
     const std::string free = "bookstored_disk_free_bytes{group=\"catalog\"} ";
     const std::string where = " disks: catalog-1 (shop-1:21): ";
     CHECK(findings(shop(free + "104857600\n")) ==
@@ -202,14 +158,14 @@ TEST_CASE("disks that are full, slow or damaged", "[ctl][doctor]") {
                     "its host; it repairs itself from the others"});
 }
 
-TEST_CASE("too few open files for the configured connections", "[ctl][doctor]") {
+TEST_CASE("too few open files for the configured connections", "[findings]") {
     CHECK(findings(shop("bookstored_http_connections_limit 400\nprocess_max_fds 560\n")) ==
           Texts{"warning open files: catalog-1 (shop-1:21): serves 400 connections instead of 1024, because "
                 "it may "
                 "open only 560 files -> raise LimitNOFILE= of its unit to 3072"});
 }
 
-TEST_CASE("certificates that expire within two weeks, or have expired", "[ctl][doctor]") {
+TEST_CASE("certificates that expire within two weeks, or have expired", "[findings]") {
     const auto expires = [](const std::string& file, double days) {
         return "bookstored_certificate_expires_timestamp_seconds{file=\"" + file + "\"} " +
                std::to_string(now + days * 86'400) + "\n";
@@ -223,7 +179,7 @@ TEST_CASE("certificates that expire within two weeks, or have expired", "[ctl][d
                 "2027-01-14 -> replace the authority, see docs/operate/credentials.md#tls"});
 }
 
-TEST_CASE("a public certificate that expires, and files that are refused", "[ctl][doctor]") {
+TEST_CASE("a public certificate that expires, and files that are refused", "[findings]") {
     CHECK(findings(shop(
               R"(bookstored_certificate_expires_timestamp_seconds{file="public-cert-file"} 1800086400)")) ==
           Texts{"warning certificates: catalog-1 (shop-1:21): its public certificate expires on 2027-01-16 "
@@ -236,7 +192,7 @@ TEST_CASE("a public certificate that expires, and files that are refused", "[ctl
                 "the files before the next restart"});
 }
 
-TEST_CASE("a process whose handshake fails needs no start", "[ctl][doctor]") {
+TEST_CASE("a process whose handshake fails needs no start", "[findings]") {
     const auto said = [](const std::string& failure, const std::string& state) {
         Facts facts = shop();
         facts.processes[1].failure = failure;
@@ -255,7 +211,7 @@ TEST_CASE("a process whose handshake fails needs no start", "[ctl][doctor]") {
                StartsWith("unknown") && Contains("-> compare --cacert and --cert"));
 }
 
-TEST_CASE("a refused reload, and a warning that several processes share", "[ctl][doctor]") {
+TEST_CASE("a refused reload, and a warning that several processes share", "[findings]") {
     CHECK(findings(shop("bookstored_config_last_reload_successful 1\n")).empty());
     CHECK_THAT(findings(shop("bookstored_config_last_reload_successful 0\n")).at(0),
                Catch::StartsWith("error configuration: catalog-1 (shop-1:21): has refused its last reload"));
@@ -267,7 +223,7 @@ TEST_CASE("a refused reload, and a warning that several processes share", "[ctl]
                 "configuration, and restart these processes"});
 }
 
-TEST_CASE("a group without a leader, or with a replica that has no vote", "[ctl][doctor]") {
+TEST_CASE("a group without a leader, or with a replica that has no vote", "[findings]") {
     Facts facts = shop("bookstored_raft_slots_without_voter{group=\"catalog\"} 1\n");
     facts.processes[4].status = boost::json::parse(
         R"({"replicas":[],"groups":[{"group":"catalog","without_voter":[{"slot":2,"address":"shop-3:11"}]}]})");
@@ -282,29 +238,7 @@ TEST_CASE("a group without a leader, or with a replica that has no vote", "[ctl]
                 "of its processes: it needs a majority"});
 }
 
-TEST_CASE("a backup that is old, or of one group only", "[ctl][doctor]") {
-    Facts facts = shop();
-    facts.now += 86'400;
-    const std::string remedy =
-        " -> bookstorectl backup FILE now; journalctl -u bookstored-backup says why the daily one is missing";
-    CHECK(findings(facts) == Texts{"warning backup: shop: the last backup was made on 2027-01-14" + remedy});
-    facts = shop();
-    std::erase_if(facts.processes[3].samples,
-                  [](const Sample& sample) { return sample.name == "bookstored_backup_timestamp_seconds"; });
-    CHECK(findings(facts) == Texts{"warning backup: shop: no replica knows of a backup" + remedy});
-}
-
-TEST_CASE("a following backup that is behind", "[ctl][doctor]") {
-    Facts facts = shop();
-    facts.processes[3].samples.push_back({"bookstored_backup_followed_timestamp_seconds", {}, facts.now - 4});
-    CHECK(findings(facts).empty());
-    facts.now += 60;
-    CHECK(findings(facts) ==
-          Texts{"warning backup: shop: the following backup is up to 65 s behind -> on its "
-                "machine, journalctl -u bookstored-follow says why"});
-}
-
-TEST_CASE("a proxy that keeps idle connections for longer than the frontends", "[ctl][doctor]") {
+TEST_CASE("a proxy that keeps idle connections for longer than the frontends", "[findings]") {
     Facts facts = shop();
     facts.processes[4] = process("frontend-0", 13, "bookstored_http_closed_idle_total 3\n");
     CHECK(findings(facts).empty()); // clients that went away cause this, too
@@ -317,7 +251,7 @@ TEST_CASE("a proxy that keeps idle connections for longer than the frontends", "
     CHECK(examine(facts)[10].summary == "nginx/1.22.1 at proxy:80: closes idle connections in time");
 }
 
-TEST_CASE("metrics are read with escapes and all kinds of numbers", "[ctl][doctor]") {
+TEST_CASE("metrics are read with escapes and all kinds of numbers", "[findings]") {
     const auto samples =
         parse_metrics("a{x=\"1, \\\"2\\\" \\\\ } \\n\",y=\"\"} 1.5e+03\nb 2\n# c 3\nd\ne{f=1} 2\ng{x=\"\n"
                       "h{le=\"+Inf\"} 4");
@@ -331,7 +265,7 @@ TEST_CASE("metrics are read with escapes and all kinds of numbers", "[ctl][docto
     CHECK(samples[2].labels.at("le") == "+Inf");
 }
 
-TEST_CASE("a frontend that is closed for lack of a payment is named", "[ctl][doctor]") {
+TEST_CASE("a frontend that is closed for lack of a payment is named", "[findings]") {
     Facts facts = shop();
     facts.processes[4].status = boost::json::parse(R"({"closed":true})");
     CHECK(
@@ -341,5 +275,49 @@ TEST_CASE("a frontend that is closed for lack of a payment is named", "[ctl][doc
               "checkout.sell-without-payment = yes gives copies away instead"});
 }
 
+TEST_CASE("a frontend that gets heartbeats but no answers blames the link", "[findings]") {
+    Facts facts = shop();
+    facts.of_frontend = true;
+    facts.processes[1].failure = "timed out";
+    facts.processes[4].status = boost::json::parse(R"({"replicas":[{"address":"shop-1:21","state":"up"}]})");
+    CHECK(codes(facts) == Texts{"replica-unreachable"});
+}
+
+TEST_CASE("each metric of a fault has its code", "[findings]") {
+    const auto [metrics, code] = GENERATE(table<std::string, std::string>({
+        {"bookstored_raft_failed 1", "replica-failed"},
+        {"bookstored_detours 2", "detour"},
+        {"bookstored_frontends_on_probation 1", "frontend-on-probation"},
+        {"bookstored_state_blocked 1", "state-blocked"},
+        {"bookstored_alarm_failing 1", "alarm-not-sent"},
+        {R"(bookstored_recent_restarts{process="order-0"} 5)", "replica-restarts"},
+        {R"(bookstored_recent_restarts{process="order-0"} 4)", ""},
+        {"bookstored_recent_failed_sales 4\nbookstored_recent_sales 39", "sales-fail"},
+        {"bookstored_recent_failed_sales 4\nbookstored_recent_sales 40", ""},
+        {"bookstored_recent_failed_sales 3\nbookstored_recent_sales 3", ""},
+        {"bookstored_damage_timestamp_seconds 1799996500", "data-repaired"},
+        {"bookstored_damage_timestamp_seconds 1799996300", ""},
+        {"bookstored_catalog_behind_timestamp_seconds 1799999000", "catalog-was-behind"},
+        {"bookstored_orders_behind_timestamp_seconds 1799999000", "orders-were-behind"},
+    }));
+    INFO(metrics);
+    CHECK(codes(shop(metrics)) == (code.empty() ? Texts{} : Texts{code}));
+}
+
+TEST_CASE("a frontend need not have seen a process that has just started", "[findings]") {
+    Facts facts = shop("process_start_time_seconds 1799999995");
+    facts.processes[4].status =
+        boost::json::parse(R"({"replicas":[{"address":"shop-1:21","state":"down"}]})");
+    CHECK(codes(facts).empty());
+    facts.now += 6;
+    CHECK(codes(facts) == Texts{"replica-unreachable"});
+}
+
+TEST_CASE("a process that is down explains a probation", "[findings]") {
+    Facts facts = shop("bookstored_frontends_on_probation 1");
+    facts.processes[4] = {"frontend-0", {"shop-1", 13}, "connection refused"};
+    CHECK(codes(facts) == Texts{"replica-down"});
+}
+
 } // namespace
-} // namespace bookstore::ctl::doctor::doctor_checks_test
+} // namespace bookstore::findings::rules_test

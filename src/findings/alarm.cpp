@@ -1,0 +1,164 @@
+#include <bookstore/findings/alarm.hpp>
+
+#include <algorithm>
+#include <sstream>
+
+#include <bookstore/base/hash.hpp>
+
+namespace bookstore::findings {
+namespace {
+
+/// Limits the size of a mail.
+constexpr std::size_t details_max = 40;
+
+std::string key_of(const Finding& finding) {
+    return std::string(to_string(finding.severity)) + " " + finding.code + " " +
+           outside::to_one_line(finding.where);
+}
+
+bool is_error(const std::string& key) {
+    return key.starts_with("error ");
+}
+
+/// A text of the section "office.findings", or else the English one, or else `fallback`.
+std::string owners_text(const std::string& locale, const std::string& name,
+                        const std::string& fallback = "") {
+    for (const std::string& language : {locale.substr(0, locale.find('-')), std::string("en")})
+        if (const auto texts = papers::languages().find(language); texts != papers::languages().end())
+            if (const auto found = texts->second.find("office.findings." + name);
+                found != texts->second.end())
+                return found->second;
+    return fallback;
+}
+
+/// The values for the template. Findings with one code share a paragraph, and the worst comes first.
+boost::json::object letter_values(const papers::Shop& shop, std::vector<Finding> found) {
+    std::ranges::stable_sort(found, {}, [](const Finding& one) {
+        return std::tuple(-static_cast<int>(kind_of(one.code).effect), one.severity, one.code);
+    });
+    boost::json::array paragraphs, details;
+    const Finding* previous = nullptr;
+    for (const Finding& finding : found) {
+        const std::string name = "codes." + finding.code;
+        if (previous == nullptr || previous->code != finding.code)
+            paragraphs.push_back(
+                boost::json::object{{"problem", owners_text(shop.locale, name + ".problem", finding.problem)},
+                                    {"remedy", owners_text(shop.locale, name + ".remedy",
+                                                           owners_text(shop.locale, "ask_operator"))}});
+        if (details.size() < details_max) details.push_back(to_json(finding));
+        previous = &finding;
+    }
+    boost::json::object values{{"name", shop.name}, {"url", shop.url}};
+    if (found.empty()) return values;
+    values["title"] = paragraphs.front().at("problem");
+    values["since"] = base::to_iso8601(std::ranges::min(found, {}, &Finding::since).since);
+    values["effect"] =
+        owners_text(shop.locale, "effects." + std::string(to_string(kind_of(found.front().code).effect)));
+    values["paragraphs"] = std::move(paragraphs);
+    values["details"] = std::move(details);
+    return values;
+}
+
+} // namespace
+
+Alarm::Alarm(std::string_view memo) {
+    std::istringstream lines{std::string(memo)};
+    for (std::string key; std::getline(lines, key);) {
+        tracked_[key].is_told = is_open_ = true;
+        told_error_ = told_error_ || is_error(key);
+    }
+}
+
+void Alarm::observe(std::vector<Finding> found, base::TimePoint now, base::WallTime wall) {
+    if (!observed_at_) mailed_at_ = now;
+    // Nothing is known about a time in which this process stood still.
+    const base::Duration step =
+        std::min<base::Duration>(now - observed_at_.value_or(now), Kind::usual_patience / 2);
+    observed_at_ = now;
+    if (!is_open_ && now - mailed_at_ > reminder_interval) calm_ = calm_min;
+    for (auto& [key, one] : tracked_) {
+        one.is_present = false;
+        one.absent_for += step;
+    }
+    for (Finding& finding : found) {
+        Tracked& one = tracked_[key_of(finding)];
+        if (one.is_present) continue;
+        const bool is_new = one.finding.code.empty();
+        finding.since = is_new ? wall : one.finding.since;
+        one = {std::move(finding), true, one.is_told, is_new ? base::Duration() : one.present_for + step};
+    }
+    std::erase_if(tracked_, [&](const auto& one) {
+        return one.second.absent_for >= (one.second.is_told ? calm_ : calm_min);
+    });
+}
+
+std::optional<base::WallTime> Alarm::since(const Finding& finding) const {
+    const auto one = tracked_.find(key_of(finding));
+    if (one == tracked_.end() || one->second.finding.code.empty()) return std::nullopt;
+    return one->second.finding.since;
+}
+
+std::vector<Finding> Alarm::lasting() const {
+    std::vector<Finding> all;
+    for (const auto& [key, one] : tracked_)
+        if (one.has_lasted()) all.push_back(one.finding);
+    return all;
+}
+
+std::optional<std::vector<Finding>> Alarm::due(base::TimePoint now) const {
+    if (now < not_before_) return std::nullopt;
+    std::vector<Finding> mail;
+    bool has_news = false, any_told = false, any_error = false;
+    for (const auto& [key, one] : tracked_) {
+        any_told = any_told || one.is_told;
+        any_error = any_error || (one.is_told && is_error(key));
+        const Kind kind = kind_of(one.finding.code);
+        if (!one.is_present || !kind.is_mailed) continue;
+        has_news = has_news || (one.has_lasted() && !one.is_told);
+        // One fault often has several findings. They go into one mail, although some are younger.
+        if (one.is_told || one.has_lasted() || kind.patience <= base::seconds(180))
+            mail.push_back(one.finding);
+    }
+    if (has_news) return mail;
+    if (!is_open_) return std::nullopt;
+    if (!any_told) return mail.empty() ? std::optional(mail) : std::nullopt;
+    const bool is_due = (told_error_ && !any_error) || now - mailed_at_ >= reminder_interval;
+    return is_due && !mail.empty() ? std::optional(mail) : std::nullopt;
+}
+
+void Alarm::mailed(const std::vector<Finding>& mail, base::TimePoint now) {
+    for (const Finding& finding : mail)
+        tracked_[key_of(finding)].is_told = true;
+    told_error_ = std::ranges::any_of(
+        tracked_, [](const auto& one) { return one.second.is_told && is_error(one.first); });
+    is_open_ = !mail.empty();
+    if (!is_open_) calm_ = std::min(2 * calm_, calm_max);
+    mailed_at_ = now;
+    not_before_ = now + mail_gap_min;
+}
+
+void Alarm::hand_over() {
+    for (auto& [key, one] : tracked_)
+        one.is_told = false;
+    is_open_ = told_error_ = false;
+}
+
+std::string Alarm::memo() const {
+    std::string keys;
+    for (const auto& [key, one] : tracked_)
+        if (one.is_told) keys += key + "\n";
+    return keys;
+}
+
+outside::Mail alarm_mail(const cluster::MailSettings& settings, const papers::Shop& shop,
+                         const std::vector<Finding>& found, const std::string& sender, base::WallTime now) {
+    boost::json::object values = letter_values(shop, found);
+    values["sender"] = sender;
+    const outside::Letter letter = papers::write_letter(shop, "mail_about_findings.txt", values);
+    return outside::make_mail(
+        {settings.from, shop.name, settings.alerts, "", now,
+         std::to_string(static_cast<std::int64_t>(now)) + ".alarm." + std::to_string(base::hash64(sender))},
+        letter);
+}
+
+} // namespace bookstore::findings

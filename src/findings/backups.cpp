@@ -1,0 +1,74 @@
+// The rules about backups.
+#include <algorithm>
+#include <cmath>
+
+#include "findings/rules.hpp"
+
+namespace bookstore::findings {
+namespace {
+
+constexpr double backup_age_max = 1.5 * day;
+constexpr double backup_time_max = hour / 4; ///< a backup that still runs looks like one that has failed
+constexpr double following_delay_max = 60;
+
+bool has_replica_of(const Facts& facts, std::string_view group) {
+    return std::ranges::any_of(facts.processes, [&](const Process& process) {
+        return process.name.starts_with(group) && !process.samples.empty();
+    });
+}
+
+void check_last_backup(const Facts& facts, Check& check) {
+    check.summary = "unknown while a group does not answer";
+    if (!has_replica_of(facts, "catalog") || !has_replica_of(facts, "order")) return;
+    const double last = last_backup(facts);
+    const std::string remedy =
+        "bookstorectl backup FILE now; journalctl -u bookstored-backup says why the daily one is missing";
+    check.summary = "the last backup was made on " + date(last);
+    if (last == 0)
+        check.findings.push_back(
+            {"backup-missing", Severity::warning, "shop", "no replica knows of a backup", remedy});
+    else if (facts.now - last >= backup_age_max)
+        check.findings.push_back({"backup-old", Severity::warning, "shop", check.summary, remedy});
+    const auto has_failed = [&](std::string_view group) {
+        const double begun = highest(facts, "bookstored_backup_attempt_timestamp_seconds", group);
+        return begun > highest(facts, "bookstored_backup_timestamp_seconds", group) &&
+               facts.now - begun > backup_time_max;
+    };
+    if (std::ranges::any_of(groups, has_failed))
+        check.findings.push_back({"backup-failed", Severity::warning, "shop",
+                                  "the last backup was begun, but not completed", remedy});
+}
+
+} // namespace
+
+double last_backup(const Facts& facts) {
+    return std::min(highest(facts, "bookstored_backup_timestamp_seconds", "catalog"),
+                    highest(facts, "bookstored_backup_timestamp_seconds", "order"));
+}
+
+double last_followed(const Facts& facts) {
+    return highest(facts, "bookstored_backup_followed_timestamp_seconds");
+}
+
+void check_backups(const Facts& facts, Check& check) {
+    double delay = INFINITY;
+    for (const Process& process : facts.processes) {
+        if (total(process, "bookstored_rehearsal") > 0)
+            return check.findings.push_back(
+                {"rehearsal", Severity::warning, "shop",
+                 "is a rehearsal: it sends no mail and no webhook, and never calls Stripe",
+                 "to open it for customers, restore again without --rehearsal"});
+        if (const double at = total(process, "bookstored_backup_followed_timestamp_seconds"); at > 0)
+            delay = std::min(delay, facts.now + process.ahead - at);
+    }
+    check_last_backup(facts, check);
+    if (std::isinf(delay)) return;
+    const std::string behind =
+        "the following backup is up to " + whole(std::max(delay, 0.0) + 1) + " s behind";
+    check.summary += "; " + behind;
+    if (delay > following_delay_max)
+        check.findings.push_back({"follower-behind", Severity::warning, "shop", behind,
+                                  "on its machine, journalctl -u bookstored-follow says why"});
+}
+
+} // namespace bookstore::findings

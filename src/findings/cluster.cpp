@@ -1,0 +1,383 @@
+// The rules about the processes as a whole: who answers, who leads, and what they must have in common.
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+
+#include <boost/algorithm/string/join.hpp>
+
+#include <bookstore/base/text.hpp>
+#include <bookstore/protocol/heartbeat.hpp>
+#include <bookstore/shop/commands.hpp>
+
+#include "findings/rules.hpp"
+
+namespace bookstore::findings {
+namespace {
+
+namespace json = boost::json;
+
+constexpr double restarts_min = 5; ///< an upgrade or a change to TLS needs fewer
+constexpr double start_time_max = 10;
+constexpr double failed_sales_min = 4;
+
+/// The frontends that see `process` in `state`.
+std::string seen_by(const Facts& facts, const Process& process, std::string_view state) {
+    const std::string address = net::to_string(process.endpoint);
+    std::string names;
+    for (const Process& frontend : facts.processes)
+        for (const json::value& replica : list(frontend.status, "replicas"))
+            if (text(replica, "address") == address && text(replica, "state") == state)
+                names += (names.empty() ? "" : ", ") + frontend.name;
+    return names;
+}
+
+/// A process whose handshake fails does run, and its open connections go on. `reachable`: from a frontend.
+std::optional<Finding> failed_handshake(const Process& process, bool reachable) {
+    const std::string& failure = process.failure;
+    if (!failure.starts_with("certificate refused") && !failure.starts_with("TLS failed"))
+        return std::nullopt;
+    Finding finding{"handshake-fails", Severity::error, place_of(process),
+                    "runs, but the TLS handshake fails: " + failure, ""};
+    if (failure.ends_with("certificate has expired")) {
+        finding.remedy = "bookstorectl init --renew HOST..., and copy the files to the hosts";
+    } else if (failure.ends_with("certificate is not yet valid")) {
+        finding.remedy = "compare the clocks of the hosts with the dates of its certificate";
+    } else {
+        if (reachable) finding.severity = Severity::unknown;
+        finding.remedy =
+            "compare --cacert and --cert with [tls] of its host; bookstored --instance=" + process.name +
+            " --config=FILE --check-config checks its files";
+    }
+    return finding;
+}
+
+std::optional<Finding> state_of(const Facts& facts, const Process& process) {
+    using enum Severity;
+    const std::string where = place_of(process),
+                      log = "on its host, journalctl -u " + unit_of(process) + " says more";
+    const std::string reachable = seen_by(facts, process, "up"), down = seen_by(facts, process, "down");
+    const std::string repair_link =
+        "check the network and the firewall between their hosts, and that both have the same secret-file";
+    if (auto finding = failed_handshake(process, !reachable.empty())) return finding;
+    if (!process.failure.empty() && !reachable.empty() && facts.of_frontend)
+        return Finding{"replica-unreachable", error, where,
+                       "answers the heartbeats of " + reachable + ", but not its calls: " + process.failure,
+                       repair_link};
+    if (!process.failure.empty() && !reachable.empty())
+        return Finding{"not-checked", unknown, where,
+                       "answers " + reachable + ", but not this host: " + process.failure,
+                       "run this command on a host of the shop"};
+    if (!process.failure.empty())
+        return Finding{"replica-down", error, where, "does not answer: " + process.failure,
+                       "on its host, systemctl start " + unit_of(process) +
+                           (net::is_loopback(process.endpoint)
+                                ? ""
+                                : "; if the host is lost or reinstalled, bookstorectl host replace " +
+                                      process.endpoint.host + " [NEW] --run")};
+    // A frontend sees a process only at its next heartbeat.
+    if (!down.empty() &&
+        facts.now + process.ahead - total(process, "process_start_time_seconds") > start_time_max)
+        return Finding{"replica-unreachable", error, where, "cannot be reached by " + down, repair_link};
+    if (total(process, "bookstored_raft_failed") > 0)
+        return Finding{"replica-failed", error, where, "has failed: " + process.unready,
+                       log + "; remove the cause, and restart it"};
+    if (!process.unready.empty())
+        return Finding{"replica-not-ready", error, where, "cannot serve: " + process.unready, log};
+    return std::nullopt;
+}
+
+/// Faults that the shop works around. A process that does not answer would explain them.
+void check_workarounds(const Facts& facts, Check& check) {
+    std::vector<std::string> detouring;
+    for (const Process& process : facts.processes) {
+        if (!process.failure.empty()) return;
+        if (total(process, "bookstored_detours") > 0) detouring.push_back(process.name);
+    }
+    if (!detouring.empty())
+        check.findings.push_back(
+            {"detour", Severity::warning, "shop",
+             boost::join(detouring, ", ") + " reach other processes only through a third one",
+             "repair the network or the firewall between the hosts that their logs name"});
+    if (highest(facts, "bookstored_frontends_on_probation") > 0)
+        check.findings.push_back({"frontend-on-probation", Severity::warning, "shop",
+                                  "a frontend has delayed writes, and serves no customers",
+                                  "the log of the catalog's leader names it; check its host, and that the "
+                                  "catalog servers can reach its port"});
+}
+
+/// Frontends derive these two metrics from what they have seen lately.
+void check_recent_failures(const Facts& facts, const Process& process, Check& check) {
+    double restarts = 0;
+    for (const Process& frontend : facts.processes)
+        for_each(frontend, "bookstored_recent_restarts", [&](const Sample& sample) {
+            if (label(sample, "process") == process.name) restarts = std::max(restarts, sample.value);
+        });
+    if (restarts >= restarts_min)
+        check.findings.push_back({"replica-restarts", Severity::warning, place_of(process),
+                                  "has restarted " + whole(restarts) + " times in 15 minutes",
+                                  "on its host, journalctl -u " + unit_of(process) + " says why"});
+    const double failed = total(process, "bookstored_recent_failed_sales");
+    if (failed >= failed_sales_min && failed > total(process, "bookstored_recent_sales") / 10)
+        check.findings.push_back(
+            {"sales-fail", Severity::error, place_of(process),
+             "has answered " + whole(failed) + " purchases and checkouts with 503 in two minutes",
+             "mend the other findings first; on its host, journalctl -u " + unit_of(process) + " says more"});
+}
+
+/// The value that most processes have; in a tie, the first one.
+std::string most_common(const std::map<std::string, std::string>& value_by_process) {
+    std::map<std::string, int> counts;
+    for (const auto& [process, value] : value_by_process)
+        ++counts[value];
+    return std::ranges::max_element(counts, {}, [](const auto& entry) { return entry.second; })->first;
+}
+
+/// What the processes themselves say about their configuration.
+void check_reloads_and_warnings(const Facts& facts, Check& check) {
+    for (const Process& process : facts.processes)
+        for_each(process, "bookstored_config_last_reload_successful", [&](const Sample& sample) {
+            if (sample.value != 0) return;
+            check.findings.push_back({"reload-refused", Severity::error, place_of(process),
+                                      "has refused its last reload, and keeps its former settings and tokens",
+                                      "on its host, journalctl -u " + unit_of(process) +
+                                          " says why; correct that, and reload again"});
+        });
+    for_each_text(facts, "bookstored_config_warning_info", "warning",
+                  [&](const std::string& warning, const std::string& where) {
+                      check.findings.push_back({"config-warning", Severity::warning, where, warning,
+                                                "change the configuration, and restart these processes"});
+                  });
+}
+
+/// The keys in the frontends' files that saved settings override.
+std::set<std::string> ignored_file_keys(const Facts& facts) {
+    std::set<std::string> keys;
+    for (const Process& frontend : facts.processes)
+        for (std::string& key :
+             roles::member_or_default<std::vector<std::string>>(frontend.status, "ignored_keys"))
+            keys.insert(std::move(key));
+    return keys;
+}
+
+/// Their addresses, from the first frontend that reports any.
+std::string slots_without_voter(const Facts& facts, std::string_view group) {
+    for (const Process& frontend : facts.processes)
+        for (const json::value& shown : list(frontend.status, "groups")) {
+            if (text(shown, "group") != group) continue;
+            std::string addresses;
+            for (const json::value& slot : list(shown, "without_voter"))
+                addresses += (addresses.empty() ? "" : ", ") + text(slot, "address");
+            if (!addresses.empty()) return addresses;
+        }
+    return "some processes";
+}
+
+/// From the first frontend that knows the roster of `group`.
+void check_roster(const Facts& facts, std::string_view group, Check& check) {
+    const std::string where = std::string(group) + " group";
+    for (const Process& frontend : facts.processes)
+        for (const json::value& shown : list(frontend.status, "groups")) {
+            if (text(shown, "group") != group || list(shown, "members").empty()) continue;
+            const auto change = roles::member_or_default<json::value>(shown, "change");
+            if (change.is_object() && text(change, "state") == "refused")
+                check.findings.push_back({"members-refused", Severity::warning, where,
+                                          "refuses a change of its members: " + text(change, "detail"),
+                                          "remove that cause, or correct the replica lines and reload"});
+            else if (change.is_object())
+                check.findings.push_back(
+                    {"members-changing", Severity::warning, where,
+                     "is changing its members: " + text(change, "detail"),
+                     "start the new processes, and stop no other until the change is done"});
+            const auto names = roles::member_or_default<std::vector<std::string>>(shown, "files_differ");
+            const std::string processes = boost::join(names, ", ");
+            if (!processes.empty())
+                check.findings.push_back({"members-differ", Severity::warning, where,
+                                          "has other members than the replica lines of " + processes,
+                                          "give all hosts the same file, and reload"});
+            return;
+        }
+}
+
+} // namespace
+
+void check_processes(const Facts& facts, Check& check) {
+    for (const Process& process : facts.processes) {
+        if (auto finding = state_of(facts, process)) check.findings.push_back(std::move(*finding));
+        check_recent_failures(facts, process, check);
+    }
+    check_workarounds(facts, check);
+    check.summary = "all " + std::to_string(facts.processes.size()) + " are ready";
+}
+
+void check_saved_settings(const Facts& facts, Check& check) {
+    for (const std::string& key : ignored_file_keys(facts))
+        check.summary +=
+            (check.summary.empty() ? "saved in the shop, so these keys of the file are ignored: " : ", ") +
+            key;
+}
+
+/// Differences that the command line or the environment causes are intended.
+void check_configuration(const Facts& facts, Check& check) {
+    std::map<std::string, std::map<std::string, std::string>> values; // by key and process
+    for (const Process& process : facts.processes)
+        for_each(process, "bookstored_config_info", [&](const Sample& sample) {
+            const std::string key = label(sample, "key"), value = label(sample, "value");
+            // On one host, as in the lab, each process may reach the others through relays of its own.
+            const bool is_local =
+                key.ends_with(".replica") && (" " + value).find(" 127.") != std::string::npos;
+            if (label(sample, "source") == "file" && !is_local) values[key][process.name] = value;
+            if (key.starts_with("unsafe.") && !value.empty())
+                check.findings.push_back({"config-unsafe", Severity::error, place_of(process),
+                                          "has an unsafe setting: " + key,
+                                          "remove this key, and restart all processes"});
+            if (key == "consensus.feature-level-max" &&
+                std::strtoull(value.c_str(), nullptr, 10) < shop::feature_level)
+                check.findings.push_back(
+                    {"level-limited", Severity::warning, place_of(process),
+                     key + " = " + value + " keeps new features off",
+                     "if you will not undo the upgrade, remove this key and restart the process"});
+        });
+    for (const std::string& key : ignored_file_keys(facts))
+        values.erase(key);
+    std::map<std::string, std::string> differences;
+    for (const auto& [key, by_process] : values) {
+        const std::string usual = most_common(by_process);
+        for (const auto& [process, value] : by_process)
+            if (value != usual)
+                differences[process] += (differences[process].empty() ? "" : "; ") + key + " is " +
+                                        (value.empty() ? "not set" : value) + ", elsewhere " +
+                                        (usual.empty() ? "not set" : usual);
+    }
+    for (const Process& process : facts.processes)
+        if (differences.contains(process.name))
+            check.findings.push_back(
+                {"config-differs", Severity::warning, place_of(process), differences[process.name],
+                 "use the same configuration file on all hosts, then systemctl restart " + unit_of(process)});
+    for (const Process& frontend : facts.processes)
+        if (roles::member_or_default<bool>(frontend.status, "closed"))
+            check.findings.push_back(
+                {"shop-closed", Severity::warning, place_of(frontend),
+                 "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
+                 "choose a payment in the back office's settings; checkout.sell-without-payment = yes gives "
+                 "copies away instead"});
+    for (const Process& frontend : facts.processes)
+        if (roles::member_or_default<bool>(frontend.status, "lacks_stripe"))
+            check.findings.push_back(
+                {"stripe-missing", Severity::warning, place_of(frontend),
+                 "offers no cards: the settings have the payment stripe, but its file lacks [stripe] or "
+                 "checkout.url",
+                 "add them and restart, or remove the payment in the back office's settings"});
+    check_reloads_and_warnings(facts, check);
+    check.summary = "the same in all processes";
+}
+
+/// Uses the status of the first frontend that answers.
+void check_versions(const Facts& facts, Check& check) {
+    std::map<std::string, std::string> processes; // by version
+    for (const Process& frontend : facts.processes) {
+        if (!processes.empty()) break;
+        for (const json::value& replica : list(frontend.status, "replicas")) {
+            const std::string version = text(replica, "program"), address = text(replica, "address");
+            const auto process = std::ranges::find(
+                facts.processes, address, [](const Process& one) { return net::to_string(one.endpoint); });
+            if (version.empty() || text(replica, "state") == "down" || process == facts.processes.end())
+                continue;
+            processes[version] += (processes[version].empty() ? "" : ", ") + process->name;
+        }
+    }
+    check.summary =
+        processes.empty() ? "unknown, no frontend reports them" : "all run " + processes.begin()->first;
+    if (processes.size() < 2) return;
+    std::string all;
+    for (const auto& [version, names] : processes)
+        all += (all.empty() ? "" : "; ") + version + " at " + names;
+    check.findings.push_back({"versions-differ", Severity::warning, "shop",
+                              "processes run different versions: " + all,
+                              "finish the upgrade: install the newest package on every host"});
+}
+
+void check_votes(const Facts& facts, Check& check) {
+    for (const std::string_view group : groups) {
+        double leaders = highest(facts, "bookstored_raft_leader", group);
+        for (const Process& frontend : facts.processes) // they may reach a leader that this host does not
+            for (const json::value& replica : list(frontend.status, "replicas"))
+                if (text(replica, "role") == group && text(replica, "state") != "down" &&
+                    replica.at("leader") == json::value(true))
+                    ++leaders;
+        const std::string where = std::string(group) + " group";
+        if (leaders == 0)
+            check.findings.push_back({std::string(group) + "-no-leader", Severity::error, where,
+                                      "has no leader, so it accepts no writes",
+                                      "start more of its processes: it needs a majority"});
+        if (highest(facts, "bookstored_raft_slots_without_voter", group) > 0)
+            check.findings.push_back(
+                {"votes-missing", Severity::warning, where,
+                 "tolerates fewer failures: votes are missing at " + slots_without_voter(facts, group),
+                 "start them; bookstorectl member list " + std::string(group) + " shows when they vote"});
+        check_roster(facts, group, check);
+    }
+    const bool all_answer = std::ranges::all_of(facts.processes, &std::string::empty, &Process::failure);
+    check.summary = all_answer ? "both groups have a leader and all their voters"
+                               : "both groups have a leader; processes that are down do not vote";
+}
+
+void check_shop_id(const Facts& facts, Check& check) {
+    const std::uint64_t id = usual_shop_id(facts.processes);
+    check.summary = id == 0 ? "no process knows one" : base::hex(id);
+    std::vector<std::string> shops;
+    for_each_text(
+        facts, "bookstored_shop_info", "shop",
+        [&](const std::string& shop, const std::string& where) { shops.push_back(shop + " at " + where); });
+    if (shops.size() > 1)
+        check.findings.push_back(
+            {"foreign-data", Severity::error, "shop", "has data of another shop: " + boost::join(shops, "; "),
+             "stop the processes with the wrong data, and move their data directories away"});
+    std::map<std::uint64_t, std::string> newest;
+    for (const auto& [file, shop] : facts.backups)
+        if (id != 0 && shop != 0 && shop != id) newest[shop] = file;
+    for (const auto& [shop, file] : newest)
+        check.findings.push_back({"foreign-backup", Severity::warning, file,
+                                  "is the last backup of another shop (" + base::hex(shop) +
+                                      ") than this one (" + base::hex(id) + ")",
+                                  "if this shop has lost its data and opened empty, restore that backup; "
+                                  "otherwise move that shop's backups away"});
+}
+
+/// Mail, webhooks, refunds and open checkouts. Each frontend repeats what the order group's leader says.
+void check_stuck_work(const Facts& facts, Check& check) {
+    check.summary = "nothing is stuck";
+    for (const Process& frontend : facts.processes) {
+        for (const json::value& replica : list(frontend.status, "replicas")) {
+            const std::string name =
+                "order-" + std::to_string(roles::member_or_default<unsigned>(replica, "id"));
+            for (const auto& stuck : roles::member_or_default<std::vector<std::string>>(replica, "stuck"))
+                check.findings.push_back({stuck.starts_with("mail ")     ? "mail-stuck"
+                                          : stuck.starts_with("Stripe ") ? "stripe-refuses"
+                                                                         : "work-stuck",
+                                          Severity::error, name + " (" + text(replica, "address") + ")",
+                                          stuck,
+                                          "remove the cause; the shop keeps trying. See "
+                                          "docs/operate/monitor.md#stuck-work"});
+        }
+        if (!check.findings.empty()) break;
+    }
+    for (const Process& process : facts.processes)
+        if (const double unsent = total(process, "bookstored_unsent_mails"); unsent > 0)
+            check.findings.push_back({"mails-unsent", Severity::warning, "shop",
+                                      "mails that were not sent: " + std::to_string(std::llround(unsent)),
+                                      "bookstorectl mails names their orders and the reasons"});
+}
+
+void check_alarm(const Facts& facts, Check& check) {
+    for (const Process& process : facts.processes)
+        if (total(process, "bookstored_alarm_failing") > 0)
+            check.findings.push_back({"alarm-not-sent", Severity::warning, place_of(process),
+                                      "cannot mail the findings to the owner",
+                                      "check [mail] and the server; on its host, journalctl -u " +
+                                          unit_of(process) + " has the reason"});
+    check.summary = highest(facts, "bookstored_alarm_enabled") > 0
+                        ? "the owner gets a mail about findings"
+                        : "nobody gets a mail about findings; see docs/operate/monitor.md";
+}
+
+} // namespace bookstore::findings

@@ -1,0 +1,283 @@
+#include "roles/frontend/watcher.hpp"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+#include <prometheus/gauge.h>
+
+#include <bookstore/base/log.hpp>
+#include <bookstore/net/loop.hpp>
+
+#include "roles/frontend/routes.hpp"
+
+namespace bookstore::roles::frontend {
+namespace {
+
+using boost::asio::awaitable;
+
+constexpr base::Duration facts_lifetime = base::seconds(1); ///< limits the calls that requests cause
+constexpr base::Duration sales_window = std::chrono::minutes(2), restarts_window = std::chrono::minutes(15);
+
+/// For a process that has not reported since its state changed.
+findings::Process known_by_heartbeats(const cluster::ReplicaView& replica) {
+    findings::Process process{process_name(replica.role, replica.id), replica.endpoint};
+    if (replica.state == cluster::ReplicaState::down) process.failure = "no heartbeat";
+    if (replica.state == cluster::ReplicaState::resyncing) process.unready = "it is catching up";
+    return process;
+}
+
+boost::json::value time_or_null(double seconds) {
+    if (seconds == 0) return nullptr;
+    return boost::json::value(base::to_iso8601(base::WallTime{std::llround(seconds * 1'000)}));
+}
+
+} // namespace
+
+Watcher::Watcher(const NodeContext& context, cluster::HealthMonitor& monitor, const SettingsCache& settings,
+                 const FrontendMetrics& metrics, std::function<boost::json::object()> status, Memo memo)
+    : context_(context),
+      monitor_(monitor),
+      settings_(settings),
+      metrics_(metrics),
+      status_(std::move(status)),
+      memo_(std::move(memo)),
+      alarm_open_(context.metrics.gauge("bookstored_alarm_open",
+                                        "1 if this frontend's last mail to the owner had findings.")),
+      alarm_failing_(context.metrics.gauge("bookstored_alarm_failing",
+                                           "1 while this frontend cannot send a mail about findings.")) {
+    facts_.of_frontend = true;
+    alarm_open_.Set(alarm_.is_open() ? 1 : 0);
+    context.metrics.gauge("bookstored_alarm_enabled", "1 if this frontend can mail findings to the owner.")
+        .Set(can_mail_ ? 1 : 0);
+}
+
+void Watcher::start() {
+    monitor_.on_change(std::bind_front(&Watcher::note_change, this));
+    schedule_round();
+}
+
+void Watcher::stop() {
+    is_stopped_ = true;
+    timer_.reset();
+}
+
+// Facts
+
+void Watcher::follow_members() {
+    std::vector<findings::Process> members;
+    for (const cluster::ReplicaView& replica : monitor_.views()) {
+        findings::Process process = known_by_heartbeats(replica);
+        const auto known = std::ranges::find(facts_.processes, process.name, &findings::Process::name);
+        const bool is_known = known != facts_.processes.end() && known->endpoint == process.endpoint;
+        members.push_back(is_known ? std::move(*known) : std::move(process));
+    }
+    facts_.processes = std::move(members);
+}
+
+void Watcher::note_change(const cluster::ReplicaView& replica) {
+    findings::Process now = known_by_heartbeats(replica);
+    const auto known = std::ranges::find(facts_.processes, now.name, &findings::Process::name);
+    if (known == facts_.processes.end()) return;
+    if (now.failure.empty()) now.samples = std::move(known->samples);
+    std::erase_if(now.samples,
+                  [](const findings::Sample& sample) { return sample.name == "bookstored_raft_leader"; });
+    *known = std::move(now);
+}
+
+awaitable<void> Watcher::ask(std::string name, net::Endpoint endpoint) {
+    const base::WallTime asked = context_.scheduler.wall_now();
+    const auto report = co_await call_process(context_.transport, endpoint, method::report, no_request,
+                                              context_.scheduler.now() + call_time);
+    // The heartbeats speak for an earlier release.
+    const auto known = std::ranges::find(facts_.processes, name, &findings::Process::name);
+    if (known != facts_.processes.end() && !lacks_method(report)) {
+        *known = {std::move(name), std::move(endpoint), report ? "" : report.error().message()};
+        if (report) {
+            known->unready = report->unready;
+            known->take_metrics(report->metrics, asked, context_.scheduler.wall_now());
+            boost::system::error_code ignored; // it stays null
+            known->status = boost::json::parse(report->status, ignored);
+        }
+    }
+    if (--calls_ > 0) co_return;
+    for (const net::Promise<bool>& waiter : std::exchange(waiters_, {}))
+        waiter.set(true);
+}
+
+void Watcher::ask_all() {
+    follow_members();
+    if (calls_ > 0 || is_stopped_ || context_.scheduler.now() < ask_again_at_) return;
+    ask_again_at_ = context_.scheduler.now() + facts_lifetime;
+    calls_ = facts_.processes.size();
+    for (const findings::Process& process : facts_.processes)
+        net::spawn(context_.executor, "report",
+                   [this, name = process.name, to = process.endpoint] { return ask(name, to); });
+}
+
+awaitable<void> Watcher::wait_for_answers() {
+    ask_all();
+    if (calls_ == 0) co_return;
+    net::Promise<bool> answered;
+    waiters_.push_back(answered);
+    co_await std::move(answered).wait();
+}
+
+std::vector<findings::Finding> Watcher::examine(boost::json::object status) {
+    facts_.now = base::unix_seconds(context_.scheduler.wall_now());
+    const auto self = std::ranges::find(facts_.processes, context_.config.name(), &findings::Process::name);
+    if (self == facts_.processes.end()) return {}; // it is retired
+    self->status = std::move(status);
+    std::vector<findings::Finding> all;
+    for (findings::Check& check : findings::examine(facts_))
+        std::ranges::move(check.findings, std::back_inserter(all));
+    return all;
+}
+
+// Routes
+
+boost::json::array Watcher::shown_findings(boost::json::object status) {
+    boost::json::array shown;
+    for (findings::Finding& finding : examine(std::move(status))) {
+        finding.since = alarm_.since(finding).value_or(context_.scheduler.wall_now());
+        shown.push_back(findings::to_json(finding));
+    }
+    return shown;
+}
+
+std::string Watcher::status_page() {
+    ask_all();
+    boost::json::object page = status_();
+    boost::json::array found = shown_findings(page);
+    page["findings"] = std::move(found);
+    return boost::json::serialize(page);
+}
+
+Handling Watcher::answer(http::Request& request) {
+    if (request.is_public && !context_.config.public_office)
+        co_return http::problem(404, "There is nothing at " + request.path + ".");
+    if (request.is_public && !http::is_owner(context_.config.credentials, request))
+        co_return request.person ? http::owners_only()
+                                 : staff_only(http::bearer(request.headers).has_value());
+    co_await wait_for_answers();
+    boost::json::object page;
+    page["findings"] = shown_findings(status_());
+    page["last_backup"] = time_or_null(findings::last_backup(facts_));
+    page["last_followed"] = time_or_null(findings::last_followed(facts_));
+    co_return http::json_response(boost::json::serialize(page)).with("Cache-Control", "no-store");
+}
+
+void Watcher::count_checkouts(http::Route& route) {
+    route.handler = [this, handler = std::move(route.handler)](http::Request& request,
+                                                               http::Responder responder) {
+        handler(request, std::move(responder).edited_by([this](const http::Response& response) {
+            ++checkouts_.all;
+            if (response.status >= 500) ++checkouts_.failed;
+        }));
+    };
+}
+
+// Rounds
+
+void Watcher::schedule_round() {
+    timer_ = context_.scheduler.after(interval, [this] {
+        net::spawn(context_.executor, "findings", [this] { return round(); });
+        schedule_round();
+    });
+}
+
+awaitable<void> Watcher::round() {
+    count_recent_events();
+    co_await wait_for_answers();
+    if (is_stopped_) co_return;
+    alarm_.observe(examine(status_()), context_.scheduler.now(), context_.scheduler.wall_now());
+    show_lasting();
+    if (!can_mail_ || is_mailing_) co_return;
+    auto due = is_responsible() ? alarm_.due(context_.scheduler.now()) : std::nullopt;
+    if (due) co_await mail(std::move(*due));
+    alarm_open_.Set(alarm_.is_open() ? 1 : 0);
+    if (std::string text = alarm_.memo(); text != memo_.at_start && memo_.keep)
+        memo_.keep(memo_.at_start = std::move(text));
+}
+
+/// The rules see one moment, so these events become metrics.
+void Watcher::count_recent_events() {
+    const SalesCount purchases = metrics_.purchase_count();
+    sales_.push_back({purchases.all + checkouts_.all, purchases.failed + checkouts_.failed});
+    if (std::ssize(sales_) > sales_window / interval + 1) sales_.pop_front();
+    context_.metrics.gauge("bookstored_recent_sales", "Purchases and checkouts in the last two minutes.")
+        .Set(sales_.back().all - sales_.front().all);
+    context_.metrics.gauge("bookstored_recent_failed_sales", "Those of them that got 503.")
+        .Set(sales_.back().failed - sales_.front().failed);
+
+    const base::TimePoint now = context_.scheduler.now();
+    for (const findings::Process& process : facts_.processes) {
+        Starts& starts = starts_[process.name];
+        const double started = findings::total(process, "process_start_time_seconds");
+        if (started != 0 && starts.last != 0 && started != starts.last) starts.seen_at.push_back(now);
+        if (started != 0) starts.last = started;
+        std::erase_if(starts.seen_at, [&](base::TimePoint at) { return now - at > restarts_window; });
+        context_.metrics
+            .gauge("bookstored_recent_restarts",
+                   "Restarts that this frontend has seen in the last 15 minutes.",
+                   {{"process", process.name}})
+            .Set(static_cast<double>(starts.seen_at.size()));
+    }
+}
+
+void Watcher::show_lasting() {
+    const std::vector<prometheus::Gauge*> before = std::exchange(raised_, {});
+    for (const findings::Finding& finding : alarm_.lasting()) {
+        prometheus::Gauge& gauge = context_.metrics.gauge(
+            "bookstored_finding", "1 while a finding with this code has outlasted its patience.",
+            {{"code", finding.code}, {"severity", std::string(to_string(finding.severity))}});
+        if (gauge.Value() == 0)
+            base::log::warning(
+                "a finding has lasted",
+                {{"code", finding.code}, {"where", finding.where}, {"problem", finding.problem}});
+        gauge.Set(1);
+        raised_.push_back(&gauge);
+    }
+    for (prometheus::Gauge* gauge : before)
+        if (std::ranges::count(raised_, gauge) == 0) gauge->Set(0);
+}
+
+/// The first frontend that can mail does so. The next one takes over after a minute, so a restart causes no
+/// mail. It continues until all is well, or until the first one has mailed the owner, too.
+bool Watcher::is_responsible() {
+    const base::TimePoint now = context_.scheduler.now();
+    for (const findings::Process& process : facts_.processes) {
+        if (process.name == context_.config.name()) break;
+        if (findings::total(process, "bookstored_alarm_enabled") == 0 ||
+            findings::total(process, "bookstored_alarm_failing") > 0)
+            continue;
+        relieved_until_ = now + findings::Kind::usual_patience;
+        if (findings::total(process, "bookstored_alarm_open") > 0) alarm_.hand_over();
+    }
+    return now >= relieved_until_ || alarm_.is_open() || alarm_failing_.Value() > 0;
+}
+
+awaitable<void> Watcher::mail(std::vector<findings::Finding> found) {
+    const cluster::Config& config = context_.config;
+    papers::Shop seller = papers::Shop::of(config, settings_.last()->settings);
+    if (!config.public_office && !config.public_addresses.empty())
+        seller.url.clear(); // it has no back office
+    outside::Mail message =
+        findings::alarm_mail(config.mail, seller, found, config.name() + " (" + config.self().host + ")",
+                             context_.scheduler.wall_now());
+    is_mailing_ = true;
+    const outside::Reply reply = co_await context_.outside->send(
+        config.mail, std::move(message), context_.scheduler.now() + std::chrono::minutes(1));
+    is_mailing_ = false;
+    if (outside::result_of_mail(reply) == outside::MailResult::sent) {
+        base::log::info("mailed the findings to the owner", {{"findings", found.size()}});
+        alarm_.mailed(found, context_.scheduler.now());
+        alarm_failing_.Set(0);
+        co_return;
+    }
+    if (alarm_failing_.Value() == 0)
+        base::log::error("cannot mail the findings to the owner, will keep trying",
+                         {{"reason", outside::describe_mail_failure(reply)}});
+    alarm_.mail_failed(context_.scheduler.now());
+    alarm_failing_.Set(1);
+}
+
+} // namespace bookstore::roles::frontend

@@ -1,0 +1,79 @@
+#pragma once
+/// \file
+/// Gathers the facts for the findings from all processes, and mails the owner (docs/operate/monitor.md).
+#include <deque>
+
+#include <bookstore/findings/alarm.hpp>
+
+#include "roles/frontend/settings/settings_cache.hpp"
+#include "roles/frontend/status.hpp"
+
+namespace bookstore::roles::frontend {
+
+/// Needs neither a lease nor a majority. Thread: the loop. References outlive this, and this its loop's
+/// tasks.
+class Watcher {
+public:
+    static constexpr base::Duration interval = base::seconds(15); ///< between two rounds that may mail
+    static constexpr base::Duration call_time = base::seconds(3);
+
+    /// `status` returns GET /v1/status without its findings.
+    Watcher(const NodeContext& context, cluster::HealthMonitor& monitor, const SettingsCache& settings,
+            const FrontendMetrics& metrics, std::function<boost::json::object()> status, Memo memo);
+
+    void start();
+    void stop();
+
+    /// GET /v1/status. Does not wait for any process; it asks them for the next request.
+    std::string status_page();
+    /// GET /v1/findings.
+    Handling answer(http::Request& request);
+    /// Lets the watcher see how the checkouts of `route` end.
+    void count_checkouts(http::Route& route);
+
+private:
+    void follow_members();
+    void note_change(const cluster::ReplicaView& replica);
+    boost::asio::awaitable<void> ask(std::string name, net::Endpoint endpoint);
+    void ask_all();
+    boost::asio::awaitable<void> wait_for_answers();
+    std::vector<findings::Finding> examine(boost::json::object status);
+    boost::json::array shown_findings(boost::json::object status);
+
+    void schedule_round();
+    boost::asio::awaitable<void> round();
+    void count_recent_events();
+    void show_lasting();
+    bool is_responsible();
+    boost::asio::awaitable<void> mail(std::vector<findings::Finding> found);
+
+    NodeContext context_;
+    cluster::HealthMonitor& monitor_;
+    const SettingsCache& settings_;
+    const FrontendMetrics& metrics_;
+    const std::function<boost::json::object()> status_;
+    const bool can_mail_ = context_.outside != nullptr && !context_.config.mail.alerts.empty();
+    Memo memo_; ///< `at_start` is the text that was kept last
+    findings::Alarm alarm_{memo_.at_start};
+    findings::Facts facts_;
+
+    std::unique_ptr<base::Timer> timer_;
+    bool is_stopped_ = false, is_mailing_ = false;
+    std::size_t calls_ = 0;                   ///< that are pending
+    std::vector<net::Promise<bool>> waiters_; ///< for their end
+    base::TimePoint ask_again_at_{};
+    base::TimePoint relieved_until_{}; ///< a frontend with a lower id has mailed lately, or would have
+
+    SalesCount checkouts_;
+    std::deque<SalesCount> sales_; ///< of the last rounds
+    struct Starts {
+        double last = 0;
+        std::deque<base::TimePoint> seen_at;
+    };
+    std::map<std::string, Starts> starts_; ///< by process
+    std::vector<prometheus::Gauge*> raised_;
+    prometheus::Gauge& alarm_open_;
+    prometheus::Gauge& alarm_failing_;
+};
+
+} // namespace bookstore::roles::frontend

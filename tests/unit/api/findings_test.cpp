@@ -1,0 +1,179 @@
+/// \file
+/// Faults of a whole shop, their findings, and the mails to the owner.
+#include <boost/algorithm/string/replace.hpp>
+#include <catch2/catch.hpp>
+
+#include <bookstore/outside/network.hpp>
+
+#include "unit/api/samples.hpp"
+
+namespace bookstore::api::findings_test {
+
+using std::chrono::minutes;
+using Texts = std::vector<std::string>;
+
+const std::string owner = "owner@books.example";
+/// Rare heartbeats make the minutes cheap.
+const std::string mailing = pay_later + R"(
+[mail]
+server = smtp://127.0.0.1:2525
+from = shop@books.example
+staff = staff@books.example
+alerts = owner@books.example
+[health]
+interval-ms = 2000
+[consensus]
+election-ms = 1000
+heartbeat-ms = 400
+)";
+
+void report_backup(Shop& shop) {
+    for (const char* replica : {"catalog-0", "order-0"})
+        shop.peer.at(replica).post("/v1/backup-stored").expect(204);
+}
+
+Texts codes_at(Shop& shop, const std::string& frontend = "frontend-0") {
+    Texts codes;
+    const boost::json::value found =
+        shop.guest.at(frontend).get("/v1/findings").expect(200).json("/findings");
+    for (const boost::json::value& finding : found.as_array())
+        codes.emplace_back(finding.at("code").as_string());
+    std::ranges::sort(codes);
+    codes.erase(std::unique(codes.begin(), codes.end()), codes.end());
+    return codes;
+}
+
+Texts subjects(const Shop& shop) {
+    Texts all;
+    for (const ReceivedMail& mail : shop.outside.mails_to(owner))
+        all.push_back(mail.subject.substr(mail.subject.find(": ") + 2));
+    return all;
+}
+
+Texts host(int id) {
+    return {"catalog-" + std::to_string(id), "order-" + std::to_string(id), "frontend-" + std::to_string(id)};
+}
+
+const std::string one_is_down = "A server of the shop does not answer", all_well = "All is well again";
+
+TEST_CASE("a host that dies causes one mail, and its return another", "[api][findings]") {
+    const int dead = GENERATE(0, 2); // the first frontend is the one that mails
+    Shop shop({.catalogs = 3, .orders = 3, .frontends = 3, .settings = mailing});
+    report_backup(shop);
+    shop.run_for(base::seconds(20));
+    CHECK(codes_at(shop).empty());
+    for (const std::string& process : host(dead))
+        shop.kill(process);
+    shop.run_for(base::seconds(100));
+    CHECK(codes_at(shop, "frontend-1") == Texts{"replica-down"});
+    REQUIRE(subjects(shop) == Texts{one_is_down});
+    const std::string text = shop.outside.mails_to(owner)[0].text;
+    CHECK_THAT(text, Catch::Contains("Customers notice nothing yet.") &&
+                         Catch::Contains("systemctl start bookstored@order-" + std::to_string(dead)));
+    CHECK_THAT(shop.peer.at("frontend-1").get("/metrics").response.body,
+               Catch::Contains(R"(bookstored_finding{code="replica-down",severity="error"} 1)"));
+
+    for (const std::string& process : host(dead))
+        shop.start(process);
+    shop.run_for(minutes(3));
+    CHECK(subjects(shop) == Texts{one_is_down, all_well});
+    CHECK_THAT(shop.peer.at("frontend-1").get("/metrics").response.body,
+               Catch::Contains(R"(bookstored_finding{code="replica-down",severity="error"} 0)"));
+}
+
+TEST_CASE("a rolling restart causes no mail, also while a finding stands", "[api][findings]") {
+    Shop shop({.catalogs = 3, .orders = 1, .frontends = 2, .settings = mailing});
+    const bool stands = GENERATE(false, true);
+    if (stands) shop.kill("catalog-2");
+    shop.run_for(base::seconds(stands ? 100 : 0));
+    for (const char* process : {"frontend-0", "frontend-1", "catalog-0", "order-0"}) {
+        shop.kill(process);
+        shop.run_for(base::seconds(20));
+        shop.restart(process);
+        shop.run_for(base::seconds(15));
+    }
+    CHECK(subjects(shop) == (stands ? Texts{one_is_down} : Texts{}));
+}
+
+TEST_CASE("without a majority the owner gets findings, and a mail in the shop's language",
+          "[api][findings]") {
+    Shop shop({.settings = mailing});
+    shop.staff
+        .patch("/v1/settings", R"({"locale": "de-DE", "name": "Bücherstube", "time_zone": "Europe/Berlin"})")
+        .expect(200);
+    const std::string group = GENERATE("catalog", "order");
+    shop.run_for(base::seconds(1));
+    shop.kill(group + "-0");
+    shop.run_for(base::seconds(90));
+    CHECK(std::ranges::count(codes_at(shop), group + "-no-leader") == 1);
+    CHECK(shop.guest.get("/v1/findings").text("/findings/0/since").starts_with("2026-01-31T12:0"));
+    const auto mails = shop.outside.mails_to(owner);
+    REQUIRE(mails.size() == 1);
+    CHECK(mails[0].subject == (group == "order" ? "Bücherstube: Der Shop kann keine Bestellungen annehmen"
+                                                : "Bücherstube: Der Shop ist ausgefallen"));
+    CHECK_THAT(mails[0].text,
+               Catch::Contains("31. Januar 2026 um 13:0") && Catch::Contains("Starten Sie jetzt") &&
+                   Catch::Contains(group == "order" ? "stöbern, aber nicht bestellen" : "nicht nutzen"));
+}
+
+TEST_CASE("a cut link is mailed, although the shop works around it", "[api][findings]") {
+    Shop shop({.catalogs = 3, .settings = mailing});
+    report_backup(shop);
+    shop.cut(shop.leader("catalog"), "order-0");
+    shop.run_for(base::seconds(110));
+    CHECK(codes_at(shop) == Texts{"detour"});
+    CHECK(subjects(shop) == Texts{"A connection between two hosts is broken"});
+}
+
+TEST_CASE("checkouts that fail are a finding", "[api][findings]") {
+    Shop shop({.settings = mailing});
+    shop.run_for(base::seconds(16));
+    shop.kill("order-0");
+    for (int customer = 0; customer < 4; ++customer)
+        check_out(shop).expect(503);
+    shop.restart("order-0");
+    report_backup(shop);
+    shop.run_for(base::seconds(16));
+    CHECK(codes_at(shop) == Texts{"sales-fail"});
+    shop.run_for(minutes(2));
+    CHECK(codes_at(shop).empty());
+}
+
+TEST_CASE("a mail that the server refuses is a finding, and is sent later", "[api][findings]") {
+    Shop shop({.catalogs = 3, .settings = mailing});
+    report_backup(shop);
+    int status = 451;
+    shop.outside.mail_server = [&](const std::string&) { return outside::Reply{status}; };
+    shop.kill("catalog-2");
+    shop.run_for(base::seconds(100));
+    CHECK(codes_at(shop) == Texts{"alarm-not-sent", "replica-down"});
+    status = 250;
+    shop.run_for(base::seconds(50));
+    CHECK(subjects(shop) == Texts{one_is_down});
+    CHECK(codes_at(shop) == Texts{"replica-down"});
+}
+
+TEST_CASE("the staff's address gets the mails, unless alerts says none", "[api][findings]") {
+    const std::string line = GENERATE("", "alerts = none");
+    Shop shop({.settings = boost::replace_first_copy(mailing, "alerts = " + owner, line)});
+    shop.kill("order-0");
+    shop.run_for(base::seconds(90));
+    CHECK(shop.outside.mails_to("staff@books.example").size() == (line.empty() ? 1 : 0));
+    CHECK(shop.outside.mails.size() == (line.empty() ? 1 : 0));
+}
+
+TEST_CASE("a healthy week causes no mail", "[.][week]") {
+    Shop shop({.catalogs = 3, .orders = 3, .frontends = 1, .settings = mailing});
+    shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 1000}]})").expect(200);
+    for (int hour = 0; hour < 7 * 24; ++hour) {
+        if (hour % 24 == 14) report_backup(shop); // at night
+        check_out(shop).expect(201);
+        if (hour % 5 > 0)
+            shop.staff.post("/v1/orders/" + std::to_string(hour + 1) + "/payment", "{}").expect(200);
+        shop.run_for(minutes(60));
+        REQUIRE(subjects(shop).empty());
+    }
+    CHECK(codes_at(shop).empty());
+}
+
+} // namespace bookstore::api::findings_test

@@ -1,0 +1,126 @@
+#include <bookstore/findings/alarm.hpp>
+
+#include "unit/findings/healthy.hpp"
+
+namespace bookstore::findings::alarm_test {
+namespace {
+
+using namespace healthy;
+using healthy::findings, healthy::shop;
+
+using std::chrono::minutes, std::chrono::hours;
+
+Finding found(const std::string& code, const std::string& where = "shop",
+              Severity severity = Severity::error) {
+    return {code, severity, where, "its problem", "its remedy"};
+}
+
+/// Observes every 15 s, and notes each mail as "SECONDS: CODE...".
+struct Owner {
+    Alarm alarm{};
+    base::TimePoint time{};
+    Texts mails{};
+
+    void pass(base::Duration how_long, const std::vector<Finding>& all = {}) {
+        for (const base::TimePoint end = time + how_long; time < end; time += base::seconds(15)) {
+            const auto seconds = time.time_since_epoch() / base::seconds(1);
+            alarm.observe(all, time, base::WallTime{1'800'000'000'000 + seconds * 1'000});
+            const auto mail = alarm.due(time);
+            if (!mail) continue;
+            std::string& note = mails.emplace_back(std::to_string(seconds) + ":");
+            for (const Finding& finding : *mail)
+                note += " " + finding.code;
+            alarm.mailed(*mail, time);
+        }
+    }
+};
+
+TEST_CASE("a finding is mailed after a minute, each day, and when it has ended", "[findings][alarm]") {
+    Owner owner;
+    owner.pass(hours(49), {found("replica-down")});
+    owner.pass(hours(49));
+    CHECK(owner.mails == Texts{"60: replica-down", "86460: replica-down", "172860: replica-down", "176505:"});
+}
+
+TEST_CASE("short faults of one process after another cause no mail", "[findings][alarm]") {
+    Owner owner;
+    for (const char* where : {"catalog-0", "catalog-1", "catalog-2", "order-0"})
+        owner.pass(base::seconds(60), {found("replica-down", where), found("versions-differ")});
+    owner.pass(hours(1));
+    CHECK(owner.mails.empty());
+}
+
+TEST_CASE("a fault that comes and goes is mailed, but seldom", "[findings][alarm]") {
+    const auto [on, off] = GENERATE(table<int, int>({{15, 15}, {75, 135}, {75, 900}}));
+    Owner owner;
+    while (owner.time < base::TimePoint(hours(24))) {
+        owner.pass(base::seconds(on), {found("replica-down")});
+        owner.pass(base::seconds(off));
+    }
+    CHECK(!owner.mails.empty());
+    CHECK(owner.mails.size() <= 8);
+}
+
+TEST_CASE("the findings of one fault share a mail, and a second fault gets its own", "[findings][alarm]") {
+    Owner owner;
+    owner.pass(base::seconds(30), {found("replica-down")});
+    owner.pass(base::seconds(45), {found("replica-down"), found("order-no-leader")});
+    owner.pass(minutes(9), {found("replica-down"), found("order-no-leader"), found("disk-full")});
+    CHECK(owner.mails ==
+          Texts{"60: order-no-leader replica-down", "180: disk-full order-no-leader replica-down"});
+}
+
+TEST_CASE("the owner hears that an error has ended, although a warning stays", "[findings][alarm]") {
+    Owner owner;
+    const Finding warning = found("disk-low", "shop", Severity::warning);
+    owner.pass(minutes(5), {found("replica-down"), warning});
+    owner.pass(hours(5), {warning});
+    CHECK(owner.mails == Texts{"60: replica-down disk-low", "405: disk-low"});
+}
+
+TEST_CASE("a restart neither repeats a mail nor loses the last one", "[findings][alarm]") {
+    Owner owner;
+    owner.pass(minutes(5), {found("shop-closed")});
+    owner.alarm = Alarm(owner.alarm.memo());
+    owner.pass(minutes(5), {found("shop-closed")});
+    owner.alarm = Alarm(owner.alarm.memo());
+    owner.pass(minutes(5));
+    CHECK(owner.mails == Texts{"60: shop-closed", "720:"});
+    CHECK(owner.alarm.memo().empty());
+}
+
+TEST_CASE("what a stranger can cause is shown, but not mailed", "[findings][alarm]") {
+    Owner owner;
+    owner.pass(hours(30), {found("mails-unsent")});
+    CHECK(owner.mails.empty());
+    CHECK(owner.alarm.lasting().size() == 1);
+}
+
+TEST_CASE("every code and every effect has its text for the owner", "[findings][alarm]") {
+    const papers::Texts& english = papers::languages().at("en");
+    for (const Kind& kind : all_kinds()) {
+        INFO(kind.code);
+        CHECK(std::ranges::count(all_kinds(), kind.code, &Kind::code) == 1);
+        CHECK(english.contains("office.findings.codes." + std::string(kind.code) + ".problem"));
+        CHECK(english.contains("office.findings.effects." + std::string(to_string(kind.effect))));
+    }
+}
+
+TEST_CASE("a mail has a limited number of details, and no text can add a header", "[findings][alarm]") {
+    cluster::MailSettings settings;
+    settings.from = "shop@shop.example";
+    settings.alerts = "owner@shop.example";
+    papers::Shop seller;
+    seller.locale = "en";
+    seller.name = "Books\r\nBcc: x@y.example";
+    const std::string mail =
+        alarm_mail(settings, seller, std::vector(100, found("replica-down")), "frontend-0", {}).message;
+    CHECK(mail.find("\nBcc:") == std::string::npos);
+    std::size_t details = 0;
+    for (auto at = mail.find("its remedy"); at != std::string::npos; at = mail.find("its remedy", at + 1))
+        ++details;
+    CHECK(details == 40);
+}
+
+} // namespace
+} // namespace bookstore::findings::alarm_test

@@ -1,0 +1,45 @@
+#include "unit/findings/healthy.hpp"
+
+namespace bookstore::findings::backups_test {
+namespace {
+
+using namespace healthy;
+using healthy::findings, healthy::shop;
+
+TEST_CASE("a backup that is old, or of one group only", "[findings]") {
+    Facts facts = shop();
+    facts.now += 86'400;
+    const std::string remedy =
+        " -> bookstorectl backup FILE now; journalctl -u bookstored-backup says why the daily one is missing";
+    CHECK(findings(facts) == Texts{"warning backup: shop: the last backup was made on 2027-01-14" + remedy});
+    facts = shop();
+    std::erase_if(facts.processes[3].samples,
+                  [](const Sample& sample) { return sample.name == "bookstored_backup_timestamp_seconds"; });
+    CHECK(findings(facts) == Texts{"warning backup: shop: no replica knows of a backup" + remedy});
+}
+
+TEST_CASE("a following backup that is behind", "[findings]") {
+    Facts facts = shop();
+    facts.processes[3].samples.push_back({"bookstored_backup_followed_timestamp_seconds", {}, facts.now - 4});
+    CHECK(findings(facts).empty());
+    facts.now += 60;
+    CHECK(findings(facts) ==
+          Texts{"warning backup: shop: the following backup is up to 65 s behind -> on its "
+                "machine, journalctl -u bookstored-follow says why"});
+}
+
+TEST_CASE("a backup has failed when it is not complete after a quarter of an hour", "[findings]") {
+    Facts facts = shop("bookstored_backup_attempt_timestamp_seconds{group=\"catalog\"} 1799999200\n");
+    CHECK(codes(facts).empty());
+    facts.now += 101;
+    CHECK(codes(facts) == Texts{"backup-failed"});
+}
+
+TEST_CASE("a group that does not answer says nothing about backups", "[findings]") {
+    Facts facts = shop();
+    facts.processes[3] = {"order-0", {"shop-1", 12}, "connection refused"};
+    CHECK(codes(facts) == Texts{"replica-down", "order-no-leader"});
+}
+
+} // namespace
+} // namespace bookstore::findings::backups_test
