@@ -62,21 +62,26 @@ def power_on(host: int) -> None:
     wait_until(lambda: guide.is_whole() and serves(host), f'shop-{host} is back')
 
 
-class Entrance(GuideTest):
+class DomainTest(GuideTest):
+    host_count = OUTSIDE
+
     def setUp(self) -> None:
         self.gaps: list[float] = []
-        self.boot(OUTSIDE)
+        self.boot(self.host_count)
         write(OUTSIDE, 'pebble.json', json.dumps({'pebble': PEBBLE}))
         on(OUTSIDE, 'openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pebble -addext subjectAltName=IP:10.0.0.4 '
                     '-keyout pebble.key -out pebble.crt')
         on(OUTSIDE, 'systemd-run -u authority -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 '
                     '-E PEBBLE_AUTHZREUSE=0 pebble -config /root/pebble.json')
-        roots = on(OUTSIDE, 'cat pebble.crt; curl -fsS --retry 10 --retry-all-errors --cacert pebble.crt '
-                            'https://10.0.0.4:15000/roots/0')
-        for host in (*ALL, OUTSIDE):
-            write(host, '/etc/ssl/certs/ca-certificates.crt', roots)
-            write(host, '/etc/caddy/Caddyfile', OWNERS_CADDYFILE)
-            on(host, 'systemctl restart caddy')
+        self.roots = on(OUTSIDE, 'cat pebble.crt; curl -fsS --retry 10 --retry-all-errors --cacert pebble.crt '
+                                 'https://10.0.0.4:15000/roots/0')
+        for host in range(1, self.host_count + 1):
+            self.trust_pebble(host)
+
+    def trust_pebble(self, host: int) -> None:
+        write(host, '/etc/ssl/certs/ca-certificates.crt', self.roots)
+        write(host, '/etc/caddy/Caddyfile', OWNERS_CADDYFILE)
+        on(host, 'systemctl restart caddy')
 
     def open_the_shop(self) -> None:
         set_dns('10.0.0.1')
@@ -116,13 +121,14 @@ class Entrance(GuideTest):
         self.gaps.append(longest_gap(times))
         print(f'{name:45}{len(times) - 1:5} checkouts, longest gap {self.gaps[-1]:5.2f} s', flush=True)
 
+
+class Entrance(DomainTest):
     def grow(self) -> None:
-        install, rename, add, check = blocks_of('From one host to three')
+        install, add, check = blocks_of('From one host to three')
         for host in ALL:
             follow_block(host, f'{install.strip()} <<<y')
-        follow_block(1, rename)
         self.assertIn('same host as shop-1', on(1, 'bookstorectl host add 10.0.0.1 2>&1', 1))
-        run_all(printed_by(add))
+        follow_block(1, add)
         self.assertEqual([f'{DOMAIN}: the shop has one entrance: the domain leads only to shop-1'], doctors_findings())
         set_dns(SHARED)
         self.assertRegex(on(1, check, None),
@@ -192,16 +198,16 @@ class Entrance(GuideTest):
             self.get_a_certificate_while_a_host_is_off()
         with self.step('DNS records; the first one loses power'):
             set_dns('10.0.0.2', '10.0.0.3', '10.0.0.1')
-            run_all(printed_by(*blocks_of('Several DNS records')))
+            follow_block(1, *blocks_of('Several DNS records'))
             self.assertEqual(([], []), (holders(), doctors_findings()))
             first = int(on(OUTSIDE, f'getent ahosts {DOMAIN}').split()[0][-1])
             run(HOSTS, 'cut', first, check=True)
             self.wait_for_checkouts()
             power_on(first)
         with self.step('a shared address again; shop-3 retires'):
-            run_all(printed_by(*blocks_of('Add the entrance to a running shop')))
+            follow_block(1, *blocks_of('Add the entrance to a running shop'))
             set_dns(SHARED)
-            run_all(printed_by(*blocks_of('Retire a host')))
+            follow_block(1, *blocks_of('Retire a host'))
             on(3, '! pgrep -x keepalived && ! pgrep -x bookstored')
             self.assertFalse(serves(3))
             self.assertEqual(OWNERS_CADDYFILE, on(3, 'cat /etc/caddy/Caddyfile'))

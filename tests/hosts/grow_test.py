@@ -20,7 +20,7 @@ AS_STAFF = 'bookstorectl --admin-secret-file=/etc/bookstored/admin-secret'
 
 
 def printed_by(block):
-    return re.findall('(?m)^    (.*)', follow_block(1, block))
+    return re.findall('(?m)^    (.*)', follow_block(1, block.replace(' --run', '')))
 
 
 def run_all(commands):
@@ -94,7 +94,7 @@ class Grow(unittest.TestCase):
         packages = guide.boot(self.folder, len(FIVE))
         self.addCleanup(run, HOSTS, 'down')
         guide.install(packages, FIVE)
-        init, to_three, to_five, back_to_three, _ = blocks_of('Grow and shrink')
+        init, to_three, to_five, back_to_three = blocks_of('Grow and shrink')
         run_all(printed_by(init))
         on(1, guide.COMMANDS[3].replace(',9\\n', f',{STOCK}\\n'))
         on(1, 'sync -f /etc')
@@ -103,7 +103,7 @@ class Grow(unittest.TestCase):
         self.wait_for_customers_at([1])
 
         with self.step('1 to 3', (1, 2, 3)):
-            run_all(printed_by(to_three))
+            follow_block(1, to_three)
 
         with self.step('3 to 5, power cut', FIVE):
             # The last host starts late, so that the change cannot be complete before the cut.

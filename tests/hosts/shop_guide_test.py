@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 import guide
-from grow_test import AS_STAFF, printed_by, run_all
+from grow_test import AS_STAFF
 from guide import HOSTS, TOP, blocks_of, follow_block, on, run, wait_until
 
 # Caddy signs the certificate of a name below localhost itself, and asks no authority.
@@ -87,11 +87,10 @@ class OpenAShop(GuideTest):
         wait_until(lambda: 'Order 2' in on(1, f"bookstorectl order 2 --key={checkout['key']}", None), 'the paid order')
 
     def cut_off_a_host_during_changes(self) -> None:
-        install, rename, *_ = blocks_of('From one host to three')
+        install, *_ = blocks_of('From one host to three')
         for host in (2, 3):
             follow_block(host, f'{install.strip()} <<<y')
-        follow_block(1, rename)
-        run_all(printed_by('bookstorectl host add shop-2 shop-3'))
+        on(1, 'bookstorectl host add shop-2 shop-3 --run')
         wait_until(guide.is_whole, 'three hosts')
         code = on(1, f'{AS_STAFF} staff add packer').rsplit('/', 1)[1]
         token = json.loads(on(1, f"curl -fsS shop-3:3213/v1/sign-ins --json '{json.dumps({'code': code})}'"))['token']

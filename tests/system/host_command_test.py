@@ -113,12 +113,47 @@ class Files(HostTest):
             edited.write('blog.example {\n}\n')
         self.assertIn('would be lost', self.host('remove', 'b.test', status=1))
 
+    def test_a_shop_on_localhost_gets_a_name_and_a_certificate_for_it(self):
+        self.config.write_text(self.config.read_text().replace('a.test', 'localhost'))
+        self.assertIn('other hosts know', self.host('add', 'b.test', '--own-name=localhost', status=2))
+        commands = self.host('add', 'b.test', '--own-name=first.test')
+        self.assertEqual(['first.test:3211', 'b.test:3211'], self.lines('catalog'))
+        self.assertIn('bookstore/first.test/cert.pem', commands[0])
+        self.assertRegex(commands[-2], '^ssh root@first.test .*systemctl restart')
+
+    def test_a_new_host_takes_the_roles_of_the_one_that_it_replaces(self):
+        self.assertIn('restore a backup', self.host('replace', 'a.test', status=1))
+        self.host('add', 'b.test', '--roles=order')
+        self.apply()
+        self.assertIn('bookstored@order-1 bookstored-backup', self.host('replace', 'b.test')[1])
+        self.assertEqual(self.config.read_text(), (self.top / 'b.test' / 'bookstored.conf').read_text())
+        self.host('replace', 'b.test', 'c.test')
+        self.assertEqual(['a.test:3211'], self.lines('catalog'))
+        self.assertEqual(['a.test:3212', 'retired    # was b.test:3212', 'c.test:3212'], self.lines('order'))
+
+    def test_tls_leaves_the_public_listener_plain(self):
+        self.config.write_text(self.config.read_text().split('[tls]')[0] + '[frontend]\npublic = 0.0.0.0:8080\n')
+        self.host('tls')
+        self.assertRegex((self.top / 'bookstored.conf').read_text(), r'(?s)public-tls = no\n.*\[tls\]')
+
+    def test_another_domain_changes_the_links_in_mails(self):
+        with self.config.open('a') as config:
+            config.write('[frontend]\npublic = 127.0.0.1:8081\npublic-tls = no\nclient-header = X-Forwarded-For\n'
+                         '[checkout]\nurl = https://books.example\n')
+        self.assertEqual(2, len(self.host('entrance', '--domain=books.example')))
+        shutil.copytree(self.top / 'a.test', self.etc, dirs_exist_ok=True)
+        self.assertIn('systemctl restart', self.host('entrance', '--domain=pages.example')[-2])
+        self.assertIn('url = https://pages.example\n', (self.top / 'bookstored.conf').read_text())
+
     def test_refusals(self):
         for arguments, status, reason in ((('add', 'a.test'), 1, 'already'),
                                           (('add', 'localhost'), 1, 'cannot reach'),
                                           (('add', 'b;reboot'), 2, 'name or IP address'),
                                           (('add', 'b.test', '--roles=cashier'), 2, 'allowed are catalog'),
                                           (('add',), 2, 'allowed is add NAME'),
+                                          (('tls', '--roles=order'), 2, 'not allowed with host tls'),
+                                          (('upgrade', 'missing.deb'), 2, 'file of a package'),
+                                          (('replace', 'b.test'), 1, 'not a host of the shop'),
                                           (('remove', 'b.test'), 1, 'not a host of the shop'),
                                           (('remove', 'a.test'), 1, 'would be left')):
             with self.subTest(arguments):

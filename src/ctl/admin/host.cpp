@@ -1,6 +1,6 @@
 /// \file
-/// `host add` and `host remove` only write files and print commands: the shop changes its members when its
-/// processes have read the new replica lines. `host wait` watches that. `host entrance` changes no member.
+/// `host` writes files, and prints or runs a plan that applies them. The shop changes its members when its
+/// processes have read the new replica lines; `host wait` watches that.
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -11,6 +11,7 @@
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/split.hpp>
+#include <boost/asio/ip/host_name.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
@@ -19,7 +20,9 @@
 #include <bookstore/protocol/heartbeat.hpp>
 
 #include "ctl/admin/entrance_check.hpp"
+#include "ctl/admin/host_plans.hpp"
 #include "ctl/admin/init.hpp"
+#include "ctl/admin/setup_files.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 
@@ -32,30 +35,12 @@ namespace fs = std::filesystem;
 namespace json = boost::json;
 
 constexpr std::array host_roles{Role::catalog, Role::order, Role::frontend};
+constexpr std::uint64_t first_level_with_members = 9;
 
 // The replica lines
 
 std::vector<net::Endpoint>& lines_in(cluster::Replicas& replicas, Role role) {
     return replicas[static_cast<std::size_t>(role)];
-}
-
-/// The processes that are not retired, such as "catalog-0", with their hosts.
-std::map<std::string, std::string> hosts_by_process(const cluster::Replicas& replicas) {
-    std::map<std::string, std::string> found;
-    for (const Role role : host_roles)
-        for (std::size_t id = 0; const net::Endpoint& line : replicas[static_cast<std::size_t>(role)]) {
-            const std::string name = roles::process_name(role, id++);
-            if (!cluster::is_retired(line)) found[name] = line.host;
-        }
-    return found;
-}
-
-std::vector<std::string> hosts_in(const cluster::Config& config) {
-    std::vector<std::string> hosts;
-    for (const Role role : host_roles)
-        for (const net::Endpoint& address : config.addresses(role))
-            if (std::ranges::count(hosts, address.host) == 0) hosts.push_back(address.host);
-    return hosts;
 }
 
 /// Empty without --roles.
@@ -73,25 +58,20 @@ std::set<Role> chosen_roles(const Options& options) {
     return roles;
 }
 
-cluster::Replicas with_hosts(const cluster::Config& config, const std::vector<std::string>& hosts,
+cluster::Replicas with_hosts(cluster::Replicas replicas, const std::vector<std::string>& hosts,
                              const std::set<Role>& chosen) {
-    cluster::Replicas replicas = config.replicas;
-    const std::vector<std::string> present = hosts_in(config);
+    const std::vector<std::string> present = hosts_in(replicas);
     for (const std::string& host : hosts) {
         if (std::ranges::count(present, host) > 0)
             throw CommandFailed(host + " is a host of the shop already");
-        const bool is_local = net::is_loopback({present.front(), 1});
-        if (is_local != net::is_loopback({host, 1}))
-            throw CommandFailed(is_local ? host + " cannot reach " + present.front() +
-                                               "; first write this host's name into the replica lines, and "
-                                               "restart its processes"
-                                         : "the other hosts cannot reach " + host + " under this name");
+        if (net::is_loopback({present.front(), 1}) != net::is_loopback({host, 1}))
+            throw CommandFailed(host + " and " + present.front() + " cannot reach each other by these names");
         for (const Role role : host_roles) {
             auto& lines = lines_in(replicas, role);
             const auto retired = static_cast<std::size_t>(std::ranges::count_if(lines, cluster::is_retired));
             const bool is_usual = role == Role::frontend || lines.size() - retired < usual_replicas_max;
             if (chosen.empty() ? is_usual : chosen.contains(role))
-                lines.push_back({host, config.addresses(role).front().port});
+                lines.push_back({host, std::ranges::find_if_not(lines, cluster::is_retired)->port});
             if (role != Role::frontend && lines.size() > cluster::group_lines_max)
                 throw CommandFailed("[" + std::string(to_string(role)) + "] would have more than " +
                                     std::to_string(cluster::group_lines_max) + " replica lines");
@@ -100,12 +80,7 @@ cluster::Replicas with_hosts(const cluster::Config& config, const std::vector<st
     return replicas;
 }
 
-cluster::Replicas without_hosts(const cluster::Config& config, const std::vector<std::string>& hosts) {
-    const std::vector<std::string> present = hosts_in(config);
-    for (const std::string& host : hosts)
-        if (std::ranges::count(present, host) == 0)
-            throw CommandFailed(host + " is not a host of the shop, which has " + boost::join(present, ", "));
-    cluster::Replicas replicas = config.replicas;
+cluster::Replicas without_hosts(cluster::Replicas replicas, const std::vector<std::string>& hosts) {
     for (const Role role : host_roles) {
         auto& lines = lines_in(replicas, role);
         for (net::Endpoint& line : lines)
@@ -115,6 +90,56 @@ cluster::Replicas without_hosts(const cluster::Config& config, const std::vector
                                 " process would be left; first add another host");
     }
     return replicas;
+}
+
+/// A shop on localhost gets a name that new hosts can reach.
+cluster::Replicas with_own_name(cluster::Replicas replicas, const Options& options) {
+    const auto name = parse_hosts({options.setting("own-name").value_or(boost::asio::ip::host_name())})[0];
+    if (net::is_loopback({name, 1})) throw UsageError("--own-name: allowed is a name that other hosts know");
+    for (auto& lines : replicas)
+        for (net::Endpoint& line : lines)
+            if (!cluster::is_retired(line)) line.host = name;
+    return replicas;
+}
+
+/// With --run, the file may have the change already, because an earlier run was interrupted.
+HostChange choose_change(const Options& options, const cluster::Config& config) {
+    const std::string& action = options.arguments.front();
+    HostChange change{config.replicas, config.replicas};
+    if (action != "add" && action != "remove" && action != "replace") return change;
+    const auto named = parse_hosts({options.arguments.begin() + 1, options.arguments.end()});
+    const bool is_reinstalled = action == "replace" && named.size() == 1;
+    if (action != "remove") change.joining = action == "add" ? named : std::vector{named.back()};
+    if (action != "add" && !is_reinstalled)
+        change.leaving = action == "remove" ? named : std::vector{named[0]};
+    const auto is_local = [](const std::string& host) { return net::is_loopback({host, 1}); };
+    if (const auto own = hosts_in(change.before);
+        own.size() == 1 && is_local(own[0]) && !std::ranges::all_of(change.joining, is_local))
+        change.before = with_own_name(change.before, options);
+
+    std::vector<std::string> present = hosts_in(change.before), added = change.joining;
+    const auto is_present = [&](const std::string& host) { return std::ranges::count(present, host) > 0; };
+    for (const std::string& host : is_reinstalled ? named : change.leaving) {
+        std::string note = "# was " + to_string(net::Endpoint{host, 1});
+        note.pop_back(); // the port
+        const bool was_retired = boost::contains(contents_of_file(config.file), note);
+        if (!is_present(host) && (is_reinstalled || !options.has("run") || !was_retired))
+            throw CommandFailed(host + " is not a host of the shop, which has " + boost::join(present, ", "));
+    }
+    if (is_reinstalled && present.size() == 1)
+        throw CommandFailed("no other host has the data of " + named[0] + "; restore a backup");
+    std::set<Role> roles = chosen_roles(options);
+    for (const Role role : host_roles)
+        if (action == "replace" &&
+            std::ranges::count(lines_in(change.before, role), named[0], &net::Endpoint::host) > 0)
+            roles.insert(role);
+    if (is_reinstalled || (options.has("run") && std::ranges::none_of(change.leaving, is_present)))
+        std::erase_if(added, is_present);
+    change.after = without_hosts(with_hosts(change.before, added, roles), change.leaving);
+    const auto staying = present.size() + added.size() - change.joining.size();
+    change.may_restart =
+        change.before != config.replicas || (options.has("run") && action == "add" && staying == 1);
+    return change;
 }
 
 /// The text of the configuration with other replicas. Lines that keep their values keep their comments.
@@ -169,9 +194,13 @@ struct MemberComparison {
     bool known = false;     ///< both groups have named their members
     std::string difference; ///< the first one; empty: none
     std::string unlisted;   ///< a member for which the file has no line, not even a retired one
+    std::string unready;    ///< the first replica that is down, or group that lacks a vote
+    std::string release;    ///< of a replica, such as "0.2.0"
 };
 
-void compare_group(const json::value& group, const cluster::Config& config, MemberComparison& found) {
+/// `wanted`: the lines of a change that may have begun.
+void compare_group(const json::value& group, const cluster::Config& config, const cluster::Replicas& wanted,
+                   MemberComparison& found) {
     const std::string name(group.at("group").as_string());
     const auto differs = [&](const std::string& how) {
         if (found.difference.empty()) found.difference = "the " + name + " group " + how;
@@ -179,8 +208,13 @@ void compare_group(const json::value& group, const cluster::Config& config, Memb
     const json::value* members = group.as_object().if_contains("members");
     if (members == nullptr) {
         found.known = false;
-        return differs("names no members: it has no leader, or a process runs an earlier release");
+        const auto level = roles::member_or_default<std::uint64_t>(group, "feature_level"); // 0: unknown
+        return differs(level > 0 && level < first_level_with_members
+                           ? "names no members, because a process runs an earlier release"
+                           : "names no members: it has no leader yet");
     }
+    if (roles::member_or_default<bool>(group, "degraded"))
+        found.unready = "the " + name + " group lacks a vote";
     if (const json::value& change = group.at("change"); change.is_object())
         differs((change.at("state") == "refused" ? "refuses the change: " : "is changing: ") +
                 std::string(change.at("detail").as_string()));
@@ -192,8 +226,11 @@ void compare_group(const json::value& group, const cluster::Config& config, Memb
     for (const json::value& member : members->as_array()) {
         const std::string process(member.at("name").as_string());
         const Role role = process.starts_with("frontend") ? Role::frontend : parse_group_role("", name);
-        if (std::stoul(process.substr(process.rfind('-') + 1)) >= config.of(role).size())
-            found.unlisted = process;
+        const std::size_t id = std::stoul(process.substr(process.rfind('-') + 1));
+        const auto& lines = wanted[static_cast<std::size_t>(role)];
+        const bool is_wanted =
+            id < lines.size() && to_string(lines[id]) == std::string_view(member.at("address").as_string());
+        if (id >= config.of(role).size() && !is_wanted) found.unlisted = process;
         if (expected.erase(process) == 0) differs(std::string("still has ").append(process).append(hint));
     }
     if (!expected.empty()) differs("does not have " + expected.begin()->first + " yet" + hint);
@@ -201,14 +238,22 @@ void compare_group(const json::value& group, const cluster::Config& config, Memb
     if (!others.empty()) differs("finds other replica lines at " + boost::join(others, ", ") + hint);
 }
 
-awaitable<MemberComparison> compare_members(Context& context, const cluster::Config& config) {
+awaitable<MemberComparison> compare_members(Context& context, const cluster::Config& config,
+                                            const cluster::Replicas& wanted) {
     MemberComparison found;
     try {
         const http::Response status = co_await fetch(context.shop, "/v1/status");
         found = with_json(status, [&](const json::value& answer) {
-            MemberComparison compared{.known = true, .difference = "", .unlisted = ""};
+            MemberComparison compared;
+            compared.known = true;
             for (const json::value& group : answer.at("groups").as_array())
-                compare_group(group, config, compared);
+                compare_group(group, config, wanted, compared);
+            for (const json::value& replica : answer.at("replicas").as_array()) {
+                const auto program = roles::member_or_default<std::string>(replica, "program");
+                if (!program.empty()) compared.release = program.substr(0, program.find('+'));
+                if (replica.at("state") != "up")
+                    compared.unready = std::string(replica.at("address").as_string()) + " is not up";
+            }
             return compared;
         });
     } catch (const CommandFailed& failure) {
@@ -217,11 +262,25 @@ awaitable<MemberComparison> compare_members(Context& context, const cluster::Con
     co_return found;
 }
 
+/// Asks each process, because a frontend may not have noticed a restart yet. Empty: all are ready.
+awaitable<std::string> find_unready_process(Context& context) {
+    const std::vector<ReplicaAddress> processes = co_await find_processes(context);
+    for (const ReplicaAddress& process : processes) {
+        const auto answer = co_await send_to(context, process.endpoint, "", http::Verb::get, "/readyz");
+        if (!answer || answer->status != 200) co_return to_string(process.endpoint) + " is not ready";
+    }
+    co_return "";
+}
+
 awaitable<int> wait_for_members(Context& context) {
     const auto deadline = context.scheduler.now() + context.options.duration("wait", base::seconds(600));
     const cluster::Config& config = context.options.shop;
     for (std::string shown;;) {
-        const MemberComparison found = co_await compare_members(context, config);
+        MemberComparison found = co_await compare_members(context, config, config.replicas);
+        if (context.options.has("ready") && found.difference.empty()) {
+            found.difference = found.unready;
+            if (found.unready.empty()) found.difference = co_await find_unready_process(context);
+        }
         if (found.difference.empty()) break;
         if (context.scheduler.now() >= deadline)
             throw CommandFailed(printable(found.difference) + "; the change stays pending, so wait again");
@@ -229,7 +288,7 @@ awaitable<int> wait_for_members(Context& context) {
             context.err << printable(shown) << "\n" << std::flush;
         co_await pause_between_polls(context);
     }
-    const std::vector<std::string> hosts = hosts_in(config);
+    const std::vector<std::string> hosts = hosts_in(config.replicas);
     if (context.json())
         context.print_json(json::object{{"hosts", json::array(hosts.begin(), hosts.end())}});
     else
@@ -239,30 +298,38 @@ awaitable<int> wait_for_members(Context& context) {
 
 /// Two changes that begin with the same file would give one id to two hosts. A removal may begin during
 /// another change, because it cancels an addition that cannot complete.
-awaitable<void> require_current_file(Context& context, const cluster::Config& config,
-                                     const cluster::Replicas& wanted, bool adding) {
-    const fs::path written = fs::path(top_folder) / "bookstored.conf";
-    if (fs::exists(written)) {
-        const cluster::Replicas earlier = cluster::read_for_client(written).replicas;
-        if (earlier != wanted && is_ahead_of(earlier, config.replicas))
-            throw CommandFailed(
-                written.string() + " has a change that " + config.file.string() +
-                " lacks; run the commands of that change, or remove the first file if no host has it");
+awaitable<MemberComparison> require_current_file(Context& context, const cluster::Config& config,
+                                                 const HostChange& change) {
+    bool may_have_begun = change.after == config.replicas;
+    if (fs::exists(planned_config)) {
+        const cluster::Replicas earlier = cluster::read_for_client(planned_config).replicas;
+        may_have_begun = may_have_begun || earlier == change.after;
+        if (earlier != change.after && is_ahead_of(earlier, config.replicas))
+            throw CommandFailed(planned_config + " has a change that " + config.file.string() +
+                                " lacks; complete that change, or remove the first file if no host has it");
     }
-    const MemberComparison found = co_await compare_members(context, config);
+    // After a restart, the groups need a moment to elect their leaders.
+    const auto deadline = context.scheduler.now() + context.options.timeout;
+    MemberComparison found = co_await compare_members(context, config, change.after);
+    while (!found.known && context.scheduler.now() < deadline) {
+        co_await pause_between_polls(context);
+        found = co_await compare_members(context, config, change.after);
+    }
     if (!found.unlisted.empty())
         throw CommandFailed(config.file.string() + " is outdated: it has no line for " +
                             printable(found.unlisted) + "; copy the file of another host");
     if (!found.known)
         context.warn("cannot compare the file with the shop: " + found.difference);
-    else if (adding && !found.difference.empty())
+    else if (!change.joining.empty() && !found.difference.empty() && !may_have_begun)
         throw CommandFailed("another change is not complete: " + printable(found.difference));
+    co_return found;
 }
 
 /// A second name of a host would give that host two votes, and its new processes would find their ports in
 /// use.
 awaitable<void> require_distinct_hosts(Context& context, std::vector<std::string> hosts,
                                        const std::vector<std::string>& added, std::string shared_address) {
+    std::erase_if(hosts, [&](const std::string& host) { return std::ranges::count(added, host) > 0; });
     hosts.insert(hosts.end(), added.begin(), added.end());
     std::map<std::string, std::string> owners; // by address or name
     for (const std::string& host : hosts) {
@@ -302,15 +369,11 @@ net::Endpoint listener_behind_proxy(const cluster::Config& config) {
     return *listener;
 }
 
-std::string command_on(const std::string& host, const std::string& line) {
-    return "ssh root@" + host + " '" + line + "'";
-}
-
-/// Writes the files of the hosts in `wanted`, and returns the commands that apply them. Leaving hosts come
-/// first and new hosts last, so that the holder of the shared address knows all hosts that could claim it,
-/// and passes their challenges on.
-std::vector<std::string> write_entrance(Context& context, const cluster::Config& config,
-                                        const cluster::Replicas& wanted, const Entrance& entrance) {
+/// Writes the files of the hosts, and adds the steps that apply them. Leaving hosts come first and new hosts
+/// last, so that the holder of the shared address knows all hosts that could claim it, and passes their
+/// challenges on. Customers reach a host only while it is a member.
+void add_entrance(const cluster::Config& config, const HostChange& change, const Entrance& entrance,
+                  HostPlan& plan) {
     const net::Endpoint listener = listener_behind_proxy(config);
     for (const char* name : {"Caddyfile", "keepalived.conf"})
         if (const fs::path file = config.file.parent_path() / name;
@@ -319,15 +382,14 @@ std::vector<std::string> write_entrance(Context& context, const cluster::Config&
                 file.string() +
                 " has lines that bookstorectl did not write, and they would be lost; "
                 "move the file away. Your own directives belong in /etc/caddy/bookstored/*.caddy");
-    if (!config.checkout.url.empty() && config.checkout.url != "https://" + entrance.domain)
-        context.warn("links in mails lead to [checkout] url = " + config.checkout.url + ", not to " +
-                     entrance.domain);
 
     const std::string script(entrance_script);
-    const std::vector<std::string> hosts = frontend_hosts(wanted);
-    std::vector<std::string> commands;
-    for (const std::string& host : frontend_hosts(config.replicas))
-        if (std::ranges::count(hosts, host) == 0) commands.push_back(command_on(host, script + " off"));
+    const std::string programs = entrance.shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
+    const std::vector<std::string> hosts = frontend_hosts(change.after);
+    std::vector<HostStep> first;
+    for (const std::string& host : frontend_hosts(change.before))
+        if (std::ranges::count(hosts, host) == 0)
+            first.push_back({host, "leaves the entrance", script + " off"});
     for (const std::string& host : hosts) {
         const fs::path folder = fs::path(top_folder) / host;
         const auto files = entrance_files(entrance, host, hosts, listener);
@@ -337,16 +399,16 @@ std::vector<std::string> write_entrance(Context& context, const cluster::Config&
         paths.reserve(files.size());
         for (const auto& [name, text] : files)
             paths.push_back((folder / name).string());
-        const std::string all = boost::join(paths, " ");
-        if (net::is_loopback({host, 1}))
-            commands.insert(commands.end(), {"cp " + all + " /etc/bookstored/", script + " on"});
-        else
-            commands.insert(commands.end(), {copy_command(all, host), command_on(host, script + " on")});
+        const std::string& where = net::is_loopback({host, 1}) ? this_machine : host;
+        plan.checks.push_back({where, "needs: apt-get install " + programs, "hash " + programs});
+        auto& steps = change.joining.empty() ? first : plan.steps;
+        steps.push_back(copy_step(where, "gets the files of the entrance", boost::join(paths, " ")));
+        steps.push_back({where, "opens its entrance", script + " on"});
     }
-    return commands;
+    plan.steps.insert(plan.steps.begin(), first.begin(), first.end());
 }
 
-// Files and commands
+// Files
 
 /// The files that the configuration names, except the certificate and key of this host.
 std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
@@ -357,27 +419,33 @@ std::set<fs::path> files_for_all_hosts(const cluster::Config& config) {
             files.insert(key.values.front());
     for (const cluster::WebhookEndpoint& webhook : config.webhooks)
         files.insert(webhook.secret_file);
-    if (const fs::path backups = config.file.parent_path() / "backup.env"; fs::exists(backups))
-        files.insert(backups);
+    for (const char* name : {"backup.env", "ca-key.pem"})
+        if (const fs::path file = config.file.parent_path() / name; fs::exists(file)) files.insert(file);
     return files;
 }
 
-/// Uses the authority of `init --tls`, or else files that the operator has put into the host's folder.
-void provide_certificate(const net::TlsFiles& tls, const std::string& host) {
-    const fs::path top(top_folder), folder = top / host;
+/// Uses the authority of `init --tls` or `host tls`, or else files that the operator has put into the host's
+/// folder. Returns the files, as words of shell.
+std::string provide_certificate(const cluster::Config& config, const std::string& host) {
+    const net::TlsFiles& tls = config.tls;
+    const fs::path top(top_folder), folder = top / host, own = config.file.parent_path();
     const fs::path certificate = folder / tls.certificate.filename(), key = folder / tls.key.filename();
-    if (!fs::exists(top / "ca-key.pem")) {
-        if (fs::exists(certificate) && fs::exists(key)) return;
+    if (!fs::exists(top / "ca-key.pem") && fs::exists(own / "ca-key.pem"))
+        for (const char* name : {"ca.pem", "ca-key.pem"})
+            fs::copy_file(own / name, top / name, fs::copy_options::overwrite_existing);
+    if (fs::exists(top / "ca-key.pem")) {
+        net::write_certificates(top, {host});
+        if (contents_of_file(tls.authority).find(contents_of_file(top / "ca.pem")) == std::string::npos)
+            throw CommandFailed((top / "ca.pem").string() + " is not an authority of " +
+                                tls.authority.string() + "; it may belong to another shop");
+        fs::rename(folder / "cert.pem", certificate);
+        fs::rename(folder / "key.pem", key);
+    } else if (!fs::exists(certificate) || !fs::exists(key)) {
         throw CommandFailed(host + " needs a certificate: put ca-key.pem and ca.pem of init --tls into " +
                             top.string() + ", or let your own authority make " + certificate.string() +
                             " and " + key.string());
     }
-    net::write_certificates(top, {host});
-    if (contents_of_file(tls.authority).find(contents_of_file(top / "ca.pem")) == std::string::npos)
-        throw CommandFailed((top / "ca.pem").string() + " is not an authority of " + tls.authority.string() +
-                            "; it may belong to another shop");
-    fs::rename(folder / "cert.pem", certificate);
-    fs::rename(folder / "key.pem", key);
+    return certificate.string() + " " + key.string();
 }
 
 void write_new_host(Context& context, const cluster::Config& config, const std::string& host,
@@ -391,7 +459,7 @@ void write_new_host(Context& context, const cluster::Config& config, const std::
     };
     const fs::path folder = fs::path(top_folder) / host;
     if (!config.tls.certificate.empty()) {
-        provide_certificate(config.tls, host);
+        provide_certificate(config, host);
         is_beside_config(config.tls.certificate);
         is_beside_config(config.tls.key);
     }
@@ -402,133 +470,233 @@ void write_new_host(Context& context, const cluster::Config& config, const std::
             write_file(folder / file.filename(), contents_of_file(file), fs::status(file).permissions());
 }
 
-std::string units_on(const std::string& host, const cluster::Replicas& replicas) {
-    std::string units;
-    for (const auto& [process, its_host] : hosts_by_process(replicas))
-        if (its_host == host) units += " bookstored@" + process;
-    return units;
+// Plans
+
+void append_steps(HostPlan& plan, const std::vector<HostStep>& steps) {
+    plan.steps.insert(plan.steps.end(), steps.begin(), steps.end());
 }
 
-/// New hosts come first, so that a change never waits for them. `sync`, because a power cut must not bring
-/// the former file back.
-std::vector<std::string> commands_for_change(const cluster::Config& config, const cluster::Replicas& wanted,
-                                             const std::vector<std::string>& hosts, bool adding) {
-    const std::string top(top_folder);
-    std::vector<std::string> commands;
-    for (const std::string& host : adding ? hosts : std::vector<std::string>()) {
-        commands.push_back(copy_command((fs::path(top) / host / "*").string(), host));
-        commands.push_back(command_on(host, "systemctl enable --now" + units_on(host, wanted) +
-                                                " bookstored-backup.timer && sync -f /etc"));
+void add_host_checks(const cluster::Config& config, const HostChange& change, const std::string& text,
+                     const std::string& release, HostPlan& plan) {
+    const std::string file = config.secret_file.string(), secret = file.empty() ? "" : contents_of_file(file);
+    std::string names;
+    for (const std::string& host : hosts_in(change.after))
+        if (!change.joining.empty() && !net::is_numeric({host, 1})) names += " " + host;
+    for (const std::string& host : hosts_in(change.after)) {
+        if (!names.empty())
+            plan.checks.push_back({host, "must know the addresses of" + names, "getent hosts" + names});
+        if (std::ranges::count(change.joining, host) == 0) {
+            plan.checks.push_back(member_check(host, secret, file));
+            continue;
+        }
+        plan.checks.push_back(free_host_check(host, text, secret, file));
+        plan.checks.push_back({host, "needs both packages, of the shop's release or a later one",
+                               "hash bookstorectl && set -- $(bookstored --version) && "
+                               "dpkg --compare-versions \"${2:?}\" ge " +
+                                   shell_word(release)});
     }
-    for (const std::string& host : hosts_in(config)) {
-        commands.push_back(copy_command(top + "/bookstored.conf", host));
-        commands.push_back(command_on(host, "sync -f /etc && systemctl reload \"bookstored@*\""));
-    }
-    const std::string wait = "bookstorectl --config=" + top + "/bookstored.conf host wait";
-    if (adding) commands.push_back(wait);
-    for (const std::string& host : adding ? std::vector<std::string>() : hosts)
-        commands.push_back(wait + " && " +
-                           command_on(host, "systemctl disable --now" + units_on(host, config.replicas) +
-                                                " bookstored-backup.timer"));
-    return commands;
+    for (const std::string& host : change.leaving)
+        plan.checks.push_back(member_check(host, secret, file));
+    plan.may_be_down = change.leaving;
 }
 
-void print_change(Context& context, const std::vector<std::string>& commands, const std::string& action) {
-    const bool adding = action == "add";
-    if (context.json()) {
-        context.print_json(
-            {{"folder", top_folder}, {"commands", json::array(commands.begin(), commands.end())}});
-        return;
+/// Switches TLS on in `text`, or renews the certificates.
+void add_tls(const cluster::Config& config, std::string& text, HostPlan& plan) {
+    const fs::path top(top_folder), own = fs::absolute(config.file).parent_path();
+    const std::vector<std::string> hosts = hosts_in(config.replicas);
+    const bool is_off = config.tls.certificate.empty();
+    if (is_off) net::write_certificates(top, hosts);
+    for (const std::string& host : hosts) {
+        // Every host gets the authority's key, so that any of them can replace another.
+        const std::string files = is_off ? (top / host / "*.pem ").string() + (top / "ca-key.pem").string()
+                                         : provide_certificate(config, host);
+        plan.steps.push_back(copy_step(host, "gets its certificate", files));
     }
-    context.out
-        << "The folder " << top_folder
-        << (adding ? " has the new configuration, and the secrets for each new host. Install the\n"
-                     "packages there, and run:"
-                   : " has the new configuration. Run:")
-        << "\n\n    " << boost::join(commands, "\n    ")
-        << "\n\nEach command can be repeated. For a host that is down, run its commands when it is back.\n";
-    if (action == "remove")
-        context.out
-            << "A removed host keeps its data and its secrets. Its /var/backups/bookstored may have the\n"
-               "shop's only backups: move them elsewhere, and then purge the package there.\n";
+    if (is_off) {
+        plan.steps.push_back({this_machine, "lets a following backup fetch the authority", "sleep 5"});
+        text = with_configured_value(text, "tls.cert-file", (own / "cert.pem").string());
+        text = with_configured_value(text, "tls.key-file", (own / "key.pem").string());
+        text = with_configured_value(text, "tls.trusted-ca-file", (own / "ca.pem").string());
+        // Customers and proxies do not know the new authority.
+        if (!config.public_addresses.empty() && config.public_cert_file.empty())
+            text = with_configured_value(text, "frontend.public-tls", "no");
+    }
+    append_steps(plan, steps_to_reconfigure(config.replicas, false));
+}
+
+/// Returns the name of the backup.
+std::string add_upgrade(const Options& options, const cluster::Config& config, HostPlan& plan) {
+    std::vector<std::string> packages;
+    for (const std::string& file : std::span(options.arguments).subspan(1)) {
+        if (!file.ends_with(".deb") || !fs::is_regular_file(file))
+            throw UsageError("'" + file + "': allowed is the file of a package, which ends with .deb");
+        packages.push_back(shell_word(fs::absolute(file).string()));
+        plan.checks.push_back({this_machine, "finds neither bookstored nor bookstorectl in " + file,
+                               "dpkg-deb -f " + packages.back() + " Package | grep -qxE 'bookstore(d|ctl)'"});
+    }
+    // A repetition keeps the backup that the former release has made.
+    const std::string backup =
+        std::string(top_folder) + "/before-" + fs::path(options.arguments[1]).stem().string() + ".shop";
+    std::string command = "test -e " + shell_word(backup) +
+                          " || bookstorectl --config=" + shell_word(config.file.string()) + " backup " +
+                          shell_word(backup);
+    if (config.client_cert_auth)
+        command += " --cert=" + shell_word(config.tls.certificate.string()) +
+                   " --key=" + shell_word(config.tls.key.string());
+    append_steps(plan, steps_to_upgrade(config.replicas, boost::join(packages, " "), command));
+    if (recorded_entrance(config.file))
+        plan.steps.push_back(
+            {this_machine, "renews the files of the entrance",
+             "bookstorectl --config=" + shell_word(config.file.string()) + " host entrance --run"});
+    return backup;
+}
+
+/// Adds the steps for the entrance, if there is one, and returns advice. Another domain changes `text`.
+awaitable<std::string> plan_entrance(Context& context, const cluster::Config& config,
+                                     const HostChange& change, std::string& text, HostPlan& plan) {
+    const Options& options = context.options;
+    const bool is_named = options.arguments.front() == "entrance";
+    auto recorded = recorded_entrance(config.file);
+    // A host that removes itself has lost its record before the others get their files.
+    if (!recorded && !change.leaving.empty() && options.has("run"))
+        recorded =
+            recorded_entrance(fs::path(top_folder) / frontend_hosts(change.after)[0] / "bookstored.conf");
+    const auto entrance =
+        choose_entrance(recorded, options.setting("domain"), options.setting("shared-address"));
+    if (is_named && !entrance) throw UsageError("--domain is missing: this host has no entrance yet");
+    const std::string shared_address = entrance ? entrance->shared_address : "";
+    if (is_named || !change.joining.empty())
+        co_await require_distinct_hosts(context, hosts_in(change.before), change.joining, shared_address);
+    if (!entrance) co_return "";
+    add_entrance(config, change, *entrance, plan);
+    const std::string url = "https://" + entrance->domain;
+    const bool moves = recorded && recorded->domain != entrance->domain;
+    if (is_named && options.has("domain") && (moves || options.has("run"))) {
+        text = with_configured_value(text, "checkout.url", url);
+        append_steps(plan, steps_to_reconfigure(change.after, true));
+    } else if (!config.checkout.url.empty() && config.checkout.url != url) {
+        context.warn("links in mails lead to [checkout] url = " + config.checkout.url + ", not to " +
+                     entrance->domain);
+    }
+    co_return dns_advice(*entrance, frontend_hosts(change.after)) + "\n";
+}
+
+awaitable<void> print_or_run(Context& context, HostPlan& plan, std::vector<std::string> hosts) {
+    if (!context.options.has("run")) {
+        fs::rename(planned_config + ".new", planned_config);
+        co_return print_plan(context, plan, "The folder bookstore has the hosts' files, secrets included.");
+    }
+    // Only after the checks, because this file makes other changes wait.
+    const std::string note = "mv " + planned_config + ".new " + planned_config;
+    plan.steps.insert(plan.steps.begin(), HostStep{this_machine, "notes the change", note});
+    co_await run_plan(context, plan);
+    fs::remove(planned_config);
+    for (const std::string& host : hosts)
+        fs::remove_all(fs::path(top_folder) / host);
+    if (context.json())
+        context.print_json({{"hosts", json::array(hosts.begin(), hosts.end())}});
+    else
+        context.out << "Done. The shop runs on " << boost::join(hosts, ", ") << ".\n";
 }
 
 awaitable<int> change_hosts(Context& context, const std::string& action) {
-    const bool adding = action == "add";
-    const Options& options = context.options;
-    const auto hosts = parse_hosts({options.arguments.begin() + 1, options.arguments.end()});
-    const std::set<Role> roles = chosen_roles(options);
-    const cluster::Config config = read_cluster_config(options);
-    const cluster::Replicas wanted = adding ? with_hosts(config, hosts, roles) : without_hosts(config, hosts);
-    const std::string text = text_with(config, wanted);
-    const auto entrance = choose_entrance(recorded_entrance(config.file), options.setting("domain"),
-                                          options.setting("shared-address"));
-    if (action == "entrance" && !entrance)
-        throw UsageError("--domain is missing: this host has no entrance yet");
-    const std::string shared_address = entrance ? entrance->shared_address : "";
-    if (action != "remove") co_await require_distinct_hosts(context, hosts_in(config), hosts, shared_address);
-    co_await require_current_file(context, config, wanted, adding);
+    const cluster::Config config = read_cluster_config(context.options);
+    const HostChange change = choose_change(context.options, config);
+    const MemberComparison shop = co_await require_current_file(context, config, change);
+    std::string text = text_with(config, change.after), advice;
+    HostPlan plan;
+    add_host_checks(config, change, text, shop.release, plan);
+    if (!shop.known && change.after != config.replicas)
+        plan.checks.push_back({this_machine, "finds no running shop", "false"});
 
     fs::create_directory(top_folder);
     fs::permissions(top_folder, fs::perms::owner_all);
-    std::vector<std::string> commands;
-    if (entrance) commands = write_entrance(context, config, wanted, *entrance);
-    if (adding)
-        for (const std::string& host : hosts)
-            write_new_host(context, config, host, text);
-    if (action != "entrance") {
-        write_file(fs::path(top_folder) / "bookstored.conf", text, fs::status(config.file).permissions());
-        // Customers reach a host only while it is a member.
-        const auto change = commands_for_change(config, wanted, hosts, adding);
-        commands.insert(adding ? commands.begin() : commands.end(), change.begin(), change.end());
+    const std::string own = hosts_in(change.before)[0];
+    if (change.before != config.replicas && !config.tls.certificate.empty())
+        plan.steps.push_back(copy_step(own, "gets a certificate", provide_certificate(config, own)));
+    if (!change.joining.empty() || !change.leaving.empty()) append_steps(plan, steps_to_change(change));
+    if (action == "tls") {
+        add_tls(config, text, plan);
+        advice = "With TLS, other clients such as Prometheus need /etc/bookstored/ca.pem.\n";
+    } else if (action == "upgrade") {
+        advice = "Remove the backup " + add_upgrade(context.options, config, plan) + " in time.\n";
+    } else {
+        advice = co_await plan_entrance(context, config, change, text, plan);
     }
-    print_change(context, commands, action);
-    if (entrance && !context.json()) context.out << dns_advice(*entrance, frontend_hosts(wanted)) << "\n";
+    for (const std::string& host : change.joining)
+        write_new_host(context, config, host, text);
+    write_file(planned_config + ".new", text, fs::status(config.file).permissions());
+    if (!change.leaving.empty())
+        advice += "A removed host keeps secrets and data in /etc/bookstored and /var/lib/bookstored. Its\n"
+                  "/var/backups/bookstored may have the shop's only backups: move them, then remove all.\n";
+    co_await print_or_run(context, plan, hosts_in(change.after));
+    if (!context.json()) context.out << advice;
     co_return 0;
 }
 
+struct HostAction {
+    std::string_view name;
+    std::size_t arguments_min, arguments_max;
+    std::string_view options; ///< each between blanks
+};
+
+constexpr HostAction host_actions[] = {
+    {"add", 1, hosts_max, " run roles own-name domain shared-address "},
+    {"remove", 1, hosts_max, " run "},
+    {"replace", 1, 2, " run "},
+    {"entrance", 0, 0, " run domain shared-address "},
+    {"tls", 0, 0, " run "},
+    {"upgrade", 1, 2, " run "},
+    {"wait", 0, 0, " wait ready "},
+};
+
 awaitable<int> run_host_command(Context& context) {
     const Options& options = context.options;
-    const std::string& action = options.arguments.front();
-    const bool waiting = action == "wait", adding = action == "add";
-    if (options.arguments.size() == 1 ? !waiting && action != "entrance" : !adding && action != "remove")
+    const std::string& name = options.arguments.front();
+    const auto* action = std::ranges::find(host_actions, name, &HostAction::name);
+    const std::size_t count = options.arguments.size() - 1;
+    if (action == std::end(host_actions) || count < action->arguments_min || count > action->arguments_max)
         throw UsageError("host " + boost::join(options.arguments, " ") +
-                         ": allowed is add NAME..., remove NAME..., entrance or wait");
-    for (const char* option : {"domain", "shared-address"})
-        if (options.has(option) && !adding && action != "entrance")
-            throw UsageError("--" + std::string(option) + ": allowed only with host add and host entrance");
-    if (options.has("roles") && !adding) throw UsageError("--roles: allowed only with host add");
-    if (options.has("wait") && !waiting) throw UsageError("--wait: allowed only with host wait");
+                         ": allowed is add NAME..., remove NAME..., replace OLD [NEW], entrance, tls, "
+                         "upgrade DEB... or wait");
+    for (const auto& setting : options.settings)
+        if (!boost::contains(action->options, " " + setting.first + " "))
+            throw UsageError("--" + setting.first + ": not allowed with host " + name);
     if (options.config.empty())
         throw UsageError("--config is missing: run this on a host of the shop, or name its configuration");
-    if (waiting) co_return co_await wait_for_members(context);
-    co_return co_await change_hosts(context, action);
+    if (name == "wait") co_return co_await wait_for_members(context);
+    co_return co_await change_hosts(context, name);
 }
 
 constexpr CommandOption host_options[] = {
+    run_option,
     {"roles", "ROLE,...", "With add: the processes of each new host."},
+    {"own-name", "NAME", "With add, from localhost: this host's new name."},
     {"domain", "NAME", "With add or entrance: the shop's name for customers."},
     {"shared-address", "IP",
      "With add or entrance: a free address that moves to a\nhost that works, or none."},
     {"wait", "SECONDS", "With wait: gives up after this time: 600."},
+    {"ready", "", "With wait: also until all processes serve and vote."},
 };
 
 } // namespace
 
 const Command host_command{
     .name = "host",
-    .synopsis = "add|remove NAME... | entrance | wait",
-    .summary = "Grows or shrinks a running shop.",
+    .synopsis = "ACTION [NAME...]",
+    .summary = "Grows, shrinks, repairs or upgrades a running shop.",
     .details =
-        "Run it as root on a host of the shop. add and remove change nothing themselves: they write the new\n"
-        "configuration to the folder bookstore, and print the commands that apply it. add also writes the\n"
-        "secrets and the certificate of each new host; with TLS it needs ca-key.pem and ca.pem of init in\n"
-        "that folder. A new host gets a frontend, and a replica of each group that has fewer than five.\n"
-        "In a shop with a domain, both also write each host's Caddyfile and keepalived.conf. entrance "
-        "writes\n"
-        "only these. The hosts remember --domain and --shared-address.\n"
-        "wait returns when the members of the shop are those of this host's configuration.\n"
-        "\nExit status: 0 done; 1 refused, or the change is not complete in time; 2 bad usage.\n",
+        "`host add NAME...` gives each a frontend, and a replica of each group that has fewer than five.\n"
+        "`host remove NAME...` retires hosts, also dead ones.\n"
+        "`host replace OLD [NEW]` puts NEW in the place of OLD. Without NEW, OLD was reinstalled.\n"
+        "`host entrance` sets up Caddy and keepalived, or changes the domain or the shared address.\n"
+        "`host tls` switches TLS on between the hosts, or renews their certificates.\n"
+        "`host upgrade DEB...` takes a backup, and installs the packages on one host after the other.\n"
+        "`host wait` returns when the members of the shop are those of this host's configuration.\n"
+        "\nRun it as root on a host of the shop. It writes files to the folder bookstore, and prints the\n"
+        "commands that apply them. With --run it checks all hosts over ssh, and then runs the commands.\n"
+        "If it is interrupted, repeat it in the same folder.\n"
+        "\nExit status: 0 done; 1 refused, or the change is not complete; 2 bad usage.\n",
     .options = host_options,
     .arguments_min = 1,
     .arguments_max = 1 + hosts_max,

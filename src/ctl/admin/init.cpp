@@ -9,6 +9,7 @@
 
 #include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/predicate.hpp>
+#include <boost/asio/ip/host_name.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
@@ -16,7 +17,7 @@
 #include <bookstore/protocol/json.hpp>
 
 #include "ctl/admin/entrance.hpp"
-#include "ctl/command.hpp"
+#include "ctl/admin/host_plans.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -120,8 +121,8 @@ std::vector<std::string> commands_for(const InitPlan& plan) {
         for (const Part& part : plan.parts)
             if (i < part.count)
                 start += " bookstored@" + std::string(to_string(part.role)) + "-" + std::to_string(i);
-        commands.push_back(net::is_loopback({host, 1}) ? "cp " + files + " /etc/bookstored/"
-                                                       : copy_command(files, host));
+        commands.push_back(
+            printed_step(copy_step(net::is_loopback({host, 1}) ? this_machine : host, "", files)));
         run_on(host, start);
     }
     if (plan.entrance)
@@ -142,12 +143,26 @@ int renew(Context& context, const std::vector<std::string>& hosts) {
     return 0;
 }
 
+/// The printed commands would replace the configuration and the secrets of that shop.
+void require_no_shop_on(const std::vector<std::string>& hosts, const Options& options) {
+    const auto plain_name = [](const std::string& host) {
+        return net::is_loopback({host, 1}) ? boost::asio::ip::host_name() : host;
+    };
+    for (const std::string& taken : hosts_in(options.shop.replicas))
+        for (const std::string& host : hosts)
+            if (boost::iequals(plain_name(host), plain_name(taken)))
+                throw CommandFailed(host + " has a shop already, as " + options.config.string() +
+                                    " says, and init makes a new one. To change that shop, use bookstorectl "
+                                    "host tls or host add; to give it up, move the file away");
+}
+
 boost::asio::awaitable<int> init(Context& context) {
     const std::vector<std::string> hosts = parse_hosts(context.options.arguments);
     const auto entrance = choose_entrance(std::nullopt, context.options.setting("domain"),
                                           context.options.setting("shared-address"));
     if (entrance && context.options.has("renew")) throw UsageError("--domain: not allowed with --renew");
     if (context.options.has("renew")) co_return renew(context, hosts);
+    require_no_shop_on(hosts, context.options);
     // Without --domain, scripts for release 0.1.0 must work, and they give no permit.
     InitPlan plan = make_plan(hosts, context.options.has("tls"), entrance.has_value());
     plan.entrance = entrance;
@@ -234,11 +249,6 @@ std::string contents_of_file(const fs::path& file) {
     std::ostringstream text;
     text << stream.rdbuf();
     return text.str();
-}
-
-std::string copy_command(const std::string& files, const std::string& host) {
-    const std::string bracketed = host.find(':') == std::string::npos ? host : "[" + host + "]";
-    return "scp " + files + " root@" + bracketed + ":/etc/bookstored/";
 }
 
 const Command init_command{

@@ -32,7 +32,4 @@ void write_public_files(const std::filesystem::path& folder, const std::map<std:
 /// Throws CommandFailed.
 std::string contents_of_file(const std::filesystem::path& file);
 
-/// The command that copies `files` to /etc/bookstored of `host`.
-std::string copy_command(const std::string& files, const std::string& host);
-
 } // namespace bookstore::ctl

@@ -74,8 +74,9 @@ boost::asio::awaitable<std::set<std::string>> check_all_hosts(Context& context, 
         context.err << "Checking " << host << "\n";
         const std::string line = line_to_run(host, "failed=0; " + script + "exit $failed");
         const int status = co_await run_shell_line(context, line);
-        if (status == ssh_failed && std::ranges::count(plan.may_be_down, host) > 0) {
-            context.warn("ssh cannot reach " + host + ", so it stays as it is; keep it off the network");
+        if (status != 0 && std::ranges::count(plan.may_be_down, host) > 0) {
+            context.warn(host +
+                         " is left as it is; if it still has this shop's files, keep it off the network");
             down.insert(host);
         } else if (status != 0) {
             reasons.push_back(status == ssh_failed ? "ssh cannot reach root@" + host
@@ -110,7 +111,10 @@ void print_plan(Context& context, const HostPlan& plan, const std::string& intro
     for (const HostCheck& check : plan.checks)
         if (check.is_printed) checks.emplace_back(printed_step({check.host, "", check_line(check, "false")}));
     for (const HostStep& step : plan.steps)
-        commands.emplace_back(printed_step(step));
+        if (step.is_after_success)
+            commands.back().as_string().append(" && " + printed_step(step));
+        else
+            commands.emplace_back(printed_step(step));
     if (context.json())
         return context.print_json({{"folder", top_folder}, {"checks", checks}, {"commands", commands}});
     context.out << introduction << "\nAdd --run to check the hosts and run these commands, or run them "

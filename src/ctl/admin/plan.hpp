@@ -24,12 +24,14 @@ struct HostStep {
     /// Files of this machine, as words of shell. If there are some, the step copies them to the folder
     /// `command`. With --run it creates the folder, and each file arrives whole or not at all.
     std::string files = {};
+    /// Harmful unless the preceding step has succeeded, so both are printed as one line.
+    bool is_after_success = false;
 };
 
 struct HostPlan {
     std::vector<HostCheck> checks = {};
     std::vector<HostStep> steps = {};
-    /// If ssh cannot reach one of these hosts at the start, its steps are left out.
+    /// If ssh cannot reach one of these hosts, or it fails a check, its steps are left out.
     std::vector<std::string> may_be_down = {};
 };
 

@@ -1,0 +1,145 @@
+#include "ctl/admin/host_plans.hpp"
+
+#include <algorithm>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/protocol/directory.hpp>
+
+namespace bookstore::ctl {
+namespace {
+
+std::string units_on(const std::string& host, const cluster::Replicas& replicas) {
+    std::string units;
+    for (const auto& [process, its_host] : hosts_by_process(replicas))
+        if (its_host == host) units += " bookstored@" + process;
+    return units;
+}
+
+/// Compares hashes, because other users see the arguments of a command.
+std::string has_contents(const std::string& file, const std::string& contents) {
+    return "sha256sum " + shell_word(file) + " | grep -q ^" + base::sha256_hex(contents);
+}
+
+/// Processes refuse to reload what needs a restart, so a repetition restarts only those that still need it.
+HostStep reload_or_restart(const std::string& host, const cluster::Replicas& replicas) {
+    const std::string units = units_on(host, replicas);
+    return {host, "applies the configuration, with a restart if that is needed",
+            "sync -f /etc && bookstored --check-config --config=/etc/bookstored/bookstored.conf >/dev/null "
+            "&& { systemctl reload" +
+                units + " 2>/dev/null || systemctl restart" + units + "; }"};
+}
+
+} // namespace
+
+std::map<std::string, std::string> hosts_by_process(const cluster::Replicas& replicas) {
+    std::map<std::string, std::string> found;
+    for (std::size_t role = 0; role < replicas.size(); ++role)
+        for (std::size_t id = 0; id < replicas[role].size(); ++id)
+            if (const net::Endpoint& line = replicas[role][id]; !cluster::is_retired(line))
+                found[roles::process_name(static_cast<cluster::Role>(role), id)] = line.host;
+    return found;
+}
+
+std::vector<std::string> hosts_in(const cluster::Replicas& replicas) {
+    std::vector<std::string> hosts;
+    for (const auto& lines : replicas)
+        for (const net::Endpoint& line : lines)
+            if (!cluster::is_retired(line) && std::ranges::count(hosts, line.host) == 0)
+                hosts.push_back(line.host);
+    return hosts;
+}
+
+HostCheck member_check(const std::string& host, const std::string& secret, const std::string& secret_file) {
+    return {host, "does not have the secret of this shop; if it was reinstalled, run host replace " + host,
+            secret_file.empty() ? "true" : has_contents(secret_file, secret)};
+}
+
+HostCheck free_host_check(const std::string& host, const std::string& config, const std::string& secret,
+                          const std::string& secret_file) {
+    const std::string file = "/etc/bookstored/bookstored.conf";
+    return {host,
+            "has another shop. To give that up, stop it and move its files in /etc/bookstored and "
+            "/var/lib/bookstored away",
+            has_contents(file, config) + " || { " + has_contents(secret_file, secret) +
+                " && ! systemctl is-active -q \"bookstored@*\"; } || { test ! -e " + file +
+                " && ! find /var/lib/bookstored -type f | grep -q .; }",
+            true};
+}
+
+HostStep wait_step(bool ready) {
+    return {this_machine, ready ? "waits until all processes serve" : "waits until the change is complete",
+            "bookstorectl --config=" + planned_config + " host wait" + (ready ? " --ready" : "")};
+}
+
+/// New hosts come first, so that a change never waits for them. `sync`, because a power cut must not bring
+/// the former file back.
+std::vector<HostStep> steps_to_change(const HostChange& change) {
+    std::vector<HostStep> steps;
+    for (const std::string& host : change.joining) {
+        steps.push_back(copy_step(host, "gets its files", std::string(top_folder) + "/" + host + "/*"));
+        steps.push_back({host, "starts its processes",
+                         "systemctl enable --now" + units_on(host, change.after) +
+                             " bookstored-backup.timer && sync -f /etc"});
+    }
+    std::vector<std::string> former = hosts_in(change.before);
+    for (const std::string& host : change.leaving)
+        if (std::ranges::count(former, host) == 0) former.push_back(host);
+    for (const std::string& host : former) {
+        if (std::ranges::count(change.joining, host) > 0) continue;
+        steps.push_back(copy_step(host, "gets the configuration", planned_config));
+        const HostStep reload{host, "reloads", "sync -f /etc && systemctl reload \"bookstored@*\""};
+        steps.push_back(change.may_restart ? reload_or_restart(host, change.after) : reload);
+    }
+    if (change.leaving.empty()) steps.push_back(wait_step(change.before == change.after));
+    for (const std::string& host : change.leaving) {
+        steps.push_back(wait_step(false));
+        std::string units = units_on(host, change.before);
+        if (units.empty()) units = " $(ls /etc/systemd/system/bookstored.target.wants 2>/dev/null)";
+        steps.push_back({host, "stops", "systemctl disable --now" + units + " bookstored-backup.timer"});
+        steps.back().is_after_success = true;
+    }
+    return steps;
+}
+
+std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bool rolling) {
+    std::vector<HostStep> steps;
+    const std::vector<std::string> hosts = hosts_in(replicas);
+    steps.reserve(3 * hosts.size());
+    for (const std::string& host : hosts)
+        steps.push_back(copy_step(host, "gets the configuration", planned_config));
+    for (const std::string& host : hosts) {
+        steps.push_back(reload_or_restart(host, replicas));
+        if (rolling || host == hosts.back()) steps.push_back(wait_step(true));
+    }
+    return steps;
+}
+
+std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const std::string& packages,
+                                       const std::string& backup) {
+    const std::string folder = "/var/cache/bookstored-upgrade/";
+    const std::string install = "DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=300 "
+                                "install " +
+                                folder + "*.deb";
+    // Hosts that have only a frontend come first, as feature levels below 9 need it.
+    std::vector<std::string> hosts = hosts_in(replicas);
+    std::ranges::reverse(hosts);
+    std::vector<HostStep> steps;
+    for (const std::string& host : hosts) {
+        steps.push_back({host, "completes an interrupted installation, if it has one",
+                         "dpkg --configure -a; rm -rf " + folder + " && mkdir " + folder +
+                             " && systemctl start" + units_on(host, replicas)});
+        steps.push_back({host, "gets the packages", folder, packages});
+        steps.push_back({host, "tests whether it can install them", install + " --simulate >/dev/null"});
+    }
+    steps.push_back(wait_step(true));
+    steps.push_back({this_machine, "takes a backup", backup});
+    for (const std::string& host : hosts) {
+        steps.push_back({host, "installs the packages, and restarts",
+                         install + " >/dev/null && sync && systemctl start" + units_on(host, replicas) +
+                             " && rm -r " + folder});
+        steps.push_back(wait_step(true));
+    }
+    return steps;
+}
+
+} // namespace bookstore::ctl

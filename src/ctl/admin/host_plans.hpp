@@ -1,0 +1,38 @@
+#pragma once
+/// \file
+/// The plans of `bookstorectl host`. Their steps take the files from top_folder: bookstored.conf, and a
+/// folder for each host. Pure.
+#include "ctl/admin/init.hpp"
+#include "ctl/admin/plan.hpp"
+
+namespace bookstore::ctl {
+
+inline const std::string planned_config = std::string(top_folder) + "/bookstored.conf";
+
+/// The processes that are not retired, such as "catalog-0", with their hosts.
+std::map<std::string, std::string> hosts_by_process(const cluster::Replicas& replicas);
+/// In the order of the lines.
+std::vector<std::string> hosts_in(const cluster::Replicas& replicas);
+
+/// `secret`: the contents of `secret_file`, by which the check knows the shop.
+HostCheck member_check(const std::string& host, const std::string& secret, const std::string& secret_file);
+/// The host has no shop, or `config`, or `secret` and no running process. `config`: the text that it gets.
+HostCheck free_host_check(const std::string& host, const std::string& config, const std::string& secret,
+                          const std::string& secret_file = "/etc/bookstored/secret");
+/// Until the shop has the members of bookstored.conf; with `ready`, until all serve and vote, too.
+HostStep wait_step(bool ready);
+
+struct HostChange {
+    cluster::Replicas before, after; ///< equal if a host is reinstalled, or a command is repeated
+    std::vector<std::string> joining = {}, leaving = {};
+    bool may_restart = false; ///< the only former host may still listen on loopback alone
+};
+
+std::vector<HostStep> steps_to_change(const HostChange& change);
+/// Applies a bookstored.conf that needs a restart. `rolling`: waits for the whole shop after each host.
+std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bool rolling);
+/// `packages`: files of this machine. `backup`: the command that takes one.
+std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const std::string& packages,
+                                       const std::string& backup);
+
+} // namespace bookstore::ctl
