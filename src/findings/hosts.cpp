@@ -144,7 +144,7 @@ void check_certificates(const Facts& facts, Check& check) {
             if (left > certificate_left_min) return;
             const std::string file = label(sample, "file");
             std::string subject = "its certificate";
-            std::string remedy = "bookstorectl init --renew HOST..., and copy the files to the hosts";
+            std::string remedy = "bookstorectl host tls --run, or init --renew HOST... and copy the files";
             if (file == "public-cert-file") {
                 subject = "its public certificate";
                 remedy = "get a new one from its authority, and replace public-cert-file and public-key-file";

@@ -1,62 +1,171 @@
-"""Breaks shops that a real Prometheus watches with etc/alerts.yml, and prints which alert fires when. It takes
-17 minutes. Run it in this folder: python3 measure_alerts.py"""
+"""Breaks shops with the default timings in one way each, and prints when the owner is mailed, and how often. A fault
+lasts for five minutes, and the shop is watched for five more. Run it in this folder: python3 measure_alerts.py [FAULT...]"""
 import concurrent.futures
 import contextlib
-import json
-import subprocess
+import signal
+import sys
 import time
 
-from support import breakage, http
-from support.shop import TOP, Shop, free_ports, wait_until, whole
+from support import breakage, following
+from support.mail_server import MailServer
+from support.shop import Shop, free_ports, wait_until
 
-WATCHED_S = {breakage.failed_replicas: 100, breakage.lost_majority: 100, breakage.damage_that_is_repaired: 100,
-             breakage.failed_backup: 960}
-
-
-@contextlib.contextmanager
-def prometheus(shop, port):
-    """Yields a function that returns the samples of a query."""
-    job = {'job_name': 'bookstored', 'scrape_interval': '15s',
-           'static_configs': [{'targets': [p.address for p in shop.processes.values()]}]}
-    config = shop.folder / 'prometheus.yml'
-    config.write_text(json.dumps({'rule_files': [str(TOP / 'etc' / 'alerts.yml')], 'scrape_configs': [job]}))
-    address = f'127.0.0.1:{port}'
-
-    def query(expression):
-        answer = http.request(address, 'GET', f'/api/v1/query?query={expression}')
-        return answer.json()['data']['result'] if answer.status == 200 else []
-    with subprocess.Popen(['prometheus', f'--config.file={config}', f'--web.listen-address={address}',
-                           f'--storage.tsdb.path={shop.folder}/tsdb'], stderr=subprocess.DEVNULL) as server:
-        try:
-            wait_until(lambda: http.accepts(address), what='Prometheus')
-            wait_until(lambda: len(query('up')) == len(shop.processes) and not query('ALERTS'), what='a quiet shop')
-            yield query
-        finally:
-            server.terminate()
+WATCHED_S = 300
+OWNER = 'owner@books.example'
+THREE_HOSTS, THREE_CATALOGS, ONE_HOST = (3, 3, 3), (3, 1, 1), (1, 1, 1)
+FAULTS = {}
 
 
-def watch(harm, shop, port):
-    """One buyer tries once a second meanwhile."""
-    with shop:
+def fault(layout, settings='', followed=False):
+    """A fault is a generator, which breaks the shop before its `yield`, and mends it afterwards."""
+    def add(function):
+        FAULTS[function.__name__] = contextlib.contextmanager(function), layout, settings, followed
+    return add
+
+
+def killed(processes):
+    for p in processes:
+        p.kill()
+    yield
+    for p in processes:
+        p.start()
+
+
+@fault(THREE_HOSTS)
+def first_of_three_hosts_dies(shop):
+    yield from killed([p for p in shop.processes.values() if p.id == 0])
+
+
+@fault(ONE_HOST, followed=True)
+def the_only_host_dies(shop):
+    yield from killed(list(shop.processes.values()))
+
+
+@fault(ONE_HOST, followed=True)
+def the_follower_is_stopped(shop):
+    shop.follower.process.send_signal(signal.SIGSTOP)
+    yield
+    shop.follower.process.send_signal(signal.SIGCONT)
+
+
+@fault(THREE_CATALOGS)
+def the_catalog_has_no_majority(shop):
+    yield from killed(shop.of('catalog')[1:])
+
+
+@fault(ONE_HOST)
+def the_order_server_dies(shop):
+    yield from killed(shop.of('order'))
+
+
+@fault(THREE_CATALOGS)
+def a_replica_is_paused(shop):
+    shop['catalog', 2].signal(signal.SIGSTOP)
+    yield
+    shop['catalog', 2].signal(signal.SIGCONT)
+
+
+@fault(THREE_CATALOGS)
+def a_replica_crashes_every_ten_seconds(shop):
+    def crash():
+        shop['catalog', 2].kill()
+        time.sleep(2)
+        shop['catalog', 2].start()
+    shop.every_round = crash
+    yield
+    shop.every_round = None
+
+
+@fault(ONE_HOST)
+def a_lock_blocks_the_state(shop):
+    with breakage.state_of(shop['order', 0]) as state:
+        state.execute('BEGIN IMMEDIATE')
+        yield
+
+
+@fault(THREE_CATALOGS, breakage.SETTINGS)
+def a_row_is_damaged(shop):
+    breakage.change_a_title(shop['catalog', 2])
+    yield
+
+
+@fault(ONE_HOST)
+def unpaid_orders_reach_their_limit(shop):
+    shop.patch('/v1/settings', {'unpaid_max': 5})
+    for _ in range(5):
+        following.check_out(shop, 'early')
+    yield
+    shop.patch('/v1/settings', {'unpaid_max': 0})
+
+
+@fault(ONE_HOST)
+def the_mail_server_is_away_while_the_order_server_is_dead(shop):
+    def start_later():
+        if not shop.mail_server.popen and time.monotonic() > back:
+            shop.mail_server.start(tls='none')
+    shop.mail_server.stop()
+    shop.every_round, back = start_later, time.monotonic() + 120
+    yield from killed(shop.of('order'))
+
+
+@fault(THREE_HOSTS)
+def none_but_a_rolling_restart(shop):
+    def restart_next():
+        for p in waiting[:1]:
+            p.stop()
+            time.sleep(5)
+            shop.restart(p.role, p.id)
+            waiting.remove(p)
+    waiting = list(shop.processes.values())
+    shop.every_round = restart_next
+    yield
+
+
+def watch(shop):
+    """One customer tries every ten seconds. Returns the new mails with their seconds."""
+    began, seen, mails = time.monotonic(), len(shop.mail_server.mails(OWNER)), []
+
+    def note_mails():
+        for _ in range(WATCHED_S):
+            time.sleep(1)
+            for mail in shop.mail_server.mails(OWNER)[seen + len(mails):]:
+                mails.append(f'{time.monotonic() - began:.0f} s: {mail["Subject"]}')
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        noting = pool.submit(note_mails)
+        while not concurrent.futures.wait([noting], 8).done:
+            with contextlib.suppress(OSError):
+                following.check_out(shop, 'reader', repeat=False)
+            if shop.every_round:
+                shop.every_round()
+    return mails
+
+
+def measure(name, shop, port):
+    harm, _, _, followed = FAULTS[name]
+    with shop, contextlib.ExitStack() as stack:
+        shop.make_certificates()
+        shop.mail_server, shop.every_round = MailServer(shop.folder, port), None
+        shop.mail_server.start(tls='none')
+        stack.callback(shop.mail_server.stop)
         shop.start()
-        whole(shop)
-        shop.patch('/v1/books/1', {'delta': 10_000})
-        with prometheus(shop, port) as query:
-            harm(shop)
-            began, fired = time.monotonic(), {}
-            while time.monotonic() < began + WATCHED_S[harm]:
-                shop.order((1, 1))
-                for alert in (sample['metric'] for sample in query('ALERTS')):
-                    if alert['alertstate'] == 'firing':
-                        fired.setdefault(alert['alertname'], round(time.monotonic() - began))
-                time.sleep(1)
-    print(f'{harm.__name__}:', ', '.join(f'{name} after {s} s' for name, s in fired.items()) or 'none', flush=True)
+        if followed:
+            shop.follower = stack.enter_context(following.Follower(shop))
+            wait_until(lambda: shop.get('/v1/findings').json()['last_followed'], what='the follower')
+        time.sleep(30)
+        with harm(shop):
+            during = watch(shop)
+        print(f'{name}: {during}; after its end: {watch(shop)}', flush=True)
 
 
 def main():
-    shops = [Shop(catalogs=3, orders=3, frontends=1, settings=breakage.SETTINGS, steady=False) for _ in WATCHED_S]
+    names = sys.argv[1:] or list(FAULTS)
+    ports, shops = free_ports(len(names)), []
+    for name, port in zip(names, ports):
+        _, layout, settings, _ = FAULTS[name]
+        mail = f'[mail]\nserver = smtp://127.0.0.1:{port}\nfrom = shop@books.example\nalerts = {OWNER}\n'
+        shops.append(Shop(*layout, settings=following.CHECKOUT + settings + mail, books=following.BOOKS, steady=False))
     with concurrent.futures.ThreadPoolExecutor(len(shops)) as pool:
-        list(pool.map(watch, WATCHED_S, shops, free_ports(len(shops))))
+        list(pool.map(measure, names, shops, ports))
 
 
 if __name__ == '__main__':

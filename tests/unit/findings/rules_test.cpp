@@ -173,7 +173,7 @@ TEST_CASE("certificates that expire within two weeks, or have expired", "[findin
     CHECK(examine(shop(expires("cert-file", 20)))[6].summary == "valid until 2027-02-04");
     CHECK(findings(shop(expires("cert-file", 10))) ==
           Texts{"warning certificates: catalog-1 (shop-1:21): its certificate expires on 2027-01-25 -> "
-                "bookstorectl init --renew HOST..., and copy the files to the hosts"});
+                "bookstorectl host tls --run, or init --renew HOST... and copy the files"});
     CHECK(findings(shop(expires("trusted-ca-file", -1))) ==
           Texts{"error certificates: catalog-1 (shop-1:21): the authority of its certificate has expired on "
                 "2027-01-14 -> replace the authority, see docs/operate/credentials.md#tls"});
