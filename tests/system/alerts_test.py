@@ -77,19 +77,23 @@ class Alerts(unittest.TestCase):
 
     def expect(self, series, query, samples):
         """`series` and `samples` map names with labels to values. The query runs after two minutes."""
-        test = {'interval': '15s', 'input_series': [{'series': name, 'values': values} for name, values in series.items()],
+        test = {'interval': '15s',
+                'input_series': [{'series': name, 'values': values} for name, values in series.items()],
                 'promql_expr_test': [{'expr': query, 'eval_time': '2m', 'exp_samples': [
                     {'labels': labels, 'value': value} for labels, value in samples.items()]}]}
         with tempfile.NamedTemporaryFile('w', suffix='.json') as file:
             json.dump({'rule_files': [str(RULES)], 'evaluation_interval': '10s', 'tests': [test]}, file)
             file.flush()
-            done = subprocess.run(['promtool', 'test', 'rules', file.name], capture_output=True, text=True, timeout=TIMEOUT_S)
+            done = subprocess.run(['promtool', 'test', 'rules', file.name], capture_output=True, text=True,
+                                  timeout=TIMEOUT_S)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
 
     def test_each_finding_raises_one_alert(self):
-        series = {f'bookstored_finding{{code="{code}", severity="error", instance="{at}"}}': '0 1x10' for code in CODES for at in 'ab'}
+        series = {f'bookstored_finding{{code="{code}", severity="error", instance="{at}"}}': '0 1x10'
+                  for code in CODES for at in 'ab'}
         series['bookstored_finding{code="ended", severity="error"}'] = '1 1 0x10'
-        self.expect(series, 'count by (code) (ALERTS{alertstate="firing", code!=""})', {f'{{code="{code}"}}': 1 for code in CODES})
+        self.expect(series, 'count by (code) (ALERTS{alertstate="firing", code!=""})',
+                    {f'{{code="{code}"}}': 1 for code in CODES})
 
     def test_the_rules_name_only_codes_that_exist(self):
         named = '|'.join(re.findall(r'\{code=~?"([^"]+)"', RULES.read_text())).split('|')

@@ -1,5 +1,6 @@
 """Breaks shops with the default timings in one way each, and prints when the owner is mailed, and how often. A fault
-lasts for five minutes, and the shop is watched for five more. Run it in this folder: python3 measure_alerts.py [FAULT...]"""
+lasts for five minutes, and the shop is watched for five more. Run it in this folder:
+python3 measure_alerts.py [FAULT...]"""
 import concurrent.futures
 import contextlib
 import signal
