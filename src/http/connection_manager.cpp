@@ -29,8 +29,8 @@ base::Duration check_period(const Limits& limits) {
 
 } // namespace
 
-ServerMetrics::ServerMetrics(base::Metrics& metrics)
-    : closed_idle_(
+ServerMetrics::ServerMetrics(base::Metrics& metrics, const base::Scheduler& scheduler)
+    : limits_(metrics, scheduler), closed_idle_(
           metrics.counter("bookstored_http_closed_idle_total",
                           "Connections closed because the client sent no request for http.idle-ms.")),
       connections_(metrics.gauge("bookstored_http_connections",
@@ -87,6 +87,8 @@ void ServerMetrics::flush() {
 
 void ServerMetrics::rejected(Rejection why) {
     rejections_[static_cast<std::size_t>(why)]->Increment();
+    if (why == Rejection::connections || why == Rejection::queue_time || why == Rejection::unsent_bytes)
+        limits_.reach(reasons[static_cast<std::size_t>(why)]);
 }
 
 void ServerMetrics::closed_idle() {
@@ -119,7 +121,7 @@ ConnectionManager::ConnectionManager(asio::io_context& loop, base::Scheduler& cl
     : scheduler(clock),
       router(routes),
       limits(bounds),
-      metrics(registry),
+      metrics(registry, clock),
       request_scheduler(loop.get_executor(), clock),
       check_period_(check_period(bounds)) {}
 

@@ -13,8 +13,7 @@
 
 #include "http/wire.hpp"
 #include "net/asio.hpp"
-#include <bookstore/base/metrics.hpp>
-#include <bookstore/base/scheduler.hpp>
+#include <bookstore/base/limit_gauges.hpp>
 #include <bookstore/http/request_scheduler.hpp>
 #include <bookstore/http/server.hpp>
 
@@ -42,8 +41,8 @@ inline constexpr std::size_t rejections_count = 12;
 
 class ServerMetrics {
 public:
-    /// `metrics` outlives this.
-    explicit ServerMetrics(base::Metrics& metrics);
+    /// The references outlive this.
+    ServerMetrics(base::Metrics& metrics, const base::Scheduler& scheduler);
 
     void connections(std::size_t open);
     /// `took`: nothing for a long poll.
@@ -59,6 +58,7 @@ public:
     void closed_idle();
 
 private:
+    base::LimitGauges limits_;
     prometheus::Counter& closed_idle_;
     prometheus::Gauge& connections_; ///< of all servers of the process
     double own_connections_ = 0;

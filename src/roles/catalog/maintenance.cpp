@@ -6,6 +6,7 @@
 
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/net/loop.hpp>
 #include <bookstore/rpc/tcp_transport.hpp>
 
@@ -18,6 +19,7 @@ constexpr base::Duration proposal_time = base::seconds(5);
 constexpr base::Duration level_time = base::seconds(3); ///< for a new group to raise its feature level
 constexpr base::Duration key_age_interval_min = base::seconds(10);
 constexpr std::size_t keys_per_command = 1'000; ///< more would delay other commands
+constexpr std::size_t books_per_check = 200;
 
 /// A refusal must outlive the earlier attempts of its purchase, or a late one could still be executed after
 /// the buyer was told that the book is sold out. An attempt passes the client, a frontend, an order replica
@@ -74,6 +76,26 @@ void CatalogMaintenance::observe() {
         key_age_seen_ = now;
     }
     key_memory_.Set(static_cast<double>(state.sales_bytes()) / static_cast<double>(state.memory_max()));
+    const shop::Settings& settings = state.settings() != nullptr ? *state.settings() : context_.config.settings;
+    for (const shop::LimitUse& limit : state.limits(settings))
+        limits_.measure(limit.name, limit.used, limit.max);
+    check_tax_classes(settings.taxes);
+}
+
+/// The check stays at such a book until it is corrected. The gauge keeps its value until the round ends, so
+/// that it does not fall to 0 between two such books.
+void CatalogMaintenance::check_tax_classes(const std::vector<shop::Tax>& taxes) {
+    const auto books = replica_.state().page(std::nullopt, checked_book_, taxes.empty() ? 0 : books_per_check);
+    for (const shop::StoredBook* book : books) {
+        const std::string name = base::lower_ascii(book->book().tax_class);
+        const auto has_name = [&](const shop::Tax& tax) { return base::lower_ascii(tax.tax_class) == name; };
+        if (!name.empty() && std::ranges::none_of(taxes, has_name))
+            return unrated_book_.Set(static_cast<double>(number(book->id)));
+        checked_book_ = book->id;
+    }
+    if (books.size() == books_per_check) return;
+    unrated_book_.Set(0);
+    checked_book_ = {};
 }
 
 /// An unusable catalogue file is tried again every second: an operator may repair it, or another replica with

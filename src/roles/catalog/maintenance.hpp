@@ -12,6 +12,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <bookstore/base/limit_gauges.hpp>
+
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/group_member.hpp"
 #include "roles/group/leader_task.hpp"
@@ -35,6 +37,8 @@ private:
     LeaderTask::Options task_options();
     /// Every replica notes how old its keys are, because it may become the leader.
     void observe();
+    /// Looks for a listed book whose tax class has no rate, in one page of books at each call.
+    void check_tax_classes(const std::vector<shop::Tax>& taxes);
     boost::asio::awaitable<void> load_catalog();
     /// Reads the whole catalogue file, a part in each turn of the loop. False when it cannot be used.
     boost::asio::awaitable<bool> check_file();
@@ -63,6 +67,10 @@ private:
     base::TimePoint key_age_seen_;        ///< when this process first saw key_age_
     prometheus::Gauge& key_memory_;
     prometheus::Gauge& journal_backlog_;
+    base::LimitGauges limits_{context_.metrics, context_.scheduler};
+    prometheus::Gauge& unrated_book_ = context_.metrics.gauge(
+        "bookstored_book_without_tax_rate", "The id of a listed book whose tax class has no rate, or 0.");
+    shop::ItemId checked_book_{}; ///< the last one
     std::unique_ptr<CatalogLoader> loader_;
     std::string problem_;
     LeaderTask task_{context_, replica_, task_options()};

@@ -9,6 +9,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/base/error.hpp>
+#include <bookstore/base/limit_gauges.hpp>
 #include <bookstore/cluster/health.hpp>
 #include <bookstore/cluster/retry.hpp>
 #include <bookstore/protocol/methods.hpp>
@@ -49,10 +50,15 @@ public:
     }
     /// The replicas whose disks are nearly full, and why; empty: none.
     std::string full_disks() const;
+    /// A customer's request ends with `why`. Tells the owner if the cause is a full queue.
+    void note_refusal(boost::system::error_code why) {
+        if (why == base::Errc::overloaded && full_disks().empty()) limits.reach("queues");
+    }
     /// By the heartbeats; nothing if it is down or has just let a request time out.
     std::optional<unsigned> leader(cluster::Role role);
 
     const compat::ShopLevels levels;
+    base::LimitGauges limits;
 
 private:
     /// Another replica that is up has answered its last heartbeat much sooner.

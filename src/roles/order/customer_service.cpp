@@ -7,6 +7,7 @@
 
 #include <prometheus/gauge.h>
 
+#include <bookstore/base/limit_gauges.hpp>
 #include <bookstore/base/log.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/protocol/customer_patch.hpp>
@@ -129,6 +130,7 @@ private:
     ShopLink& link_;
     const cluster::CheckoutSettings& settings_;
     prometheus::Gauge& overdue_customers_;
+    base::LimitGauges limits_{node_.metrics, node_.scheduler};
     std::uint64_t series_ = 0; ///< for StoreCustomer; 0 until the first one
 
     LeaderTask task_{node_, replica_, task_options()};
@@ -237,6 +239,7 @@ LeaderTask::Options CustomerService::task_options() {
                     return std::min(settings_.erase_within / 4,
                                     leads_ ? erasure_interval_max : leader_check_interval);
                 },
+            .observe = [this] { limits_.measure("checkout_keys", customers().key_count(), Customers::keys_max); },
             .is_due = [this] { return is_erasure_due(); },
             .run = [this] { return erase(); },
             .report = [this](const std::string& cause) { report(cause); }};

@@ -211,6 +211,7 @@ TEST_CASE("clients that do not read large answers cannot take all memory", "[htt
     const auto scenario = [&]() -> awaitable<void> {
         const auto readers = co_await lazy_readers(shop, 10);
         CHECK_AWAITED(co_await shop.eventually([&] { return shop.rejected("unsent_bytes") == 6; }));
+        CHECK(shop.has_reached("unsent_bytes"));
         auto other = shop.connect();
         CHECK_AWAITED((co_await other.ask(get_hello)).status == 200);
         const auto refusal = co_await other.ask(get_large);
@@ -255,6 +256,7 @@ TEST_CASE("a connection over the limit gets 503 with Retry-After", "[http][limit
         CHECK(refusal.header("Connection") == "close");
         CHECK_AWAITED(co_await third.closed());
         CHECK(shop.rejected("connections") == 1);
+        CHECK(shop.has_reached("connections"));
         CHECK_AWAITED((co_await first.ask(get_hello)).status == 200);
 
         second.socket().close();

@@ -158,6 +158,7 @@ TEST_CASE("a request that has queued for too long is refused, and its connection
         CHECK(refused >= 1);
         CHECK(served + refused == clients_count);
         CHECK(shop.rejected("queue_time") == refused);
+        CHECK(shop.has_reached("queue_time"));
         for (auto& client : clients)
             CHECK_AWAITED((co_await client.ask("GET /hello HTTP/1.1\r\nHost: shop\r\n\r\n")).status == 200);
     };

@@ -41,6 +41,9 @@ public:
     double rejected(const std::string& why) const {
         return metric("bookstored_http_rejected_total{reason=\"" + why + "\"}");
     }
+    bool has_reached(const std::string& limit) const {
+        return metric("bookstored_limit_reached_timestamp_seconds{limit=\"" + limit + "\"}") > 0;
+    }
 
     Latch release;                 ///< lets /wait answer
     int waiting = 0;               ///< requests in /wait

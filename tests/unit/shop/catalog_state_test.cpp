@@ -302,6 +302,7 @@ TEST_CASE("the memory for keyed changes is limited", "[shop][catalog][keys][heav
     CHECK(made > 100'000);
     CHECK(stock_of(shop, 1) == 5 + made);
     CHECK(shop.apply(delivery("one-more", 1)) == CatalogOutcome{MemoryFull{}});
+    CHECK(test::reached_limits(shop) == "change_keys ");
     CHECK(std::holds_alternative<Updated>(shop.apply(delivery("", 1)))); // changes without a key still work
     CHECK(std::holds_alternative<Updated>(shop.apply(delivery(key(0), 1))));
     CHECK(stock_of(shop, 1) == 5 + made + 1);

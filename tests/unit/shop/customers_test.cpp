@@ -271,6 +271,7 @@ TEST_CASE("the number of keys has a limit, and they are forgotten in steps", "[s
         state.load(OrderState::customer_keys_table, row);
     }
     CHECK(state.apply(StoreCustomer{0, reader, noon}) == OrderOutcome{MemoryFull{}});
+    CHECK(state.customers().key_count() == Customers::keys_max);
     state.apply(ForgetCustomers{noon, noon});
     CHECK(state.changed_rows() == Customers::forgotten_at_once_max);
     CHECK(std::holds_alternative<CustomerStored>(state.apply(StoreCustomer{0, reader, noon})));

@@ -32,6 +32,14 @@ inline void forget_all(CatalogState& shop) {
     shop.apply(shop.forgettable(all, SIZE_MAX));
 }
 
+/// The names of the limits that refuse, with a blank after each.
+inline std::string reached_limits(const CatalogState& shop) {
+    std::string names;
+    for (const LimitUse& limit : shop.limits(Settings()))
+        if (limit.max > 0 && limit.used >= limit.max) names.append(limit.name).append(" ");
+    return names;
+}
+
 inline OrderRange one_order(std::uint64_t number) {
     return {OrderNumber{number}, OrderNumber{number}};
 }

@@ -179,6 +179,7 @@ TEST_CASE_METHOD(Groups, "decisions are refused while too many entries wait", "[
     while (is<Sold>(catalog.apply(test::sell(std::to_string(sales), lines))))
         REQUIRE(++sales < 2'000);
     CHECK(catalog.journal_bytes() >= CatalogState::journal_bytes_max);
+    CHECK(test::reached_limits(catalog) == "journal_backlog ");
     CHECK(is<MemoryFull>(catalog.apply(Update{ItemId{1}, 1, std::nullopt})));
     CHECK(is<Sold>(catalog.apply(test::sell("0", lines))));
 

@@ -115,6 +115,7 @@ TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop
     }
     CHECK(outcome == CatalogOutcome(MemoryFull{}));
     CHECK(count > CatalogState::holdings_bytes_max / 70'000);
+    CHECK(test::reached_limits(state) == "held_orders ");
     CHECK(std::holds_alternative<Sold>(state.apply(sell("plain", {{ItemId{2}, 1}}))));
 
     for (const char* key : {"0", "1", "2"}) { // released ones make room
@@ -122,6 +123,7 @@ TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop
         earlier.key = key;
         state.apply(ChangeReservation::of(ReservationAction::release, reserved(earlier), {"", noon}));
     }
+    CHECK(test::reached_limits(state).empty());
     CHECK(std::holds_alternative<Reserved>(state.apply(command)));
 }
 

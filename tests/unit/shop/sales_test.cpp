@@ -259,6 +259,7 @@ TEST_CASE("equal refusals share their outcome, so each takes 40 bytes", "[shop][
             ++refused;
         CHECK(refused == refusals_bytes / 40 - 3); // the outcome takes the rest
         CHECK(refuse(refused) == CatalogOutcome{MemoryFull{}});
+        CHECK(test::reached_limits(shop) == "refusal_keys ");
         CHECK(std::holds_alternative<OutOfStock>(refuse(7)));
         shop.check_invariants();
         test::forget_all(shop);
@@ -281,6 +282,7 @@ TEST_CASE("the memory for sold keys is limited, and no key is forgotten for a ne
     CHECK(sold == limit / 40);
     CHECK(buy(sold + 1) == CatalogOutcome{MemoryFull{}});
     CHECK(buy(1) == CatalogOutcome{AlreadySold{OrderNumber{1}}});
+    CHECK(test::reached_limits(shop) == "purchase_keys ");
     CHECK(stock_of(shop, 1) == 5'005 - static_cast<std::int64_t>(sold));
     shop.apply(ForgetKeys{OrderNumber{1}});
     CHECK(std::holds_alternative<Sold>(buy(sold + 1)));

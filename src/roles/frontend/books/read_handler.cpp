@@ -170,6 +170,7 @@ awaitable<ReadHandler::FetchResult> ReadHandler::ask_replicas(std::shared_ptr<In
         if (!attempts.failed(*attempt, result.error())) break;
         metrics_.read_retries.Increment();
     }
+    selector_.note_refusal(attempts.failure());
     co_return attempts.failure();
 }
 

@@ -186,6 +186,7 @@ Handling open_checkout(const RouteContext& context, shop::Reservation made, std:
                     : "Stripe does not take this payment; perhaps the amount is too small or too large. ") +
                 "Nothing is reserved. Choose another payment, with a new Idempotency-Key.",
             "payment-refused");
+    if (!checkout && checkout.error() == base::Errc::overloaded) context.selector.limits.reach("stripe_rate");
     if (!checkout)
         co_return http::problem_from(base::Errc::not_ready,
                                      "The copies are reserved, but Stripe has not answered yet. "
@@ -243,6 +244,7 @@ Handling make_checkout(const RouteContext& context, const json::NewCheckout& wan
         proposed = command;
         outcome = co_await context.link.propose(proposed, deadline);
     }
+    if (!outcome) context.selector.note_refusal(outcome.error());
     if (!outcome) co_return change_failure(outcome.error(), true);
     const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
     // A request without a delivery or a payment gets the shop's only one, which may differ between attempts.

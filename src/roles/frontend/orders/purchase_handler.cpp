@@ -156,6 +156,7 @@ http::Response PurchaseHandler::response(ToResponse to_response, const Answer& a
                                          const std::string& key) const {
     auto response = to_response(answer);
     if (answer) return response;
+    selector_.note_refusal(answer.error());
     if (answer.error() == base::Errc::overloaded)
         if (const std::string full = selector_.full_disks(); !full.empty())
             response = disk_full_response(full);

@@ -192,6 +192,7 @@ Handling ShopPages::page(const http::Request& request) {
     // Without a deadline: a read that has timed out still gets the page for 503.
     const bool admitted =
         co_await turns_.admit(http::RequestScheduler::Urgency::normal, base::TimePoint::max());
+    if (!admitted) selector_.note_refusal(base::Errc::overloaded);
     if (!admitted) co_return http::problem_from(base::Errc::overloaded);
     // Of the requests that have waited for the same answers, only the first renders the page.
     if (const CachedResponse* cached = lease_.live() ? cache_.peek(key) : nullptr)

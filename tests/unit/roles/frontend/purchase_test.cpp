@@ -145,6 +145,7 @@ TEST_CASE("where all are overloaded a purchase is refused at once", "[frontend][
     CHECK(header_of(response, "Retry-After") == "1");
     CHECK(shop->scheduler.now() - started <= milliseconds(10));
     CHECK(shop->transport.made(method::purchase).size() == 2); // each was asked once
+    CHECK(shop->metric(R"(bookstored_limit_reached_timestamp_seconds{limit="queues"})") > 0);
 }
 
 TEST_CASE("in an outage retries dry up", "[frontend][order]") {
