@@ -67,10 +67,10 @@ groups:
         expr: code:bookstored_finding:max{code="state-blocked"}
         annotations: *finding
       - alert: BookstoredKeyMemoryFull
-        expr: code:bookstored_finding:max{code="key-memory-low"}
+        expr: code:bookstored_finding:max{code=~"memory-near-limit|memory-at-limit"}
         annotations: *finding
       - alert: BookstoredJournalBacklog
-        expr: code:bookstored_finding:max{code="journal-backlog"}
+        expr: code:bookstored_finding:max{code=~"backlog-near-limit|backlog-at-limit"}
         annotations: *finding
       - alert: BookstoredWorkStuck
         expr: code:bookstored_finding:max{code=~"mail-stuck|stripe-refuses|work-stuck"}

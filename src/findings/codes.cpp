@@ -69,8 +69,16 @@ constexpr Kind kinds[] = {
     {"rehearsal"},
 
     // limits.cpp
-    {"key-memory-low"},
-    {"journal-backlog"},
+    {"unpaid-orders-near-limit"},
+    {"unpaid-orders-at-limit", Effect::some},
+    {"checkouts-near-limit"},
+    {"checkouts-at-limit", Effect::some},
+    {"memory-near-limit"},
+    {"memory-at-limit", Effect::some},
+    {"backlog-near-limit"},
+    {"backlog-at-limit", Effect::no_orders},
+    {"overloaded", Effect::some},
+    {"unknown-tax-class"},
 
     // entrance.cpp
 

@@ -55,7 +55,7 @@ class BehindProxy(unittest.TestCase):
 
         browser.open('/books/ui')
         browser.click('summary')
-        browser.find('h1', 'All is well')
+        browser.find('.processes', 'frontend-0')
         browser.type('.find input', f'{browser.stored("orders", "/books/")[0]["order"]}\n')
         browser.find('.order', '1 × Salt')
         browser.click('.top a', 'Back office')

@@ -5,6 +5,7 @@ import unittest
 from pathlib import Path
 
 from browser import EXPECTED_FAILURES, Browser, require_browser
+from support.following import ctl
 from support.shop import Shop, free_ports, wait_until
 
 BOOKS = Path(__file__).with_name('books.csv')
@@ -17,6 +18,7 @@ class Console(unittest.TestCase):
         cls.shop = cls.enterClassContext(Shop(catalogs=3, orders=1, frontends=1, credentials=True,
                                               arguments=[f'--catalog-file={BOOKS}']))
         cls.shop.start()
+        ctl(cls.shop, 'backup', cls.shop.folder / 'shop.backup')    # a shop without one has a finding
         cls.browser = cls.enterClassContext(Browser(f'http://{cls.shop.frontend().address}'))
 
     def setUp(self):
@@ -32,8 +34,8 @@ class Console(unittest.TestCase):
         self.addCleanup(lambda: dead.running() or dead.start())
         dead.kill()
         browser.find('h1', 'The shop sells, but needs attention')
-        browser.find('.summary li', f'{dead.name} does not answer.')
-        browser.find('.summary code', f'systemctl restart bookstored@{dead.name}')
+        browser.find('.summary [data-code=replica-down] strong', dead.name)
+        browser.find('.summary [data-code=replica-down]', f'systemctl start bookstored@{dead.name}')
         browser.find('.processes tr.down', dead.name)
         browser.find('.events li', f'{dead.name} went down.')
         took_over = browser.find('.events li', f'took over the catalog group from {dead.name} after').text
@@ -66,9 +68,16 @@ class Console(unittest.TestCase):
             shop.config.write_text(shop.config.read_text().replace('\n[order]', line + '[order]'))
             shop['catalog', 0].signal(signal.SIGHUP)
             browser.driver.get(f'http://{shop.frontend().address}/ui')
-            browser.find('.summary li', 'The catalog group is changing its members: it waits for catalog-1 and the tie-breaker on frontend-0 to join.')
-            browser.find('.summary li', 'The replica lines of frontend-0, order-0 differ from the members of the catalog group.')
+            browser.find('[data-code=members-changing]', 'waits for catalog-1 and the tie-breaker on frontend-0 to join')
+            browser.find('[data-code=members-differ]', 'the replica lines of frontend-0, order-0')
             browser.find('.processes p', 'frontend-0 also votes in the catalog group')
+
+    def test_the_headline_says_what_customers_notice(self):
+        self.shop.kill('order', 0)
+        self.browser.find('.summary.bad h1', 'The shop cannot sell')
+        self.assertEqual('order-no-leader', self.browser.find('.summary li').get_attribute('data-code'))
+        self.shop.restart('order', 0)
+        self.browser.find('h1', 'All is well')
 
     def test_a_frontend_that_is_away(self):
         self.shop.kill('frontend', 0)

@@ -1,42 +1,52 @@
 import '../common/style.css';
 import './console.css';
 import {render} from 'preact';
+import {gravest_first} from '../common/findings';
 import {Plot} from '../common/plot';
 import {name} from '../common/settings';
-import {Assessment, assess} from './assessment';
 import {Events, duration} from './events';
 import {Orders} from './orders';
 import {Processes} from './processes';
-import type {Status} from '../common/api';
+import type {Finding, Status} from '../common/api';
 import {Sample, history_s, samples, silent_since, status, watch} from './status';
 
 const count = (value: number) => value >= 10 ? Math.round(value).toLocaleString() : value.toFixed(value > 0 && value < 1 ? 1 : 0);
 const share = (value: number) => `${Math.round(value * 100)} %`;
 const ms = (value: number) => `${value > 0 && value < 10 ? value.toFixed(1) : Math.round(value)} ms`;
 
-function silence(since: number): Assessment {
-    return {
-        level: 'bad',
-        headline: 'This frontend does not answer',
-        problems: [{
-            text: `No answer from ${location.host} for ${duration(Date.now() - since)}. What follows is as it was before.`,
-            action: 'Open the console of another frontend, and start this one again:', command: 'systemctl restart bookstored@frontend-0',
-        }],
-    };
+const headlines: Partial<Record<Finding['effect'], string>> = {
+    'closed': 'Customers cannot reach the shop',
+    'no-orders': 'The shop cannot sell',
+    'some': 'The shop turns some customers away',
+};
+
+function Summary({level, headline, children}: {level: 'good' | 'warn' | 'bad'; headline: string; children: preact.ComponentChildren}) {
+    return <section class={`summary ${level}`} role="status" aria-live="polite"><h1>{headline}</h1>{children}</section>;
 }
 
-function Summary({now}: {now: Assessment}) {
-    const [calm] = now.problems.length === 0 ? ['Every process is up, and the shop sells.'] : [];
+function Silence({since}: {since: number}) {
     return (
-        <section class={`summary ${now.level}`} role="status" aria-live="polite">
-            <h1>{now.headline}</h1>
-            {calm && <p>{calm}</p>}
+        <Summary level="bad" headline="This frontend does not answer">
+            <p>
+                <strong>No answer from {location.host} for {duration(Date.now() - since)}. What follows is as it was before.</strong>{' '}
+                Open the console of another frontend, and start this one again: <code>systemctl restart bookstored@frontend-{status.value?.frontend.id ?? 0}</code>
+            </p>
+        </Summary>
+    );
+}
+
+function Findings({all}: {all: Finding[]}) {
+    const findings = gravest_first(all), [gravest] = findings;
+    if (!gravest) return <Summary level="good" headline="All is well"><p>Every process is up, and the shop sells.</p></Summary>;
+    const harm = headlines[gravest.effect];
+    return (
+        <Summary level={harm && gravest.severity === 'error' ? 'bad' : 'warn'} headline={harm ?? 'The shop sells, but needs attention'}>
             <ul>
-                {now.problems.map(({text, action, command}) => (
-                    <li key={text}><strong>{text}</strong> {action} {command && <code>{command}</code>}</li>
+                {findings.map(({code, where, problem, remedy}) => (
+                    <li key={code + where + problem} data-code={code}><strong>{where}: {problem}</strong><br />→ {remedy}</li>
                 ))}
             </ul>
-        </section>
+        </Summary>
     );
 }
 
@@ -75,7 +85,7 @@ function Overview({status: now}: {status: Status}) {
     const silent = silent_since.use();
     return (
         <>
-            <Summary now={silent === null ? assess(now) : silence(silent)} />
+            {silent === null ? <Findings all={now.findings ?? []} /> : <Silence since={silent} />}
             <Measures />
             <div class="details"><Processes status={now} /><Events /></div>
             <Orders />
@@ -92,7 +102,7 @@ function Console() {
                 <p><strong>{name}</strong> <span class="soft">Console{now && ` of frontend-${now.frontend.id}, ${now.frontend.address}`}</span></p>
                 <nav><a href="office">Back office: books, prices and stock</a> <a href="./">Shop</a></nav>
             </header>
-            <main>{now ? <Overview status={now} /> : silent !== null && <Summary now={silence(silent)} />}</main>
+            <main>{now ? <Overview status={now} /> : silent !== null && <Silence since={silent} />}</main>
         </>
     );
 }

@@ -1,5 +1,4 @@
 /** A table of all processes. */
-import {differs, name_of} from './assessment';
 import {duration} from './events';
 import type {Status} from '../common/api';
 import {Replica} from './status';
@@ -10,6 +9,7 @@ const states = {
     down: {label: 'Down', kind: 'bad'},
 };
 
+const name_of = ({role, id}: Replica) => `${role}-${id}`;
 const gigabytes = (bytes: number) => `${(bytes / 1e9).toLocaleString(undefined, {maximumFractionDigits: bytes < 1e10 ? 1 : 0})} GB`;
 
 function Row({replica, all}: {replica: Replica; all: Replica[]}) {
@@ -30,7 +30,7 @@ function Row({replica, all}: {replica: Replica; all: Replica[]}) {
             </td>
             {cell('Term', stored && known ? replica.term : '')}
             {cell('Version', stored ? <>{replica.version.toLocaleString()}{replica.state !== 'up' && behind > 0 && <span class="soft small"> −{behind.toLocaleString()}</span>}</> : '')}
-            {cell('Digest', stored && known ? <span class="mono">{replica.digest.slice(0, 8)}</span> : '', differs(replica, all) ? 'bad' : '')}
+            {cell('Digest', stored && known ? <span class="mono">{replica.digest.slice(0, 8)}</span> : '')}
             {cell('Disk free', replica.disk_free != null && known ? gigabytes(replica.disk_free) : '', disk)}
             {cell('Answers in', known ? `${(replica.round_trip_us / 1000).toFixed(1)} ms` : '')}
             {cell('Last contact', age === null ? 'never' : age < 2500 ? 'now' : `${duration(age)} ago`)}

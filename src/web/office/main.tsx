@@ -14,6 +14,7 @@ import {resume_actions} from './actions';
 import {BookPage, NewBookPage} from './book';
 import {BooksPage, RunningOutPage} from './books';
 import {resume_drafts} from './drafts';
+import {Health} from './findings';
 import {CoversPage} from './images';
 import {NewOrderPage} from './new_order';
 import {OrderPage} from './order';
@@ -117,7 +118,7 @@ function Page({query, role}: {query: URLSearchParams; role?: string}) {
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
     if (query.has('upload')) return <UploadPage />;
     if (query.has('covers')) return <CoversPage is_owner={role === 'owner'} />;
-    return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')}>{role === 'owner' && <Guide />}</BooksPage>;
+    return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')}>{role === 'owner' && <><Health /><Guide /></>}</BooksPage>;
 }
 
 function SignedIn({query, secret}: {query: URLSearchParams; secret: string}) {
