@@ -189,8 +189,12 @@ class RunningShop(HostTest):
         self.shop.start()
         order = self.shop.bought((1, 1), key='on-the-first-host')
         self.ctl('host', 'wait')
+        for process in self.shop.processes.values():
+            process.kill()
+            process.start()
         first_file, first = self.config.read_text(), list(self.shop.processes.values())
         self.ctl('host', 'add', '127.0.0.2')
+        self.assertEqual('', self.warnings)     # although the groups had no leaders yet
         self.reload()
         wait_until(lambda: 'is changing' in self.ctl('host', 'wait', '--wait=0.01', status=1), what='the change')
         self.assertIn('another change is not complete', self.ctl('host', 'add', '127.0.0.3', status=1))

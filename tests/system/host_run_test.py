@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -23,6 +24,7 @@ class Run(unittest.TestCase):
         tools.mkdir()
         for name in ('ssh', 'systemctl'):
             (tools / name).symlink_to(Path(__file__).resolve().parent / 'support' / 'host_stand_in.py')
+        (tools / 'python3').symlink_to(sys.executable)
         for name in ('sync', 'sleep'):
             (tools / name).symlink_to(shutil.which('true'))
         self.enterContext(mock.patch.dict(os.environ, HOSTS=str(self.hosts),
@@ -111,6 +113,13 @@ class Run(unittest.TestCase):
         self.assertEqual(before, self.files())
         self.ctl('host', 'replace', B, '--run')
         self.assert_runs_on(A, B)
+
+    @long_test
+    def test_the_second_of_two_hosts_dies_and_is_replaced(self):
+        self.ctl('host', 'add', B, '--run')
+        self.lose(B)
+        self.ctl('host', 'replace', B, C, '--run')
+        self.assert_runs_on(A, C)
 
     def test_a_shop_grows_and_shrinks_although_each_step_is_killed(self):
         self.run_with_kills('add', B)

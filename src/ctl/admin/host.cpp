@@ -105,10 +105,12 @@ cluster::Replicas with_own_name(cluster::Replicas replicas, const Options& optio
 /// With --run, the file may have the change already, because an earlier run was interrupted.
 HostChange choose_change(const Options& options, const cluster::Config& config) {
     const std::string& action = options.arguments.front();
-    HostChange change{config.replicas, config.replicas};
+    HostChange change{.before = config.replicas, .after = config.replicas, .is_run = options.has("run")};
     if (action != "add" && action != "remove" && action != "replace") return change;
-    const auto named = parse_hosts({options.arguments.begin() + 1, options.arguments.end()});
-    const bool is_reinstalled = action == "replace" && named.size() == 1;
+    std::vector<std::string> named(options.arguments.begin() + 1, options.arguments.end());
+    named = action == "replace" ? std::vector{parse_hosts({named[0]})[0], parse_hosts({named.back()})[0]}
+                                : parse_hosts(named);
+    const bool is_reinstalled = action == "replace" && named[0] == named[1];
     if (action != "remove") change.joining = action == "add" ? named : std::vector{named.back()};
     if (action != "add" && !is_reinstalled)
         change.leaving = action == "remove" ? named : std::vector{named[0]};
@@ -119,11 +121,10 @@ HostChange choose_change(const Options& options, const cluster::Config& config) 
 
     std::vector<std::string> present = hosts_in(change.before), added = change.joining;
     const auto is_present = [&](const std::string& host) { return std::ranges::count(present, host) > 0; };
+    const std::string text = contents_of_file(config.file);
     for (const std::string& host : is_reinstalled ? named : change.leaving) {
-        std::string note = "# was " + to_string(net::Endpoint{host, 1});
-        note.pop_back(); // the port
-        const bool was_retired = boost::contains(contents_of_file(config.file), note);
-        if (!is_present(host) && (is_reinstalled || !options.has("run") || !was_retired))
+        const bool was_retired = boost::contains(text, "# was " + address_start(host));
+        if (!is_present(host) && (is_reinstalled || !change.is_run || !was_retired))
             throw CommandFailed(host + " is not a host of the shop, which has " + boost::join(present, ", "));
     }
     if (is_reinstalled && present.size() == 1)
@@ -133,12 +134,10 @@ HostChange choose_change(const Options& options, const cluster::Config& config) 
         if (action == "replace" &&
             std::ranges::count(lines_in(change.before, role), named[0], &net::Endpoint::host) > 0)
             roles.insert(role);
-    if (is_reinstalled || (options.has("run") && std::ranges::none_of(change.leaving, is_present)))
+    if (is_reinstalled || (change.is_run && std::ranges::none_of(change.leaving, is_present)))
         std::erase_if(added, is_present);
     change.after = without_hosts(with_hosts(change.before, added, roles), change.leaving);
-    const auto staying = present.size() + added.size() - change.joining.size();
-    change.may_restart =
-        change.before != config.replicas || (options.has("run") && action == "add" && staying == 1);
+    change.is_renamed = change.before != config.replicas;
     return change;
 }
 
@@ -612,14 +611,14 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     fs::create_directory(top_folder);
     fs::permissions(top_folder, fs::perms::owner_all);
     const std::string own = hosts_in(change.before)[0];
-    if (change.before != config.replicas && !config.tls.certificate.empty())
+    if (change.is_renamed && !config.tls.certificate.empty())
         plan.steps.push_back(copy_step(own, "gets a certificate", provide_certificate(config, own)));
     if (!change.joining.empty() || !change.leaving.empty()) append_steps(plan, steps_to_change(change));
     if (action == "tls") {
         add_tls(config, text, plan);
         advice = "With TLS, other clients such as Prometheus need /etc/bookstored/ca.pem.\n";
     } else if (action == "upgrade") {
-        advice = "Remove the backup " + add_upgrade(context.options, config, plan) + " in time.\n";
+        advice = "Later, remove the backup " + add_upgrade(context.options, config, plan) + ".\n";
     } else {
         advice = co_await plan_entrance(context, config, change, text, plan);
     }

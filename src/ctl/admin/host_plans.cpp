@@ -29,7 +29,21 @@ HostStep reload_or_restart(const std::string& host, const cluster::Replicas& rep
                 units + " 2>/dev/null || systemctl restart" + units + "; }"};
 }
 
+/// With two hosts, a change needs the files of both, unless one has no vote.
+HostStep drop_silent_nodes(const std::string& host) {
+    const std::string member = "bookstorectl --config=" + planned_config + " member ";
+    return {this_machine, "takes the votes of " + host + " away, if it does not answer",
+            member + "list | awk '$(NF-1) == \"no\" { print $1, $3, $4 }' | grep -F " +
+                shell_word(" " + address_start(host)) + " | while read -r group node _; do " + member +
+                "remove $group $node; done"};
+}
+
 } // namespace
+
+std::string address_start(const std::string& host) {
+    const std::string address = to_string(net::Endpoint{host, 1});
+    return address.substr(0, address.size() - 1);
+}
 
 std::map<std::string, std::string> hosts_by_process(const cluster::Replicas& replicas) {
     std::map<std::string, std::string> found;
@@ -84,14 +98,16 @@ std::vector<HostStep> steps_to_change(const HostChange& change) {
     std::vector<std::string> former = hosts_in(change.before);
     for (const std::string& host : change.leaving)
         if (std::ranges::count(former, host) == 0) former.push_back(host);
+    std::erase_if(former, [&](const auto& host) { return std::ranges::count(change.joining, host) > 0; });
+    const bool may_restart = change.is_renamed || (change.is_run && former.size() == 1);
     for (const std::string& host : former) {
-        if (std::ranges::count(change.joining, host) > 0) continue;
         steps.push_back(copy_step(host, "gets the configuration", planned_config));
         const HostStep reload{host, "reloads", "sync -f /etc && systemctl reload \"bookstored@*\""};
-        steps.push_back(change.may_restart ? reload_or_restart(host, change.after) : reload);
+        steps.push_back(may_restart ? reload_or_restart(host, change.after) : reload);
     }
     if (change.leaving.empty()) steps.push_back(wait_step(change.before == change.after));
     for (const std::string& host : change.leaving) {
+        if (change.is_run && former.size() == 2) steps.push_back(drop_silent_nodes(host));
         steps.push_back(wait_step(false));
         std::string units = units_on(host, change.before);
         if (units.empty()) units = " $(ls /etc/systemd/system/bookstored.target.wants 2>/dev/null)";
@@ -117,25 +133,26 @@ std::vector<HostStep> steps_to_reconfigure(const cluster::Replicas& replicas, bo
 std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const std::string& packages,
                                        const std::string& backup) {
     const std::string folder = "/var/cache/bookstored-upgrade/";
-    const std::string install = "DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=300 "
-                                "install " +
-                                folder + "*.deb";
+    const std::string apt = "DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o DPkg::Lock::Timeout=300 ";
+    const std::string install = apt + "install " + folder + "*.deb >/dev/null";
+    // An installation goes on when its ssh is killed.
+    const std::string lock = "exec 9>/run/bookstored-upgrade.lock && flock -w 900 9 && ";
     // Hosts that have only a frontend come first, as feature levels below 9 need it.
     std::vector<std::string> hosts = hosts_in(replicas);
     std::ranges::reverse(hosts);
     std::vector<HostStep> steps;
     for (const std::string& host : hosts) {
         steps.push_back({host, "completes an interrupted installation, if it has one",
-                         "dpkg --configure -a; rm -rf " + folder + " && mkdir " + folder +
+                         lock + "{ dpkg --configure -a; rm -rf " + folder + "; } && mkdir " + folder +
                              " && systemctl start" + units_on(host, replicas)});
         steps.push_back({host, "gets the packages", folder, packages});
-        steps.push_back({host, "tests whether it can install them", install + " --simulate >/dev/null"});
+        steps.push_back({host, "tests whether it can install them", install + " --simulate"});
     }
     steps.push_back(wait_step(true));
     steps.push_back({this_machine, "takes a backup", backup});
     for (const std::string& host : hosts) {
         steps.push_back({host, "installs the packages, and restarts",
-                         install + " >/dev/null && sync && systemctl start" + units_on(host, replicas) +
+                         lock + install + " && sync && systemctl start" + units_on(host, replicas) +
                              " && rm -r " + folder});
         steps.push_back(wait_step(true));
     }

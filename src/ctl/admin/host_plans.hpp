@@ -9,6 +9,8 @@ namespace bookstore::ctl {
 
 inline const std::string planned_config = std::string(top_folder) + "/bookstored.conf";
 
+/// "shop-1:" or "[fd00::1]:"
+std::string address_start(const std::string& host);
 /// The processes that are not retired, such as "catalog-0", with their hosts.
 std::map<std::string, std::string> hosts_by_process(const cluster::Replicas& replicas);
 /// In the order of the lines.
@@ -25,7 +27,8 @@ HostStep wait_step(bool ready);
 struct HostChange {
     cluster::Replicas before, after; ///< equal if a host is reinstalled, or a command is repeated
     std::vector<std::string> joining = {}, leaving = {};
-    bool may_restart = false; ///< the only former host may still listen on loopback alone
+    bool is_renamed = false; ///< the only former host was localhost
+    bool is_run = false;     ///< nobody watches the steps, and an earlier attempt may have taken some
 };
 
 std::vector<HostStep> steps_to_change(const HostChange& change);

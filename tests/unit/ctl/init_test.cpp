@@ -1,6 +1,8 @@
 // bookstorectl init: the files of a new shop, and the commands that install them.
 #include <set>
 
+#include <boost/asio/ip/host_name.hpp>
+
 #include <bookstore/cluster/config.hpp>
 
 #include "unit/ctl/fake_shop.hpp"
@@ -112,6 +114,23 @@ TEST_CASE("init --tls creates certificates that the hosts accept from each other
     CHECK(before.outdated());
     CHECK_NOTHROW(net::Tls(files_of("bookstore/shop-3")));
     CHECK(content_of("bookstore/shop-3/ca.pem") == content_of(second / "ca.pem"));
+}
+
+TEST_CASE("init refuses a host that has a shop", "[ctl][init]") {
+    const TemporaryFolder folder;
+    const auto init_beside = [](const std::string& config, const std::string& host) {
+        return bookstorectl({"--config=" + config + "/bookstored.conf", "init", "--tls", host});
+    };
+    for (const std::string host : {"shop-1", "localhost"}) {
+        REQUIRE(init({host}).status == 0);
+        fs::rename("bookstore/" + host, host);
+        fs::remove("bookstore");
+    }
+    CHECK_THAT(init_beside("shop-1", "SHOP-1").err,
+               Catch::Contains("has a shop already") && Catch::Contains("host tls"));
+    CHECK(init_beside("localhost", boost::asio::ip::host_name()).status == 1);
+    CHECK_FALSE(fs::exists("bookstore"));
+    CHECK(init_beside("shop-1", "shop-2").status == 0);
 }
 
 TEST_CASE("init --renew needs the authority's key", "[ctl][init]") {
