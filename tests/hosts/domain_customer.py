@@ -13,7 +13,7 @@ import uuid
 
 ATTEMPT_S = 2           # for a connection, and for an answer
 PACE_S = 0.2
-GIVE_UP_S = 120         # on one checkout
+GIVE_UP_S = 600         # on one checkout; it may last through a restore
 CHECKOUTS_MAX = 10_000
 
 
