@@ -24,7 +24,7 @@ bookstore_part(platform base verify consensus storage net http rpc cluster repli
 bookstore_part(commands offline legacy ctl lab)
 
 # Folders are layers. NEEDS are the layers that a layer may include; the test `layering` refuses any other include.
-bookstore_layer(base        LIBRARIES Boost::json OpenSSL::Crypto ICU::uc absl::time spdlog::spdlog prometheus-cpp::core PkgConfig::xxhash PRECOMPILES standard)
+bookstore_layer(base        LIBRARIES Boost::json OpenSSL::Crypto ICU::i18n ICU::uc absl::time spdlog::spdlog prometheus-cpp::core PkgConfig::xxhash PRECOMPILES standard)
 bookstore_layer(record      NEEDS base LIBRARIES Boost::json)
 bookstore_layer(shop        NEEDS record base LIBRARIES absl::btree)
 bookstore_layer(import      NEEDS shop record base LIBRARIES Boost::json ICU::i18n EXPAT::EXPAT PkgConfig::zip)

@@ -3,17 +3,40 @@
 #include <optional>
 
 #include <absl/time/time.h>
+#include <unicode/timezone.h>
 
 namespace bookstore::base {
 namespace {
 
-std::optional<absl::TimeZone> find_zone(const std::string& name) {
+std::optional<absl::TimeZone> load_zone(const std::string& name) {
     // Abseil also takes paths, fixed offsets, and the folders posix/ and right/.
     const bool is_name = !name.empty() && name.front() >= 'A' && name.front() <= 'Z' &&
                          name.find_first_of(".:") == std::string::npos &&
                          name.find("//") == std::string::npos;
     absl::TimeZone zone;
     return is_name && absl::LoadTimeZone(name, &zone) ? std::optional(zone) : std::nullopt;
+}
+
+icu::UnicodeString canonical_zone(const icu::UnicodeString& id) {
+    icu::UnicodeString canonical;
+    UErrorCode status = U_ZERO_ERROR;
+    return icu::TimeZone::getCanonicalID(id, canonical, status);
+}
+
+/// Debian 13 lacks former names such as Europe/Kiev, which browsers still offer. ICU lists the zones with the
+/// same rules; the best is another name of the same place. ICU's canonical name is often the former one.
+std::optional<absl::TimeZone> find_zone(const std::string& name) {
+    thread_local std::pair<std::string, std::optional<absl::TimeZone>> last; // ICU's search is slow
+    if (last.first == name) return last.second;
+    auto& zone = (last = {name, load_zone(name)}).second;
+    const auto id = icu::UnicodeString::fromUTF8(name);
+    for (int left = zone ? 0 : icu::TimeZone::countEquivalentIDs(id); left > 0; --left) {
+        const icu::UnicodeString other = icu::TimeZone::getEquivalentID(id, left - 1);
+        std::string text;
+        const auto found = load_zone(other.toUTF8String(text));
+        if (found && (!zone || canonical_zone(other) == canonical_zone(id))) zone = found;
+    }
+    return zone;
 }
 
 } // namespace

@@ -5,11 +5,9 @@
 #include <sstream>
 
 #include <boost/url/parse.hpp>
-#include <unicode/timezone.h>
 
 #include <bookstore/base/money.hpp>
 #include <bookstore/base/text.hpp>
-#include <bookstore/base/time_zone.hpp>
 #include <bookstore/cluster/secret_file.hpp>
 #include <bookstore/shop/pricing.hpp>
 
@@ -418,15 +416,8 @@ void set_shop_name(Config& config, const std::string& text) {
     if (const std::string name = printable_text(text); !name.empty()) config.settings.name = name;
 }
 
-/// Some systems lack former names, such as US/Eastern.
 void set_time_zone(Config& config, const std::string& text) {
     config.settings.time_zone = printable_text(text);
-    if (base::is_time_zone(text) || text.find('/') == std::string::npos) return;
-    icu::UnicodeString canonical;
-    UErrorCode status = U_ZERO_ERROR;
-    icu::TimeZone::getCanonicalID(icu::UnicodeString::fromUTF8(text), canonical, status);
-    config.settings.time_zone.clear();
-    canonical.toUTF8String(config.settings.time_zone);
 }
 
 /// Forwarded (RFC 7239) is not a list of addresses.
