@@ -5,6 +5,8 @@
 
 #include <bookstore/base/hash.hpp>
 
+#include "findings/rules.hpp"
+
 namespace bookstore::findings {
 namespace {
 
@@ -34,7 +36,7 @@ std::string owners_text(const std::string& locale, const std::string& name,
 /// The values for the template. Findings with one code share a paragraph, and the worst comes first.
 boost::json::object letter_values(const papers::Shop& shop, std::vector<Finding> found) {
     std::ranges::stable_sort(found, {}, [](const Finding& one) {
-        return std::tuple(-static_cast<int>(kind_of(one.code).effect), one.severity, one.code);
+        return std::tuple(-static_cast<int>(effect_of(one)), one.severity, one.code);
     });
     boost::json::array paragraphs, details;
     const Finding* previous = nullptr;
@@ -53,7 +55,7 @@ boost::json::object letter_values(const papers::Shop& shop, std::vector<Finding>
     values["title"] = paragraphs.front().at("problem");
     values["since"] = base::to_iso8601(std::ranges::min(found, {}, &Finding::since).since);
     values["effect"] =
-        owners_text(shop.locale, "effects." + std::string(to_string(kind_of(found.front().code).effect)));
+        owners_text(shop.locale, "effects." + std::string(to_string(effect_of(found.front()))));
     values["paragraphs"] = std::move(paragraphs);
     values["details"] = std::move(details);
     return values;

@@ -81,12 +81,22 @@ constexpr Kind kinds[] = {
     {"unknown-tax-class"},
 
     // entrance.cpp
+    {"entrance-down", Effect::closed},
+    {"entrance-certificate", Effect::closed, minutes(3)}, // Caddy waits a minute after a failed challenge
+    {"entrance-misrouted", Effect::closed},
+    {"entrance-expiry", Effect::none, hours(1)},
+    {"address-unheld", Effect::closed},
+    {"address-contested", Effect::some},
+    {"keepalived-down"},
+    {"time-zone-unknown"},
 
     // Only `doctor` has the facts for these.
     {"not-checked"},
     {"foreign-backup"},
     {"proxy-idle-time"},
-    {"entrance-incomplete"},
+    {"entrance-dns"},
+    {"entrance-unreachable", Effect::some},
+    {"entrance-single"},
 };
 // clang-format on
 
@@ -101,6 +111,11 @@ Kind kind_of(std::string_view code) {
     return found == std::end(kinds) ? Kind{} : *found;
 }
 
+Effect effect_of(const Finding& finding) {
+    const Effect effect = kind_of(finding.code).effect;
+    return effect == Effect::closed && finding.severity != Severity::error ? Effect::some : effect;
+}
+
 std::string_view to_string(Severity severity) {
     return std::array{"error", "warning", "unknown"}.at(static_cast<std::size_t>(severity));
 }
@@ -111,10 +126,9 @@ std::string_view to_string(Effect effect) {
 }
 
 boost::json::object to_json(const Finding& finding) {
-    boost::json::object shown{
-        {"code", finding.code},     {"severity", to_string(finding.severity)},
-        {"where", finding.where},   {"problem", finding.problem},
-        {"remedy", finding.remedy}, {"effect", to_string(kind_of(finding.code).effect)}};
+    boost::json::object shown{{"code", finding.code},     {"severity", to_string(finding.severity)},
+                              {"where", finding.where},   {"problem", finding.problem},
+                              {"remedy", finding.remedy}, {"effect", to_string(effect_of(finding))}};
     if (finding.since != base::WallTime{}) shown["since"] = base::to_iso8601(finding.since);
     return shown;
 }
@@ -133,6 +147,8 @@ std::vector<Check> examine(const Facts& facts) {
         {"shop id", check_shop_id},
         {"backup", check_backups},
         {"proxies", check_proxies},
+        {"proxy and address", check_entrance},
+        {"time zone", check_time_zone},
         {"stuck work", check_stuck_work},
         {"settings", check_saved_settings},
         {"limits", check_limits},

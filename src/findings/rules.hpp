@@ -10,7 +10,11 @@ Rules check_processes, check_configuration, check_saved_settings, check_versions
     check_stuck_work, check_alarm;                                               // cluster.cpp
 Rules check_clocks, check_disks, check_files, check_certificates, check_proxies; // hosts.cpp
 Rules check_backups;
+Rules check_entrance, check_time_zone;
 Rules check_limits;
+
+/// That of its kind. A mere warning closes no shop: another host takes customers.
+Effect effect_of(const Finding& finding);
 
 inline constexpr double hour = 3'600, day = 24 * hour;
 inline constexpr std::string_view groups[] = {"catalog", "order"};

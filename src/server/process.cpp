@@ -38,6 +38,7 @@
 #include <bookstore/storage/file.hpp>
 
 #include "server/certificates.hpp"
+#include "server/entrance_watch.hpp"
 #include "server/notice_sender.hpp"
 #include "server/process_metrics.hpp"
 #include "server/reload_socket.hpp"
@@ -393,6 +394,8 @@ int Process::run() {
         node->start();
     listen();
     notices_.start();
+    const bool checks_entrance = has_public_listener(config_) && outside_;
+    const std::jthread entrance = checks_entrance ? watch_entrance(config_.file, metrics_) : std::jthread();
     systemd_.ready();
     watch_readiness();
     loop_.run();

@@ -52,8 +52,8 @@ def serves(host: int) -> bool:
 
 def doctors_findings() -> list[str]:
     checks = json.loads(on(1, 'bookstorectl --output=json doctor', None))['checks']
-    findings, = (check['findings'] for check in checks if check['check'] == 'entrance')
-    return [f"{one['where']}: {one['problem']}" for one in findings]
+    return [f"{one['where']}: {one['problem']}" for check in checks for one in check['findings']
+            if check['check'] in ('entrance', 'proxy and address')]
 
 
 def power_on(host: int) -> None:
@@ -80,6 +80,8 @@ class DomainTest(GuideTest):
 
     def trust_pebble(self, host: int) -> None:
         write(host, '/etc/ssl/certs/ca-certificates.crt', self.roots)
+        write(host, 'root.crt', self.roots[self.roots.rindex('-----BEGIN'):])
+        on(host, 'mv root.crt /etc/ssl/certs/$(openssl x509 -hash -noout -in root.crt).0 && sync -f /etc')
         write(host, '/etc/caddy/Caddyfile', OWNERS_CADDYFILE)
         on(host, 'systemctl restart caddy')
 
@@ -129,7 +131,8 @@ class Entrance(DomainTest):
             follow_block(host, f'{install.strip()} <<<y')
         self.assertIn('same host as shop-1', on(1, 'bookstorectl host add 10.0.0.1 2>&1', 1))
         follow_block(1, add)
-        self.assertEqual([f'{DOMAIN}: the shop has one entrance: the domain leads only to shop-1'], doctors_findings())
+        wanted = [f'{DOMAIN}: the shop has one entrance: the domain leads only to shop-1']
+        wait_until(lambda: doctors_findings() == wanted, 'only this finding')
         set_dns(SHARED)
         self.assertRegex(on(1, check, None),
                          f'\nok +entrance +{DOMAIN} leads to {SHARED}; 3 hosts have a valid certificate')
@@ -162,8 +165,8 @@ class Entrance(DomainTest):
                 on(host, f'systemctl stop {unit}')
                 self.wait_for_checkouts()
                 if unit == 'caddy':
-                    self.assertEqual([f'shop-{host}: cannot take customers: nothing answers at port 443'],
-                                     doctors_findings())
+                    wanted = [f'shop-{host}: Caddy does not answer at port 443']
+                    wait_until(lambda: doctors_findings() == wanted, 'the finding')
                 on(host, f'systemctl start {unit}')
                 wait_until(lambda: guide.is_whole() and serves(host), f'{unit} is back')
 
@@ -199,7 +202,7 @@ class Entrance(DomainTest):
         with self.step('DNS records; the first one loses power'):
             set_dns('10.0.0.2', '10.0.0.3', '10.0.0.1')
             follow_block(1, *blocks_of('Several DNS records'))
-            self.assertEqual(([], []), (holders(), doctors_findings()))
+            wait_until(lambda: not holders() and not doctors_findings(), 'no holder and no finding')
             first = int(on(OUTSIDE, f'getent ahosts {DOMAIN}').split()[0][-1])
             run(HOSTS, 'cut', first, check=True)
             self.wait_for_checkouts()
@@ -229,6 +232,6 @@ class Entrance(DomainTest):
         self.assertEqual(with_site, on(3, 'cat /etc/caddy/Caddyfile'))
         write(3, '/etc/caddy/Caddyfile', OWNERS_CADDYFILE)
         run_all([last, last])
-        self.assertEqual([], doctors_findings())
+        wait_until(lambda: not doctors_findings(), 'no finding')
         self.assertEqual('ok', on(OUTSIDE, f'curl -sS https://{DOMAIN}/healthz'))
         on(3, 'apt-get purge -y bookstored && systemctl restart caddy')

@@ -80,6 +80,7 @@ class Guide(ProxyTest):
         subprocess.check_output([BIN / 'bookstorectl', 'init', '--domain=books.example', 'localhost'],
                                 cwd=self.shop.folder)
         sites = (self.shop.folder / 'bookstore' / 'localhost' / 'Caddyfile').read_text()
+        sites = sites.partition('(bookstored_redirect)')[0]     # needs ports 80 and 443: see entrance_test.py
         return self.caddy(re.sub(r'(?s)\timport /etc/caddy.*?issuer acme.*?\n\t}\n', '', sites), options)
 
     def check_out(self, address: str) -> None:
@@ -150,7 +151,7 @@ class Guide(ProxyTest):
         self.assertIn('GET /office 200', self.proxy_log.read_text())
 
     def test_caddy(self) -> None:
-        self.try_example(lambda: self.caddy(block_with('reverse_proxy')))
+        self.try_example(lambda: self.caddy(block_with('forward_auth')))
 
     def test_varnish_logs_no_secret(self) -> None:
         address = self.proxy('varnishd', ['varnishd', '-F', '-n', '{folder}/varnish', '-a', '127.0.0.1:{port}',

@@ -60,7 +60,8 @@ class Setup(unittest.TestCase):
         ctl(*self.command, '--mail-server=smtp://127.0.0.1:25')
         self.assertEqual({name: text.replace(':2525', ':25') for name, text in before.items()}, self.files())
         ctl(*self.command, '--mail-server=none', '--domain=new.example')
-        self.assertNotRegex(''.join(self.files().values()), 'books.example|smtp')
+        self.assertNotRegex(self.config.read_text(), 'books.example|smtp')
+        self.assertIn('\nFORMER_DOMAINS=books.example\n', self.files()['entrance.env'])
         self.assertIn('converts no price', ctl(*self.command, '--currency=GBP'))
 
     def test_a_refusal_changes_nothing(self) -> None:

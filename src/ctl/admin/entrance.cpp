@@ -1,6 +1,8 @@
 #include "ctl/admin/entrance.hpp"
 
 #include <algorithm>
+#include <set>
+#include <sstream>
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/join.hpp>
@@ -91,6 +93,31 @@ constexpr std::string_view caddy_issuer = R"(
 		}
 	}
 )";
+
+// The DNS may lack these names, so Caddy asks for a certificate only when a client comes. Browsers must not
+// keep a redirect for ever, because the shop may return to a former domain. Stripe follows no redirect.
+constexpr std::string_view caddy_redirect = R"(
+(bookstored_redirect) {
+	http://{args.0} {
+		skip_log
+%CHALLENGES%		route {
+			redir https://%DOMAIN%{uri} 307
+		}
+	}
+	{args.0} {
+		skip_log
+		tls {
+			on_demand
+			%AUTHORITY%
+		}
+		route {
+			reverse_proxy /v1/stripe/events %LISTENER%
+			header Cache-Control max-age=3600
+			redir https://%DOMAIN%{uri} 308
+		}
+	}
+}
+%REDIRECTS%)";
 
 constexpr std::string_view caddy_ask = R"(
 # Each host gets its own certificate, but the authority's challenge may arrive at any host. Caddy answers
@@ -203,16 +230,30 @@ std::string with_values(std::string text, const std::vector<std::pair<std::strin
     return text;
 }
 
+/// A line for the domain's twin with or without www., and for each former domain and its twin.
+std::string redirect_lines(const Entrance& entrance) {
+    std::set<std::string> names(entrance.former_domains.begin(), entrance.former_domains.end());
+    names.insert(entrance.domain);
+    for (const std::string& name : std::set(names))
+        names.insert(name.starts_with("www.") && name.rfind('.') > 3 ? name.substr(4) : "www." + name);
+    std::string lines;
+    for (const std::string& name : names)
+        if (name != entrance.domain) lines += "import bookstored_redirect " + name + "\n";
+    return lines;
+}
+
 std::string caddyfile_for(const Entrance& entrance, const std::vector<std::string>& peers,
                           const net::Endpoint& listener) {
     std::string lines;
     for (std::size_t i = 0; i < peers.size(); ++i)
         lines += "\t\timport bookstored_ask " + std::to_string(i) + " " +
                  to_string(net::Endpoint{peers[i], 80}) + "\n";
-    // Caddy signs the certificate of a name below localhost itself.
-    const std::string issuer(entrance.domain.ends_with(".localhost") ? "" : caddy_issuer);
-    return with_values(std::string(peers.empty() ? "" : caddy_ask).append(caddy_sites),
-                       {{"ISSUER", issuer},
+    const bool is_local = is_local_domain(entrance.domain);
+    return with_values(std::string(peers.empty() ? "" : caddy_ask).append(caddy_sites).append(caddy_redirect),
+                       {{"ISSUER", std::string(is_local ? "" : caddy_issuer)},
+                        {"AUTHORITY", is_local ? "issuer internal"
+                                               : "issuer acme {\n\t\t\t\tdisable_tlsalpn_challenge\n\t\t\t}"},
+                        {"REDIRECTS", redirect_lines(entrance)},
                         {"CHALLENGES", std::string(peers.empty() ? "" : caddy_challenges)},
                         {"DOMAIN", entrance.domain},
                         {"LISTENER", to_string(listener)},
@@ -287,7 +328,13 @@ std::optional<Entrance> choose_entrance(std::optional<Entrance> before,
         return std::nullopt;
     }
     Entrance chosen = std::move(before).value_or(Entrance{});
-    if (domain) chosen.domain = parse_domain(*domain);
+    if (domain) {
+        auto& former = chosen.former_domains;
+        if (!chosen.domain.empty()) former.insert(former.begin(), chosen.domain);
+        chosen.domain = parse_domain(*domain);
+        std::erase(former, chosen.domain);
+        former.resize(std::min(former.size(), former_domains_max));
+    }
     if (shared_address) chosen.shared_address = parse_shared_address(*shared_address);
     return chosen;
 }
@@ -298,7 +345,11 @@ Entrance parse_entrance_record(std::string_view text) {
         const std::string_view rest = at == std::string_view::npos ? "" : text.substr(at + start.size());
         return std::string(rest.substr(0, rest.find('\n')));
     };
-    return {parse_domain(value_of("DOMAIN=")), parse_shared_address(value_of("SHARED_ADDRESS="))};
+    Entrance entrance{parse_domain(value_of("DOMAIN=")), parse_shared_address(value_of("SHARED_ADDRESS="))};
+    std::istringstream former(value_of("FORMER_DOMAINS="));
+    for (std::string name; std::getline(former, name, ',');)
+        entrance.former_domains.push_back(parse_domain(name));
+    return entrance;
 }
 
 std::string entrance_keys(const Entrance& entrance) {
@@ -323,7 +374,7 @@ std::map<std::string, std::string> entrance_files(const Entrance& entrance, cons
     std::map<std::string, std::string> files;
     files[std::string(entrance_record)] =
         "DOMAIN=" + entrance.domain + "\nSHARED_ADDRESS=" + (is_shared ? entrance.shared_address : "none") +
-        "\n";
+        "\nFORMER_DOMAINS=" + boost::join(entrance.former_domains, ",") + "\n";
     files["Caddyfile"] = caddyfile_for(entrance, peers, listener);
     if (is_shared) files["keepalived.conf"] = keepalived_for(entrance, peers, listener);
     for (auto& [name, text] : files)
@@ -332,7 +383,9 @@ std::map<std::string, std::string> entrance_files(const Entrance& entrance, cons
 }
 
 bool is_generated(std::string_view text) {
-    return text == with_generated_mark(text.substr(text.find('\n') + 1));
+    // The entrance_script switches redirects off in this way.
+    const std::string whole = boost::replace_all_copy(std::string(text), "\n#own import ", "\nimport ");
+    return whole == with_generated_mark(whole.substr(whole.find('\n') + 1));
 }
 
 std::string dns_advice(const Entrance& entrance, const std::vector<std::string>& hosts) {
@@ -341,6 +394,16 @@ std::string dns_advice(const Entrance& entrance, const std::vector<std::string>&
         return start + "the address " + entrance.shared_address + ", and no other.";
     if (hosts.size() == 1) return start + "the public address of the shop's host, and no other.";
     return start + "the public addresses of " + boost::join(hosts, ", ") + ", and no other.";
+}
+
+std::string move_advice(const std::optional<Entrance>& before, const Entrance& now) {
+    if (!before || before->domain == now.domain) return "";
+    return "Let " + boost::join(now.former_domains, ", ") +
+           " lead to the shop, too: the links in sent mails then redirect.\n"
+           "If you take cards, change the webhook endpoint in Stripe's dashboard to https://" +
+           now.domain +
+           "/v1/stripe/events.\nBrowsers are not signed in at the new domain; give the staff new links with "
+           "bookstorectl staff add.\n";
 }
 
 } // namespace bookstore::ctl

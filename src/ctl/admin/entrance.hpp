@@ -14,8 +14,11 @@ namespace bookstore::ctl {
 
 struct Entrance {
     std::string domain;
-    std::string shared_address{}; ///< empty: the domain has a DNS record for each host
+    std::string shared_address{};              ///< empty: the domain has a DNS record for each host
+    std::vector<std::string> former_domains{}; ///< the latest first; they redirect, like www.
 };
+
+inline constexpr std::size_t former_domains_max = 8;
 
 /// Beside bookstored.conf. It keeps the Entrance for later commands.
 inline constexpr std::string_view entrance_record = "entrance.env";
@@ -24,8 +27,14 @@ inline constexpr std::string_view entrance_script = "/usr/share/bookstored/entra
 /// The public listener of entrance_keys().
 inline const net::Endpoint entrance_listener{"127.0.0.1", 8080};
 
-/// `before` with the values of --domain and --shared-address, which may be "none". The result is safe in
-/// configuration files and shell commands. Throws UsageError.
+/// Caddy signs the certificate of such a name itself, and no customer reaches it.
+inline bool is_local_domain(std::string_view domain) {
+    return domain.ends_with(".localhost");
+}
+
+/// `before` with the values of --domain and --shared-address, which may be "none". Another domain makes
+/// that of `before` a former one. The result is safe in configuration files and shell commands. Throws
+/// UsageError.
 std::optional<Entrance> choose_entrance(std::optional<Entrance> before,
                                         const std::optional<std::string>& domain,
                                         const std::optional<std::string>& shared_address);
@@ -46,5 +55,7 @@ bool is_generated(std::string_view text);
 
 /// A sentence that names the DNS records which the entrance needs.
 std::string dns_advice(const Entrance& entrance, const std::vector<std::string>& hosts);
+/// Lines about what a change of the domain leaves to the owner; empty: the domain stays.
+std::string move_advice(const std::optional<Entrance>& before, const Entrance& now);
 
 } // namespace bookstore::ctl

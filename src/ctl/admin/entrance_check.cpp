@@ -42,6 +42,19 @@ HostAddresses addresses_of_this_machine() {
     return addresses;
 }
 
+/// Connects to `host` as a browser would if `site` led there. Empty: the handshake succeeds.
+awaitable<std::string> handshake_failure(Context& context, const net::Tls& tls, net::Endpoint site,
+                                         std::string host) {
+    auto* loop = co_await running_loop();
+    const net::Endpoint to{std::move(host), site.port};
+    const base::TimePoint deadline = context.scheduler.now() + probe_time;
+    auto stream = co_await net::connect(*loop, context.scheduler, net::plain_tcp, to, deadline);
+    if (!stream) co_return "nothing answers at port " + std::to_string(site.port);
+    const net::StreamDeadline limit(context.scheduler, *stream, deadline);
+    const auto refused = co_await stream->connect_tls(tls, site.host);
+    co_return refused ? "no valid certificate (" + refused.message() + ")" : "";
+}
+
 } // namespace
 
 awaitable<HostAddresses> addresses_of_host(Context& context, std::string host) {
@@ -70,21 +83,10 @@ std::optional<Entrance> recorded_entrance(const std::filesystem::path& config_fi
 namespace doctor {
 namespace {
 
-/// Connects to `host` as a browser would if `site` led there.
 awaitable<void> probe_host(Context& context, const net::Tls& tls, const net::Endpoint& site,
                            EntranceHost& host) {
     host.addresses = co_await addresses_of_host(context, host.name);
-    auto* loop = co_await running_loop();
-    const net::Endpoint to{host.name, site.port};
-    const base::TimePoint deadline = context.scheduler.now() + probe_time;
-    auto stream = co_await net::connect(*loop, context.scheduler, net::plain_tcp, to, deadline);
-    if (!stream) {
-        host.failure = "nothing answers at port " + std::to_string(site.port);
-        co_return;
-    }
-    const net::StreamDeadline limit(context.scheduler, *stream, deadline);
-    const auto refused = co_await stream->connect_tls(tls, site.host);
-    if (refused) host.failure = "no valid certificate (" + refused.message() + ")";
+    host.failure = co_await handshake_failure(context, tls, site, host.name);
 }
 
 /// The value at the first frontend that has one.
@@ -127,43 +129,53 @@ Check judge_entrance(const EntranceFacts& facts) {
     const std::string set_up =
         "bookstorectl host entrance --domain=" + domain + "; see docs/operate/entrance.md";
     Check check{"entrance", domain + " leads to " + boost::join(facts.domain_addresses, ", ")};
-    std::vector<std::string> names, working;
-    for (const EntranceHost& host : facts.hosts) {
+    std::vector<std::string> names;
+    names.reserve(facts.hosts.size());
+    for (const EntranceHost& host : facts.hosts)
         names.push_back(host.name);
-        if (host.failure.empty()) working.push_back(host.name);
-    }
-    const auto warn = [&](const std::string& where, const std::string& problem, const std::string& remedy) {
-        check.findings.push_back({"entrance-incomplete", Severity::warning, where, problem, remedy});
+    const auto warn = [&](const char* code, const std::string& where, const std::string& problem,
+                          const std::string& remedy) {
+        check.findings.push_back({code, Severity::warning, where, problem, remedy});
     };
     const std::string repair =
-        facts.is_recorded ? "run " + std::string(entrance_script) + " on there; see journalctl -u caddy"
+        facts.is_recorded ? "open its ports 80 and 443, and run " + std::string(entrance_script) + " on there"
                           : set_up;
 
     if (facts.domain_addresses.empty())
-        warn(domain, "this host finds no address for the domain", "check the domain's DNS records");
-    if (const std::string reason = single_entrance(facts); !reason.empty())
-        warn(domain, "the shop has one entrance: " + reason,
+        warn("entrance-dns", domain, "this host finds no address for the domain",
+             "check the domain's DNS records");
+    else if (!facts.domain_failure.empty())
+        warn("entrance-unreachable", domain,
+             "this host does not reach the shop there: " + facts.domain_failure,
+             "check the domain's DNS records, and that ports 80 and 443 are open");
+    if (const std::string reason = facts.survives_a_host ? single_entrance(facts) : ""; !reason.empty())
+        warn("entrance-single", domain, "the shop has one entrance: " + reason,
              names.size() == 1   ? "give the other hosts a frontend"
              : facts.is_recorded ? dns_advice(facts.entrance, names)
                                  : set_up);
-    else if (facts.has_local_proxy && working.size() == 1)
-        warn(domain, "the shop has one entrance: only " + working.front() + " serves the domain",
-             "let the other hosts serve it, too");
-    if (!facts.has_local_proxy) return check;
-    check.summary += "; " + std::to_string(working.size()) + " hosts have a valid certificate";
+    if (!facts.has_local_proxy || facts.hosts.empty()) return check;
+    check.summary += "; " + std::to_string(std::ranges::count(facts.hosts, "", &EntranceHost::failure)) +
+                     " hosts have a valid certificate";
     for (const EntranceHost& host : facts.hosts)
-        if (!host.failure.empty()) warn(host.name, "cannot take customers: " + host.failure, repair);
+        if (!host.failure.empty() && !host.knows_fault)
+            warn("entrance-unreachable", host.name, "cannot take customers: " + host.failure, repair);
     return check;
 }
 
 awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& shop) {
-    std::set<std::string> hosts, with_frontend;
+    const auto is_fault = [](const findings::Sample& sample) {
+        return sample.name == "bookstored_entrance_certificate_valid" && sample.value == 0;
+    };
+    std::set<std::string> hosts;
+    std::map<std::string, bool> with_frontend; // whether it reports a fault
     for (const Process& process : shop.processes) {
-        if (!net::is_loopback(process.endpoint)) hosts.insert(process.endpoint.host);
-        if (process.name.starts_with("frontend")) with_frontend.insert(process.endpoint.host);
+        if (net::is_loopback(process.endpoint)) continue;
+        hosts.insert(process.endpoint.host);
+        if (process.name.starts_with("frontend"))
+            with_frontend[process.endpoint.host] = std::ranges::any_of(process.samples, is_fault);
     }
-    if (hosts.size() < 3) co_return std::nullopt;
     const auto recorded = recorded_entrance(context.options.config);
+    if (recorded ? is_local_domain(recorded->domain) : hosts.size() < 3) co_return std::nullopt;
     const auto site =
         https_site(recorded ? "https://" + recorded->domain : frontends_key(shop, "checkout.url"));
     if (!site) co_return std::nullopt;
@@ -171,15 +183,18 @@ awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& 
     const auto listener = net::parse_endpoint(frontends_key(shop, "frontend.public"));
     EntranceFacts facts{.entrance = recorded.value_or(Entrance{site->host}),
                         .is_recorded = recorded.has_value(),
-                        .has_local_proxy = recorded || (listener && net::is_loopback(*listener))};
+                        .has_local_proxy = recorded || (listener && net::is_loopback(*listener)),
+                        .survives_a_host = hosts.size() >= 3};
     facts.domain_addresses = co_await addresses_of_host(context, site->host);
-    for (const std::string& host : with_frontend)
-        facts.hosts.push_back({host, {}});
+    for (const auto& [host, knows_fault] : with_frontend)
+        facts.hosts.push_back({host, {}, "", knows_fault});
     const net::Tls tls(net::TlsFiles{{}, {}, public_authorities});
     TaskGroup probes(co_await boost::asio::this_coro::executor);
     for (EntranceHost& host : facts.hosts)
         probes.start([&] { return probe_host(context, tls, *site, host); });
     co_await probes.wait();
+    if (recorded && !facts.domain_addresses.empty())
+        facts.domain_failure = co_await handshake_failure(context, tls, *site, site->host);
     co_return judge_entrance(facts);
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 /// \file
-/// The entrance as it is: the addresses of the domain and the hosts, the hosts that can take customers, and
-/// what `doctor` concludes from that.
+/// The entrance as an outsider sees it: addresses and handshakes, and what `doctor` concludes from them. The
+/// frontends check the rest themselves.
 #include <filesystem>
 #include <optional>
 #include <set>
@@ -31,7 +31,8 @@ using findings::Check, findings::Facts, findings::Finding, findings::Process, fi
 struct EntranceHost {
     std::string name;
     HostAddresses addresses;
-    std::string failure{}; ///< of a TLS handshake for the domain; empty: it succeeds
+    std::string failure{};    ///< of a TLS handshake for the domain; empty: it succeeds
+    bool knows_fault = false; ///< its frontend reports the failure
 };
 
 struct EntranceFacts {
@@ -39,13 +40,15 @@ struct EntranceFacts {
     bool is_recorded = false;     ///< bookstorectl has set the entrance up
     bool has_local_proxy = false; ///< the public listener is on loopback, so each host needs a proxy
     HostAddresses domain_addresses{};
-    std::vector<EntranceHost> hosts{}; ///< those with a frontend
+    std::vector<EntranceHost> hosts{}; ///< those with a frontend, unless they are on loopback
+    bool survives_a_host = true;       ///< the shop has three hosts or more
+    std::string domain_failure{};      ///< of a TLS handshake at the domain itself
 };
 
 /// Pure.
 Check judge_entrance(const EntranceFacts& facts);
 
-/// None for a shop that has fewer than three hosts, or no domain.
+/// None without a public domain, and for fewer than three hosts behind a proxy of their own.
 boost::asio::awaitable<std::optional<Check>> examine_entrance(Context& context, const Facts& shop);
 
 } // namespace doctor

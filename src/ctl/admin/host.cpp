@@ -577,7 +577,7 @@ awaitable<std::string> plan_entrance(Context& context, const cluster::Config& co
         context.warn("links in mails lead to [checkout] url = " + config.checkout.url + ", not to " +
                      entrance->domain);
     }
-    co_return dns_advice(*entrance, frontend_hosts(change.after)) + "\n";
+    co_return dns_advice(*entrance, frontend_hosts(change.after)) + "\n" + move_advice(recorded, *entrance);
 }
 
 awaitable<void> print_or_run(Context& context, HostPlan& plan, std::vector<std::string> hosts) {

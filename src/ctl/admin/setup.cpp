@@ -10,7 +10,7 @@
 #include <bookstore/base/text.hpp>
 
 #include "cluster/config_text.hpp"
-#include "ctl/admin/entrance.hpp"
+#include "ctl/admin/entrance_check.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/admin/setup_files.hpp"
 #include "ctl/shop/staff.hpp"
@@ -171,6 +171,7 @@ void start_set_up_shop(Context& context, const SetupFiles& files, const cluster:
         if (changed) context.warn("only this host has changed; give the same answers on each other host");
         return;
     }
+    run_setup_step({std::string(entrance_script), "ports"});
     run_setup_step({"systemctl", "enable", "--quiet", "--now", "bookstored@catalog-0", "bookstored@order-0",
                     "bookstored@frontend-0"});
     if (!files.domain().empty()) run_setup_step({std::string(entrance_script), "on"});
@@ -216,6 +217,7 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
         throw CommandFailed("cannot write to " + folder.string() + "; run this as root");
 
     SetupFiles files(folder);
+    const auto before = recorded_entrance(folder / "bookstored.conf");
     const std::string currency = base::lower_ascii(files.value("shop.currency"));
     const cluster::Config config = complete_setup_files(context, files);
     if (!files.is_new() && currency != base::lower_ascii(files.value("shop.currency")))
@@ -223,8 +225,11 @@ boost::asio::awaitable<int> set_up_shop(Context& context) {
     if (files.is_new() && !elsewhere) permit_first_start();
     const bool was_interrupted = !elsewhere && !fs::create_directory(restart_mark);
     const bool changed = files.write() || was_interrupted;
+    const Entrance entrance = recorded_entrance(folder / "bookstored.conf").value_or(Entrance{});
+    const std::string moved = move_advice(before, entrance);
+    if (!moved.empty() || (files.is_new() && !elsewhere))
+        context.err << dns_advice(entrance, {"localhost"}) << '\n' << moved << std::flush;
     if (!elsewhere) {
-        if (files.is_new()) context.err << dns_advice({files.domain()}, {"localhost"}) << '\n' << std::flush;
         start_set_up_shop(context, files, config, changed);
         co_await invite_first_owner(context, config, changed);
     } else if (context.json()) {

@@ -3,7 +3,7 @@
 #include <cstdlib>
 
 #include "cluster/config_text.hpp"
-#include "ctl/admin/entrance.hpp"
+#include "ctl/admin/entrance_check.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/command.hpp"
 
@@ -87,11 +87,6 @@ private:
     std::string path_;
 };
 
-std::optional<Entrance> recorded_entrance_in(const fs::path& folder) {
-    if (!fs::exists(folder / entrance_record)) return std::nullopt;
-    return parse_entrance_record(contents_of_file(folder / entrance_record));
-}
-
 } // namespace
 
 std::string configured_value(std::string_view text, std::string_view key) {
@@ -133,7 +128,7 @@ SetupFiles::SetupFiles(fs::path folder)
 }
 
 std::string SetupFiles::domain() const {
-    return recorded_entrance_in(folder_).value_or(Entrance{}).domain;
+    return recorded_entrance(folder_ / "bookstored.conf").value_or(Entrance{}).domain;
 }
 
 void SetupFiles::set(std::string_view key, std::string_view value) {
@@ -150,7 +145,8 @@ void SetupFiles::set_secret(std::string_view key, const std::string& name, const
 
 void SetupFiles::set_domain(const std::string& name) {
     const Entrance entrance =
-        choose_entrance(recorded_entrance_in(folder_), name, std::nullopt).value_or(Entrance{});
+        choose_entrance(recorded_entrance(folder_ / "bookstored.conf"), name, std::nullopt)
+            .value_or(Entrance{});
     if (!is_new_ && entrance.domain == domain()) return set("checkout.url", "https://" + entrance.domain);
     const std::string listener = value("frontend.public");
     const auto frontends = static_cast<std::size_t>(cluster::Role::frontend);

@@ -2,8 +2,11 @@
 #include <functional>
 #include <iterator>
 
+#include <prometheus/gauge.h>
+
 #include <bookstore/base/limits.hpp>
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/problem.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
@@ -194,6 +197,10 @@ std::vector<http::Route> OrderNode::routes() {
         for (const auto& service : services_)
             std::ranges::move(service->stuck(), std::back_inserter(stuck));
         const shop::Settings* saved = state_.settings();
+        if (saved != nullptr)
+            context_.metrics
+                .gauge("bookstored_time_zone_unknown", "1 if this host lacks the shop's time zone.")
+                .Set(base::is_time_zone(saved->time_zone) ? 0 : 1);
         return heartbeat_response(context_.config, replica_.status(), readiness().ready, stuck,
                                   !state_.customers().empty() ||
                                       (saved != nullptr && !saved->deliveries.empty()));

@@ -54,6 +54,27 @@ TEST_CASE("a host's files name the other hosts, and show an edit", "[ctl][entran
                     .contains("keepalived.conf"));
 }
 
+TEST_CASE("www. and former domains redirect", "[ctl][entrance]") {
+    const auto moved = [](const Entrance& before, const std::string& domain) {
+        const auto files = entrance_files(choose_entrance(before, domain, {}).value(), "a", {"a"});
+        return parse_entrance_record(files.at("entrance.env"));
+    };
+    Entrance entrance = moved(shared, "www.new.example");
+    std::string caddyfile = entrance_files(entrance, "a", {"a"}).at("Caddyfile");
+    CHECK_THAT(caddyfile, Catch::EndsWith("}\nimport bookstored_redirect books.example\n"
+                                          "import bookstored_redirect new.example\n"
+                                          "import bookstored_redirect www.books.example\n"));
+    CHECK(is_generated(caddyfile.insert(caddyfile.rfind("import"), "#own ")));
+    CHECK_THAT(move_advice(shared, entrance), Contains("https://www.new.example/v1/stripe/events"));
+    CHECK(move_advice(shared, shared).empty());
+    CHECK(moved(entrance, entrance.domain).former_domains == Texts{"books.example"});
+    CHECK(moved(entrance, "books.example").former_domains == Texts{"www.new.example"});
+    for (std::size_t i = 0; i <= former_domains_max; ++i)
+        entrance = moved(entrance, "shop-" + std::to_string(i) + ".example");
+    CHECK(entrance.former_domains.size() == former_domains_max);
+    CHECK(entrance.former_domains.back() == "shop-0.example");
+}
+
 TEST_CASE("three hosts with one entrance", "[ctl][entrance][doctor]") {
     doctor::EntranceFacts facts = three_entrances();
     CHECK(problems(facts).empty());
@@ -71,10 +92,17 @@ TEST_CASE("three hosts with one entrance", "[ctl][entrance][doctor]") {
         facts.hosts[0].failure = "closed";
         CHECK(problems(facts).empty());
     }
-    SECTION("only one host has a proxy") {
+    SECTION("a firewall closes one host, and the frontend of another reports its own fault") {
         facts.hosts[1].failure = facts.hosts[2].failure = "closed";
-        CHECK(problems(facts) == Texts{"the shop has one entrance: only a serves the domain",
-                                       "cannot take customers: closed", "cannot take customers: closed"});
+        facts.hosts[2].knows_fault = true;
+        CHECK(problems(facts) == Texts{"cannot take customers: closed"});
+    }
+    SECTION("a shop of one host has one entrance, which must be open") {
+        facts.hosts.resize(1);
+        facts.survives_a_host = false;
+        CHECK(problems(facts).empty());
+        facts.domain_failure = "closed";
+        CHECK(problems(facts) == Texts{"this host does not reach the shop there: closed"});
     }
     SECTION("only one host has a frontend") {
         facts.hosts.resize(1);

@@ -1,6 +1,9 @@
 #include "roles/frontend/settings/settings_cache.hpp"
 
+#include <prometheus/gauge.h>
+
 #include <bookstore/base/mutant.hpp>
+#include <bookstore/base/time_zone.hpp>
 #include <bookstore/net/loop.hpp>
 
 namespace bookstore::roles::frontend {
@@ -84,6 +87,9 @@ boost::asio::awaitable<void> SettingsCache::fetch() {
             view_ =
                 std::make_shared<const ShopView>(ShopView{saved->settings.value_or(context_.config.settings),
                                                           std::move(saved->staff), saved->has_pages});
+            context_.metrics
+                .gauge("bookstored_time_zone_unknown", "1 if this host lacks the shop's time zone.")
+                .Set(base::is_time_zone(view_->settings.time_zone) ? 0 : 1);
             ticket_ = ticket;
         } else if (lacks_method(saved) && !may_have_saved()) {
             ticket_ = ticket; // a member of an earlier release holds the feature level down
