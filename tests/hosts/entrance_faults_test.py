@@ -11,10 +11,11 @@ SETUP = f'bookstorectl setup --domain={DOMAIN} --currency=EUR 2>&1'
 
 
 def expect(*wanted: str) -> None:
+    """A new shop has no backup and no payment yet."""
     def found() -> list[str]:
         checks = json.loads(on(1, 'bookstorectl --output=json doctor', None))['checks']
         return sorted(f"{one['severity']} {one['code']}" for check in checks for one in check['findings']
-                      if not one['code'].startswith('backup'))
+                      if not one['code'].startswith(('backup', 'shop-closed')))
     wait_until(lambda: found() == sorted(wanted), f'the findings {wanted}')
 
 
