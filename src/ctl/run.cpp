@@ -47,9 +47,10 @@ std::optional<net::Tls> read_certificates(const Options& options) {
     net::TlsFiles files = options.tls;
     if (files.authority.empty()) return std::nullopt;
     // These run on a host of the shop, from command lines that are the same for every shop.
-    const bool acts_for_host = options.has("daily") || options.command == "host" ||
-                               (options.command == "backup" && options.has("follow")) ||
-                               (options.command == "restore" && options.has("host"));
+    const bool acts_for_host =
+        options.has("daily") || options.command == "host" ||
+        (options.command == "backup" && (options.has("follow") || options.has("unfollow"))) ||
+        (options.command == "restore" && options.has("host"));
     if (acts_for_host && options.shop.client_cert_auth && files.certificate.empty()) {
         files.certificate = options.shop.tls.certificate;
         files.key = options.shop.tls.key;

@@ -39,6 +39,38 @@ void check_last_backup(const Facts& facts, Check& check) {
                                   "the last backup was begun, but not completed", remedy});
 }
 
+void check_follower(const Facts& facts, Check& check) {
+    const std::string remedy = "on its machine, journalctl -u bookstored-follow says why";
+    const std::string or_end = "; if it is to stay off, run bookstorectl backup --unfollow";
+    double delay = INFINITY;
+    const Process* informed = nullptr; // has the follower's last report
+    for (const Process& process : facts.processes)
+        if (const double at = total(process, "bookstored_backup_followed_timestamp_seconds");
+            at > 0 && facts.now + process.ahead - at < delay) {
+            delay = facts.now + process.ahead - at;
+            informed = &process;
+        }
+    if (informed == nullptr) {
+        if (highest(facts, "bookstored_backup_followed") > 0)
+            check.findings.push_back({"follower-behind", Severity::warning, "shop",
+                                      "the following backup has stopped", remedy + or_end});
+        return;
+    }
+    const std::string behind =
+        "the following backup is up to " + whole(std::max(delay, 0.0) + 1) + " s behind";
+    check.summary += "; " + behind;
+    if (delay > following_delay_max)
+        check.findings.push_back({"follower-behind", Severity::warning, "shop", behind, remedy + or_end});
+    if (total(*informed, "bookstored_backup_follower_ahead") > 0)
+        check.findings.push_back({"follower-ahead", Severity::error, "shop",
+                                  "the following backup has changes that the shop has lost",
+                                  "see docs/operate/restore.md#if-the-shop-has-gone-back-in-time"});
+    if (total(*informed, "bookstored_backup_follower_cannot_mail") > 0)
+        check.findings.push_back({"follower-cannot-mail", Severity::warning, "shop",
+                                  "the following backup cannot mail the owner if the shop goes silent",
+                                  remedy + "; then restart that unit"});
+}
+
 } // namespace
 
 double last_backup(const Facts& facts) {
@@ -51,24 +83,13 @@ double last_followed(const Facts& facts) {
 }
 
 void check_backups(const Facts& facts, Check& check) {
-    double delay = INFINITY;
-    for (const Process& process : facts.processes) {
-        if (total(process, "bookstored_rehearsal") > 0)
-            return check.findings.push_back(
-                {"rehearsal", Severity::warning, "shop",
-                 "is a rehearsal: it sends no mail and no webhook, and never calls Stripe",
-                 "to open it for customers, restore again without --rehearsal"});
-        if (const double at = total(process, "bookstored_backup_followed_timestamp_seconds"); at > 0)
-            delay = std::min(delay, facts.now + process.ahead - at);
-    }
+    if (highest(facts, "bookstored_rehearsal") > 0)
+        return check.findings.push_back(
+            {"rehearsal", Severity::warning, "shop",
+             "is a rehearsal: it sends no mail and no webhook, and never calls Stripe",
+             "to open it for customers, restore again without --rehearsal"});
     check_last_backup(facts, check);
-    if (std::isinf(delay)) return;
-    const std::string behind =
-        "the following backup is up to " + whole(std::max(delay, 0.0) + 1) + " s behind";
-    check.summary += "; " + behind;
-    if (delay > following_delay_max)
-        check.findings.push_back({"follower-behind", Severity::warning, "shop", behind,
-                                  "on its machine, journalctl -u bookstored-follow says why"});
+    check_follower(facts, check);
 }
 
 } // namespace bookstore::findings

@@ -66,6 +66,9 @@ constexpr Kind kinds[] = {
     {"backup-old"},
     {"backup-failed"},
     {"follower-behind"},
+    {"follower-ahead"},
+    {"follower-cannot-mail"},
+    {"shop-silent", Effect::closed}, // only the follower raises it
     {"rehearsal"},
 
     // limits.cpp

@@ -10,6 +10,8 @@
 
 #include <fcntl.h>
 
+#include <bookstore/base/hash.hpp>
+#include <bookstore/base/text.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/shop/catalog_state.hpp>
 #include <bookstore/shop/order_state.hpp>
@@ -85,6 +87,21 @@ BackupSummary read_summary(Database& database) {
     return summary;
 }
 
+std::string without_checksum(const std::string& stored, const std::string& file) {
+    std::string text = stored.substr(stored.find('\n') + 1);
+    if (with_checksum(text) != stored)
+        throw CorruptionError(file + ": damaged: the description of the shop does not match its checksum");
+    return text;
+}
+
+std::string read_description(Database& database) {
+    if (database.integer("read the schema",
+                         "SELECT count(*) FROM sqlite_schema WHERE name = 'description'") == 0)
+        return {};
+    Statement row(database, "read the description", "SELECT text FROM description");
+    return without_checksum(std::string(row.next() ? row.text(0) : ""), database.path());
+}
+
 /// Checks the header, and returns the name for SQLite. A URI reads "//a" as a host and ":memory:" as no file.
 std::string database_name(const std::filesystem::path& file) {
     check_backup_header(file);
@@ -119,7 +136,7 @@ struct BackupWriter::Impl {
           order(folder.path() / "order"),
           catalog(folder.path() / "catalog") {}
 
-    void join(const BackupSummary& summary) {
+    void join(const BackupSummary& summary, const std::string& description) {
         Database database(order.path());
         // An unfinished file is worthless, so no transaction needs to be rolled back.
         database.execute("join", "PRAGMA journal_mode = OFF");
@@ -143,6 +160,12 @@ struct BackupWriter::Impl {
                                       database.integer("join", "PRAGMA catalog.user_version"));
         database.execute("join", "PRAGMA main.user_version = " + std::to_string(version));
         write_summary(database, summary);
+        if (description.empty()) return;
+        database.execute("describe the shop", "CREATE TABLE description(text TEXT NOT NULL)");
+        const std::string text = with_checksum(description);
+        Statement(database, "describe the shop", "INSERT INTO description VALUES(?)")
+            .bind_text(0, text)
+            .run();
     }
 
     std::filesystem::path path;
@@ -165,12 +188,35 @@ void BackupWriter::append(std::string_view group, std::string_view bytes) {
     file.sync_stepwise();
 }
 
-BackupContents BackupWriter::finish(const BackupSummary& summary) {
-    impl_->join(summary);
+BackupContents BackupWriter::finish(const BackupSummary& summary, const std::string& description) {
+    impl_->join(summary, description);
     impl_->order.sync();
     auto contents = verify_backup(impl_->order.path());
     rename_unless_taken(impl_->order.path(), impl_->path);
     return contents;
+}
+
+std::string with_checksum(const std::string& text) {
+    return base::hex(base::hash64(text)) + "\n" + text;
+}
+
+std::string description_of(const std::filesystem::path& backup) {
+    const BackupSet set{backup};
+    if (std::error_code ignored; exists(set.description(), ignored)) {
+        const storage::File file(set.description(), storage::File::Mode::read);
+        return without_checksum(file.read_at(0, file.size()), set.description());
+    }
+    Database database(database_name(find_sets(backup).empty() ? backup : set.backup()),
+                      Database::Access::immutable);
+    return read_description(database);
+}
+
+bool has_entry(const std::filesystem::path& file, shop::Cursor entry) {
+    Database database(database_name(file), Database::Access::immutable);
+    const std::string sql = "SELECT coalesce(max(hash), 0) FROM journal WHERE number = ";
+    return entry == shop::Cursor{} ||
+           static_cast<std::uint64_t>(database.integer(
+               "read the journal", sql + std::to_string(number(entry.number)))) == entry.hash;
 }
 
 std::uint64_t shop_id_of_backup(const std::filesystem::path& file) {
@@ -202,6 +248,7 @@ std::uint64_t first_entry_of(const std::filesystem::path& file) {
 BackupReader::BackupReader(const std::filesystem::path& file)
     : database_(database_name(file), Database::Access::immutable) {
     contents_.summary = read_summary(database_);
+    read_description(database_);
     contents_.bytes = std::filesystem::file_size(file);
     visit_catalog([this](std::uint8_t table, const base::Row& row) {
         if (!catalog_.tables()[table].archived) catalog_.load(table, row);

@@ -39,12 +39,15 @@ public:
     struct Replayed {
         LogEnd end;
         std::uint64_t digest = 0;
-        std::string damage{}; ///< that `until_damage` has accepted
+        std::string damage{};  ///< that `until_damage` has accepted
+        shop::Cursor cursor{}; ///< the journal's last entry
     };
     using StoreRows = std::function<void(const base::RowChanges& rows, std::uint64_t digest)>;
     /// In place of read_orders(): gives `store`, if any, the order group's whole part, and then the changes
     /// that the commands in `log` make. Throws DamagedLog unless `until_damage`, and as verify_backup().
-    Replayed replay_orders(const std::filesystem::path& log, bool until_damage, const StoreRows& store);
+    /// Leaves out the records that were written after `until`.
+    Replayed replay_orders(const std::filesystem::path& log, bool until_damage, const StoreRows& store,
+                           std::optional<base::WallTime> until = {});
 
 private:
     /// Adds the confirmed sales whose orders the order group has lost, and counts the orders.
@@ -58,6 +61,12 @@ private:
 
 /// The hash of the first row of a backup's journal; 0: there is none. Verifies only that row.
 std::uint64_t first_entry_of(const std::filesystem::path& file);
+
+/// Whether the journal of a backup has this entry, and so all before it.
+bool has_entry(const std::filesystem::path& file, shop::Cursor entry);
+
+/// `text` behind a line with its checksum.
+std::string with_checksum(const std::string& text);
 
 std::string describe_torn_end(const LogEnd& end);
 

@@ -3,6 +3,7 @@
 #include <bookstore/offline/following.hpp>
 
 #include <algorithm>
+#include <fstream>
 #include <map>
 
 #include <fnmatch.h>
@@ -54,6 +55,34 @@ std::uint64_t origin_of(const std::vector<BackupSet>& sets) {
     return 0;
 }
 
+void write_whole_file(const std::filesystem::path& path, const std::string& text) {
+    storage::File file(path.string() + ".new", storage::File::Mode::truncate);
+    file.append(text);
+    file.sync();
+    storage::rename_durably(file.path(), path);
+}
+
+/// A set whose backup is damaged has nothing to lose.
+shop::Cursor last_entry_of(const BackupSet& set) {
+    try {
+        return BackupReader(set.backup()).replay_orders(set.log(), true, {}).cursor;
+    } catch (const std::runtime_error&) {
+        return {};
+    }
+}
+
+void mark_sets_ahead_of(const BackupSet& newer, const std::vector<BackupSet>& sets) {
+    for (const BackupSet& set : sets) { // the shop may have been restored from one that is marked
+        std::uint64_t entry = 0, hash = 0;
+        if (std::ifstream(set.ahead_mark()) >> entry >> hash &&
+            has_entry(newer.backup(), {shop::EntryNumber{entry}, hash}))
+            std::filesystem::remove(set.ahead_mark());
+    }
+    if (const shop::Cursor last = last_entry_of(sets.back()); !has_entry(newer.backup(), last))
+        write_whole_file(sets.back().ahead_mark(),
+                         std::to_string(number(last.number)) + " " + std::to_string(last.hash) + "\n");
+}
+
 void replay_page(const replication::LogPage& page, shop::OrderState& orders, const std::string& file) {
     const std::string version = std::to_string(page.to.index);
     try {
@@ -76,6 +105,9 @@ Finding verify_set(const BackupSet& set) {
         std::string text = std::to_string(backup.contents().orders) + " orders; begun " +
                            base::to_iso8601(backup.contents().summary.at) + ", last change " +
                            base::to_iso8601(end.at);
+        description_of(set.folder);
+        if (exists(set.ahead_mark()))
+            return {set.folder, Finding::Result::noted, text + "; has changes that the later sets lack"};
         if (end.torn_bytes == 0) return {set.folder, Finding::Result::sound, text};
         return {set.folder, Finding::Result::noted, text + "; " + describe_torn_end(end)};
     } catch (const std::runtime_error& failure) {
@@ -99,6 +131,35 @@ std::vector<BackupSet> find_sets(const std::filesystem::path& folder) {
     return sets;
 }
 
+void BackupSet::describe(const std::string& text) const {
+    write_whole_file(description(), with_checksum(text));
+}
+
+std::filesystem::path choose_backup(const std::filesystem::path& source,
+                                    std::optional<base::WallTime> until) {
+    std::vector<BackupSet> sets = find_sets(source);
+    if (sets.empty() && !until) return source;
+    for (; until && !sets.empty(); sets.pop_back())
+        if (CommandLogReader log(sets.back().log()); log.next() && log.end().at <= *until) break;
+    if (sets.empty())
+        throw std::runtime_error(source.string() +
+                                 ": has no set of a following backup that was begun by that time");
+    for (const BackupSet& set : sets)
+        if (set.folder != sets.back().folder && exists(set.ahead_mark()))
+            throw std::runtime_error(
+                set.folder.string() + ": has changes that the shop has lost since, and that " +
+                sets.back().folder.string() +
+                " lacks. Name one of these two sets; bookstorectl verify counts their orders");
+    return sets.back().folder;
+}
+
+BackupContents verify_source(const std::filesystem::path& backup, bool until_damage) {
+    if (find_sets(backup).empty()) return verify_backup(backup);
+    BackupReader reader(BackupSet{backup}.backup());
+    reader.replay_orders(BackupSet{backup}.log(), until_damage, {});
+    return reader.contents();
+}
+
 FollowingFolder::FollowingFolder(const std::filesystem::path& path) : lock_(path) {
     if (const auto sets = find_sets(path); !sets.empty() && sets.back().folder == path)
         throw std::runtime_error(path.string() +
@@ -108,13 +169,14 @@ FollowingFolder::FollowingFolder(const std::filesystem::path& path) : lock_(path
             std::filesystem::remove_all(entry.path());
 }
 
-BackupSet FollowingFolder::add(const BackupSet& finished, const std::string& day) {
+BackupSet FollowingFolder::add(const BackupSet& finished, const std::string& day, bool continues) {
     const std::vector<BackupSet> sets = find_sets(path());
     if (const std::uint64_t ours = origin_of(sets); ours != 0 && ours != origin_of(finished))
         throw AnotherShop(path().string() +
                           ": has the backups of another shop than the one that answers, and " +
                           "stays as it is. If the shop has lost its data, restore it from this folder; " +
                           "otherwise name another folder");
+    if (!continues && !sets.empty()) mark_sets_ahead_of(finished, sets);
     const std::uint64_t number = sets.empty() ? 1 : sets.back().number + 1;
     std::string name = std::to_string(number);
     name.insert(0, set_number_digits - std::min(name.size(), set_number_digits), '0');
@@ -129,6 +191,7 @@ std::vector<BackupSet> FollowingFolder::remove_old(std::size_t days) {
     std::vector<BackupSet> removed;
     std::map<std::string, std::size_t> by_day;
     for (auto set = sets.rbegin(); set != sets.rend(); ++set) {
+        if (exists(set->ahead_mark())) continue;
         if (++by_day[set->day] <= sets_per_day_max && by_day.size() <= days) continue;
         // A crash must not leave half a set.
         const auto doomed = path() / (std::string(ScratchFolder::prefix) + set->folder.filename().string());
@@ -144,7 +207,8 @@ std::string describe_torn_end(const LogEnd& end) {
 }
 
 BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& log, bool until_damage,
-                                                   const StoreRows& store) {
+                                                   const StoreRows& store,
+                                                   std::optional<base::WallTime> until) {
     const BackupPart& part = contents_.summary.order;
     shop::OrderState orders;
     base::RowChanges rows;
@@ -172,6 +236,7 @@ BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& 
             throw DamagedLog(log.string() + ": belongs to another backup");
         std::uint64_t flushed_bytes = 0;
         while (const auto page = reader.next()) {
+            if (until && reader.end().at > *until) break;
             replay_page(*page, orders, log);
             replayed.end = reader.end();
             if (orders.changed_rows() < changes_at_once &&
@@ -187,6 +252,7 @@ BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& 
     }
     complete_orders(orders, flush);
     replayed.digest = orders.digest();
+    replayed.cursor = orders.cursor();
     return replayed;
 }
 

@@ -93,7 +93,8 @@ storage::StateStore::Position write_state(const std::filesystem::path& folder, B
         state->apply(rows, position, digest);
         state->checkpoint();
     };
-    const auto replayed = backup.replay_orders(BackupSet{restored.set}.log(), target.until_damage, store);
+    const auto replayed =
+        backup.replay_orders(BackupSet{restored.set}.log(), target.until_damage, store, target.until);
     restored.last_change = replayed.end.at;
     restored.loss = replayed.end.torn_bytes > 0 ? describe_torn_end(replayed.end) : replayed.damage;
     if (is_order) position = {replayed.end.point.index, replayed.end.point.term};
@@ -120,7 +121,7 @@ void create_parents(const std::filesystem::path& directory) {
 
 Restored restore_backup(const std::filesystem::path& file, const std::filesystem::path& directory,
                         const RestoreTarget& target) {
-    const std::vector<BackupSet> sets = find_sets(file);
+    const std::vector<BackupSet> sets = find_sets(choose_backup(file, target.until));
     const std::filesystem::path base_file = sets.empty() ? file : sets.back().backup();
     BackupReader backup(base_file);
     if (const auto id = shop_id_of_backup(base_file); id != 0 && target.shop_id != 0 && id != target.shop_id)

@@ -68,8 +68,9 @@ class Backup(unittest.TestCase):
             self.assertEqual('', on(host, 'find /etc /var -name "*bookstore*"'))
         began = time.monotonic()
         guide.install(packages)
-        prepare, restore, check = blocks_of('Restore')
-        for block in (prepare, restore, check):
+        guide.install(packages, [OTHER_MACHINE])
+        restore, check = blocks_of('Restore')
+        for block in (restore.replace(f'{FOLDER}/follow', 'backups/daily-$(date +%F).shop'), check):
             print(follow_block(OTHER_MACHINE, block), flush=True)
         print(f'{time.monotonic() - began:.0f} s from empty hosts to a clean audit', flush=True)
         wait_until(is_whole, 'all replicas are up after the restore')
@@ -79,7 +80,8 @@ class Backup(unittest.TestCase):
         on(2, 'bookstorectl buy 1')
         for host in ALL:
             on(host, 'systemctl stop bookstored.target')
-        for block in (restore, check):
+        on(OTHER_MACHINE, 'scp backups/daily-$(date +%F).shop root@shop-1:last.shop')
+        for block in (*blocks_of("On the shop's own hosts"), check):
             follow_block(OTHER_MACHINE, block)
         wait_until(is_whole, 'all replicas are up after the second restore')
         self.assert_same_shop(contents, order)

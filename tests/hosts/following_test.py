@@ -26,9 +26,9 @@ class Following(GuideTest):
         run(HOSTS, 'cut', 1, check=True)
 
         on(3, INSTALL)
-        on(3, f"scp 'root@shop-2:/etc/bookstored/*' /etc/bookstored/ && scp -r root@shop-2:{FOLDER} .")
+        on(3, f'scp -r root@shop-2:{FOLDER} .')
         on(3, 'bookstorectl verify follow && bookstorectl restore follow --host=localhost')
         on(3, 'bookstorectl audit --wait=60')
         self.assertIn('completed, paid', order)
         self.assertEqual(order, on(3, f'{AS_STAFF} order 1'))
-        self.assertRegex(on(3, 'curl -s localhost:3212/metrics'), r'\nbookstored_backup_followed\S* [1-9]')
+        self.assertRegex(on(3, 'curl -s localhost:3212/metrics'), r'\nbookstored_backup_followed 1')

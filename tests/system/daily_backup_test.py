@@ -68,6 +68,13 @@ class Daily(DailyTest):
         self.assert_files(second, f'{TODAY}.elsewhere', 'daily-2020-01-02.shop')
         self.assertIn('sound', self.ctl('verify', first / f'{TODAY}.shop'))
 
+    def test_a_backup_by_hand_is_taken_although_the_day_has_one(self):
+        self.open()
+        folder = self.folder('backups', 'daily-2020-01-01.shop', 'daily-2020-01-01x2.shop', 'daily-2020-01-02.shop')
+        for _ in range(3):
+            self.assertIn('verified', self.ctl('backup', '--daily', '--again', '--keep=2', folder))
+        self.assert_files(folder, 'daily-2020-01-02.shop', f'{TODAY}.shop', f'{TODAY}x2.shop', f'{TODAY}x3.shop')
+
     def test_a_host_waits_for_a_backup_that_another_has_begun(self):
         self.open()
         self.report('begun')

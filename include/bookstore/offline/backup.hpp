@@ -51,7 +51,7 @@ public:
     /// Appends to the snapshot of `group`, "order" or "catalog".
     void append(std::string_view group, std::string_view bytes);
     /// Joins both snapshots, reads everything back, verifies it, and gives the file its name, durably.
-    BackupContents finish(const BackupSummary& summary);
+    BackupContents finish(const BackupSummary& summary, const std::string& description = {});
 
 private:
     struct Impl;
@@ -62,6 +62,10 @@ private:
 /// UnreadableBackup (backup_file.hpp) when the file cannot be opened or is no backup of this format. Some
 /// damage is a plain std::runtime_error. Blocks; needs memory for the catalog's state.
 BackupContents verify_backup(const std::filesystem::path& file);
+
+/// The shop's description in a backup file, or the latest one in a set of a following backup. Empty: the
+/// backup is of a release before 0.3.0. Throws as verify_backup().
+std::string description_of(const std::filesystem::path& backup);
 
 /// The id of the shop whose backup `file` is; 0: it has none, or cannot be read. Verifies nothing.
 std::uint64_t shop_id_of_backup(const std::filesystem::path& file);

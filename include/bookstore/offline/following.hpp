@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <bookstore/base/time.hpp>
+#include <bookstore/offline/backup.hpp>
 #include <bookstore/replication/log_page.hpp>
 #include <bookstore/storage/corruption.hpp>
 #include <bookstore/storage/file.hpp>
@@ -80,10 +81,24 @@ struct BackupSet {
 
     std::filesystem::path backup() const { return folder / "backup.shop"; }
     std::filesystem::path log() const { return folder / "commands.log"; }
+    /// Exists if the shop's description has changed since the backup.
+    std::filesystem::path description() const { return folder / "description"; }
+    /// Exists while the set has changes that the shop has lost. It names the journal's last entry.
+    std::filesystem::path ahead_mark() const { return folder / "ahead"; }
+
+    /// Replaces description(), atomically.
+    void describe(const std::string& text) const;
 };
 
 /// The sets in `folder`, the newest last; or `folder` itself, if it is a set. Empty for anything else.
 std::vector<BackupSet> find_sets(const std::filesystem::path& folder);
+
+/// The backup that a restore takes from `source`: a file itself, or the newest set that was begun by `until`.
+/// Throws if there is none, or if a set is ahead, because only the owner can choose between two histories.
+std::filesystem::path choose_backup(const std::filesystem::path& source, std::optional<base::WallTime> until);
+
+/// As verify_backup(), of a file or of a set with its log.
+BackupContents verify_source(const std::filesystem::path& backup, bool until_damage);
 
 class AnotherShop : public std::runtime_error {
 public:
@@ -100,8 +115,9 @@ public:
 
     const std::filesystem::path& path() const { return lock_.path(); }
     /// Makes `finished`, which is in a ScratchFolder here, the newest set, atomically. Throws AnotherShop.
-    BackupSet add(const BackupSet& finished, const std::string& day);
-    /// Keeps the sets of the last `days` days that have one. Returns the others.
+    /// Unless it is known that `finished` `continues` the newest set, marks that set if it is ahead.
+    BackupSet add(const BackupSet& finished, const std::string& day, bool continues = false);
+    /// Keeps the sets of the last `days` days that have one, and those that are ahead. Returns the others.
     std::vector<BackupSet> remove_old(std::size_t days);
 
 private:

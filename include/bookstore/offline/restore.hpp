@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include <bookstore/base/time.hpp>
@@ -19,6 +20,7 @@ struct RestoreTarget {
     bool rehearsal = false;          ///< see mark_rehearsal()
     bool until_damage = false;       ///< of a following backup: takes the intact beginning of a damaged log
     std::uint64_t shop_id = 0; ///< of the other group, if that serves; a backup with another id is refused
+    std::optional<base::WallTime> until{}; ///< of a following backup: leaves out what it has received later
 };
 
 struct Restored {
@@ -40,7 +42,7 @@ struct Restored {
 /// state; changes the umask of the process meanwhile.
 ///
 /// `file` may be the folder of a following backup, or one of its sets. The order group then gets the commands
-/// of the newest set, too. Throws DamagedLog (following.hpp).
+/// of the set that choose_backup() names. Throws DamagedLog (following.hpp).
 Restored restore_backup(const std::filesystem::path& file, const std::filesystem::path& directory,
                         const RestoreTarget& target);
 

@@ -179,13 +179,13 @@ awaitable<PaymentAudit> audit_payments(Context& context, base::TimePoint deadlin
     cluster::StripeSettings settings = context.options.shop.stripe;
     if (settings.secret_key_file.empty()) co_return audit;
     try {
-        const bool rehearses = co_await is_rehearsal(context);
+        auto replicas = co_await find_replicas(context);
+        const bool rehearses = co_await is_rehearsal(context, replicas);
         if (rehearses) {
             audit.summary = ", a rehearsal without Stripe";
             co_return audit;
         }
         settings.secret_key = read_stripe_key(settings.secret_key_file);
-        auto replicas = co_await find_replicas(context);
         const std::uint64_t shop_id = co_await ask_shop_id(context, "");
         PaymentReader reader(context, std::move(settings), std::move(replicas), shop_id);
         for (bool is_first = true;; is_first = false) {

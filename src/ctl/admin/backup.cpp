@@ -33,6 +33,9 @@ using offline::BackupPart;
 namespace json = boost::json;
 
 struct BackupTarget {
+    BackupTarget(std::filesystem::path name, std::optional<std::uint64_t> spare)
+        : file(std::move(name)), spare_bytes(spare) {}
+
     std::filesystem::path file;
     std::optional<std::uint64_t> spare_bytes;
     offline::BackupWriter writer{file};
@@ -171,12 +174,32 @@ awaitable<void> write_to_output(Context& context, const std::filesystem::path& p
     co_await wait_for_output(context);
 }
 
+awaitable<int> end_following(Context& context) {
+    const std::string secret = read_cluster_secret(context.options);
+    std::string problem;
+    const auto replicas = co_await find_replicas(context);
+    for (const ReplicaAddress& replica : replicas) {
+        if (replica.catalog()) continue;
+        const auto answer =
+            co_await send_to(context, replica.endpoint, secret, http::Verb::delete_, "/v1/backup-followed");
+        if (answer && answer->status == 204) co_return 0;
+        problem = replica.name() + ": " + (answer ? problem_text(*answer) : answer.error().message());
+    }
+    throw CommandFailed(problem + "; this needs a leader, and release 0.3.0 on all hosts");
+}
+
 awaitable<int> backup(Context& context) {
     const Options& options = context.options;
+    if (options.has("unfollow") != options.arguments.empty())
+        throw UsageError(options.has("unfollow")
+                             ? "--unfollow: allowed only without FILE"
+                             : "backup: an argument is missing; usage: bookstorectl backup FILE");
+    if (options.has("unfollow")) co_return co_await end_following(context);
     if (options.has("daily") && options.has("follow"))
         throw UsageError("--follow: allowed only without --daily");
     if (options.has("daily")) co_return co_await daily_backup(context);
-    if (options.has("wait")) throw UsageError("--wait: allowed only with --daily");
+    for (const std::string option : {"wait", "again"})
+        if (options.has(option)) throw UsageError("--" + option + ": allowed only with --daily");
     if (options.has("follow")) co_return co_await following_backup(context);
     if (options.has("keep")) throw UsageError("--keep: allowed only with --daily or --follow");
     co_await take_backup(context, context.options.arguments.front(), std::nullopt);
@@ -187,6 +210,8 @@ constexpr CommandOption backup_options[] = {
     {"secret-file", "FILE", "The cluster's credential, when it has one."},
     {"daily", "", "FILE is a folder for one backup a day."},
     {"follow", "", "FILE is a folder that gets every change at once."},
+    {"unfollow", "", "Without FILE: no backup follows the shop any more."},
+    {"again", "", "With --daily: also if the shop has one of today."},
     {"keep", "N", "With --daily or --follow: the days to keep: 7."},
     {"wait", "SECONDS", "With --daily: for a backup that another host has\nbegun: 600."},
 };
@@ -206,8 +231,7 @@ std::string local_day(double unix_seconds) {
     return {text.data(), std::strftime(text.data(), text.size(), "%F", &parts)};
 }
 
-awaitable<bool> is_rehearsal(Context& context) {
-    const auto replicas = co_await find_replicas(context);
+awaitable<bool> is_rehearsal(Context& context, const std::vector<ReplicaAddress>& replicas) {
     for (const ReplicaAddress& replica : replicas) {
         const auto answer = co_await send_to(context, replica.endpoint, "", http::Verb::get, "/metrics");
         if (answer && answer->status == 200)
@@ -234,22 +258,44 @@ awaitable<bool> report_backup(Context& context, const std::vector<ReplicaAddress
     co_return catalog_knows&& order_knows;
 }
 
+awaitable<std::string> ask_description(Context& context, const ReplicaAddress& replica,
+                                       const std::string& secret) {
+    auto answer =
+        co_await send_to(context, replica.endpoint, secret, http::Verb::get, "/v1/backup-description");
+    if (answer && answer->status == 404) co_return "";
+    if (answer && answer->status == 200) co_return std::move(answer->body);
+    throw ReplicaUnavailable(replica.name() + ": " +
+                             (answer ? problem_text(*answer) : answer.error().message()));
+}
+
 awaitable<offline::BackupContents> write_backup(Context& context, const std::vector<ReplicaAddress>& replicas,
                                                 const std::string& secret, const std::filesystem::path& file,
                                                 std::optional<std::uint64_t> spare_bytes) {
-    BackupTarget out{file, spare_bytes};
+    constexpr int attempts = 3;
+    std::optional<BackupTarget> out;
     offline::BackupSummary summary;
-    summary.at = context.scheduler.wall_now();
-    ReplicaSnapshot catalog = co_await begin_snapshot(context, replicas, "catalog", secret);
-    summary.catalog = co_await copy(context, catalog, out);
-    ReplicaSnapshot orders = co_await begin_snapshot(context, replicas, "order", secret);
-    summary.order = co_await copy(context, orders, out);
+    std::string description;
+    for (int attempt = 1;; ++attempt) {
+        out.emplace(file, spare_bytes);
+        summary.at = context.scheduler.wall_now();
+        try {
+            ReplicaSnapshot catalog = co_await begin_snapshot(context, replicas, "catalog", secret);
+            summary.catalog = co_await copy(context, catalog, *out);
+            ReplicaSnapshot orders = co_await begin_snapshot(context, replicas, "order", secret);
+            summary.order = co_await copy(context, orders, *out);
+            description = co_await ask_description(context, orders.replica(), secret);
+            break;
+        } catch (const ReplicaUnavailable& failure) {
+            if (attempt == attempts) throw;
+            context.warn(std::string(failure.what()) + "; beginning the backup again");
+        }
+    }
 
     offline::BackupContents contents;
     std::exception_ptr failure;
     net::Promise<bool> finished;
     const auto worker = base::make_thread_worker(context.scheduler, "backup");
-    worker->submit([&] { contents = out.writer.finish(summary); },
+    worker->submit([&] { contents = out->writer.finish(summary, description); },
                    [&failure, finished](std::exception_ptr thrown) {
                        failure = std::move(thrown);
                        finished.set(true);
@@ -293,7 +339,7 @@ const Command backup_command{
         "reads the whole file back, and only then gives it its name. FILE is never overwritten. It has "
         "every\n"
         "order and entry that was answered before the command began, and some of those that were answered\n"
-        "meanwhile. See restore, and verify FILE.\n"
+        "meanwhile, and the configuration without secrets. See restore, and verify FILE.\n"
         "FILE may be -: the backup is verified in $TMPDIR or /var/tmp, then written to the standard\n"
         "output; the summary goes to the standard error. Doctor and the metrics count a backup when it is\n"
         "on the disk, or when the reader of the pipe has taken it: check that reader's exit status, too.\n"
@@ -303,10 +349,11 @@ const Command backup_command{
         "times, and then tells [mail] staff.\n"
         "With --follow, on another machine, FILE is a folder, too. The command runs until it is stopped.\n"
         "It takes a backup each day, appends the shop's changes four times a second, and tries again\n"
-        "after every failure. Restore and verify take the folder in the place of a file.\n"
+        "after every failure. It learns new hosts from the shop, and mails the owner when the shop is\n"
+        "silent. Restore and verify take the folder in the place of a file.\n"
         "\nExit status: 0 done; 1 failed, nothing is kept; 2 bad usage.\n",
     .options = backup_options,
-    .arguments_min = 1,
+    .arguments_max = 1,
     .run = &backup,
 };
 

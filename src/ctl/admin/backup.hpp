@@ -15,7 +15,8 @@ namespace bookstore::ctl {
 boost::asio::awaitable<void> take_backup(Context& context, std::string name,
                                          std::optional<std::uint64_t> spare_bytes);
 
-/// The same without report and summary, to a file. The loop goes on while the file is verified.
+/// The same without report and summary, to a file. The loop goes on while the file is verified. Begins again
+/// if a replica stops answering.
 boost::asio::awaitable<offline::BackupContents>
 write_backup(Context& context, const std::vector<ReplicaAddress>& replicas, const std::string& secret,
              const std::filesystem::path& file, std::optional<std::uint64_t> spare_bytes);
@@ -26,7 +27,11 @@ boost::asio::awaitable<bool> report_backup(Context& context, const std::vector<R
                                            const std::string& secret, std::string target);
 
 /// Whether the first replica that answers belongs to a copy that `restore --rehearsal` has made.
-boost::asio::awaitable<bool> is_rehearsal(Context& context);
+boost::asio::awaitable<bool> is_rehearsal(Context& context, const std::vector<ReplicaAddress>& replicas);
+
+/// The shop's description, from an order server. Empty: its release has none. Throws ReplicaUnavailable.
+boost::asio::awaitable<std::string> ask_description(Context& context, const ReplicaAddress& replica,
+                                                    const std::string& secret);
 
 /// The value of --keep.
 std::size_t kept_days(const Options& options);

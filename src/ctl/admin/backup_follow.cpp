@@ -1,18 +1,25 @@
 /// \file
-/// `backup --follow DIR`. Three tasks share the loop: one appends the shop's commands to the newest set, one
-/// begins the next set when that is due, and one tells the order servers that the folder is up to date.
+/// `backup --follow DIR`. Five tasks share the loop. They append the shop's commands to the newest set, begin
+/// the next set when that is due, tell the order servers that the folder is up to date, learn the shop's
+/// members, and mail the owner.
 #include <algorithm>
 #include <memory>
 
+#include <boost/asio/ip/host_name.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/json/object.hpp>
 
+#include <bookstore/cluster/description.hpp>
+#include <bookstore/cluster/secret_file.hpp>
+#include <bookstore/findings/alarm.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/following.hpp>
 
 #include "ctl/admin/backup.hpp"
+#include "ctl/admin/init.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
+#include "net/connect.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -21,18 +28,30 @@ using boost::asio::awaitable;
 using offline::CommandLog;
 using replication::LogPage;
 
+std::vector<ReplicaAddress> replicas_in(const cluster::Description& shop) {
+    std::vector<ReplicaAddress> found;
+    for (const auto role : {cluster::Role::catalog, cluster::Role::order})
+        for (unsigned id = 0; const net::Endpoint& line : shop.lines(role))
+            if (++id; !cluster::is_retired(line))
+                found.push_back({std::string(to_string(role)), id - 1, line});
+    return found;
+}
+
+std::vector<ReplicaAddress> order_servers(std::vector<ReplicaAddress> replicas) {
+    std::erase_if(replicas, [](const ReplicaAddress& replica) { return replica.catalog(); });
+    return replicas;
+}
+
 /// Loop thread only.
 class BackupFollower {
 public:
-    BackupFollower(Context& context, std::vector<ReplicaAddress> replicas)
+    BackupFollower(Context& context, boost::asio::io_context& loop, std::vector<ReplicaAddress> replicas)
         : context_(context),
+          loop_(loop),
           kept_days_(kept_days(context.options)),
           secret_(read_cluster_secret(context.options)),
-          replicas_(std::move(replicas)),
-          sources_(replicas_),
-          folder_(context.options.arguments.front()) {
-        std::erase_if(sources_, [](const ReplicaAddress& replica) { return replica.catalog(); });
-    }
+          configured_(std::move(replicas)),
+          folder_(context.options.arguments.front()) {}
 
     /// Until the command is interrupted.
     awaitable<void> run();
@@ -40,8 +59,10 @@ public:
 private:
     /// A lost shop loses this time, and that of one request.
     static constexpr base::Duration poll_pause = base::milliseconds(250);
-    static constexpr base::Duration report_pause = base::seconds(5);
+    static constexpr base::Duration report_pause = base::seconds(5), learn_pause = base::seconds(2);
     static constexpr base::Duration retry_pause = base::seconds(1), backup_pause_max = base::seconds(300);
+    static constexpr base::Duration silence_max =
+        base::seconds(15); ///< then the patience of the Alarm begins
     /// A new backup leaves this room to the log.
     static constexpr std::uint64_t spare_bytes = 16u << 20;
 
@@ -56,28 +77,64 @@ private:
     awaitable<base::Duration> follow();
     awaitable<base::Duration> renew();
     awaitable<base::Duration> report();
+    awaitable<base::Duration> learn();
+    awaitable<base::Duration> watch();
 
+    cluster::MailSettings mail_settings() const;
+    awaitable<void> probe_mail_server(std::string url);
+    awaitable<void> mail_owner();
+    std::filesystem::path memo_file() const { return folder_.path() / "mailed"; }
+    void adopt(const std::string& description);
+    /// Empty: none.
+    std::string set_ahead() const;
     void resume();
-    awaitable<LogPage> read_page(std::size_t source, std::string query);
+    awaitable<LogPage> read_page(ReplicaAddress replica, std::string query);
     awaitable<Progress> extend(std::shared_ptr<CommandLog> log);
     awaitable<std::uint64_t> ask_lineage();
     awaitable<void> begin_set(std::uint64_t lineage);
     void say(const offline::BackupSet& set, std::string_view event);
+    bool is_complete() const {
+        return complete_at_ && context_.scheduler.now() <= *complete_at_ + retry_pause;
+    }
     std::string today() const { return local_day(base::unix_seconds(context_.scheduler.wall_now())); }
 
     Context& context_;
+    boost::asio::io_context& loop_;
     const std::size_t kept_days_;
     const std::string secret_;
-    const std::vector<ReplicaAddress> replicas_;
-    std::vector<ReplicaAddress> sources_; ///< the order servers
-    std::size_t preferred_ = 0;           ///< the source that was last current
+    const std::vector<ReplicaAddress> configured_;
+    std::vector<ReplicaAddress> members_; ///< as the shop has last named them
+    std::vector<ReplicaAddress> replicas_ =
+        configured_;            ///< the one of these two lists that has last answered
+    std::size_t preferred_ = 0; ///< the order server that was last current
     offline::FollowingFolder folder_;
+    cluster::Description shop_; ///< of set_
+
+    /// For a shop that has switched TLS on since this machine got its configuration.
+    struct WithTls {
+        WithTls(const Context& plain, boost::asio::io_context& loop, net::Tls authority)
+            : tls(std::move(authority)),
+              http(loop, plain.scheduler, {}, connect),
+              context{plain.options,      plain.shop, http,      plain.scheduler, plain.random,
+                      plain.interruption, plain.out,  plain.err, plain.style,     plain.interactive} {}
+        net::Tls tls;
+        net::ConnectOptions connect{&tls};
+        http::Client http;
+        Context context;
+    };
+    std::unique_ptr<WithTls> with_tls_;
+    Context* calls_ = &context_; ///< or that of with_tls_
 
     offline::BackupSet set_;
     std::shared_ptr<CommandLog> log_; ///< of set_; null: there is none that can be continued
     bool has_gap_ = false;
     bool said_complete_ = false;
-    std::optional<base::TimePoint> complete_at_; ///< until it is reported
+    std::optional<base::TimePoint> complete_at_;
+    base::TimePoint answered_at_ = context_.scheduler.now();
+    findings::Alarm alarm_{exists(memo_file()) ? contents_of_file(memo_file()) : ""};
+    const std::unique_ptr<outside::Network> network_ = outside::make_curl_network(context_.scheduler);
+    base::TimePoint next_probe_{};
+    bool cannot_mail_ = false, is_mail_refused_ = false, said_no_mail_ = false;
     std::optional<std::uint64_t> refused_lineage_;
     base::Duration backup_pause_ = retry_pause; ///< grows, because each attempt loads the shop
     base::TimePoint next_backup_{};
@@ -87,9 +144,9 @@ awaitable<void> BackupFollower::run() {
     resume();
     const auto executor = co_await boost::asio::this_coro::executor;
     TaskGroup tasks(executor);
-    tasks.start([this] { return repeat(&BackupFollower::follow); });
-    tasks.start([this] { return repeat(&BackupFollower::renew); });
-    tasks.start([this] { return repeat(&BackupFollower::report); });
+    for (const auto step : {&BackupFollower::follow, &BackupFollower::renew, &BackupFollower::report,
+                            &BackupFollower::learn, &BackupFollower::watch})
+        tasks.start([this, step] { return repeat(step); });
     co_await tasks.wait();
 }
 
@@ -98,6 +155,9 @@ void BackupFollower::resume() {
     if (sets.empty()) return;
     try {
         set_ = sets.back();
+        adopt(offline::description_of(set_.folder));
+        members_ = replicas_in(shop_);
+        if (!members_.empty()) replicas_ = members_;
         offline::verify_backup(set_.backup());
         log_ = std::make_shared<CommandLog>(set_.log());
         for (const auto& removed : folder_.remove_old(kept_days_))
@@ -168,23 +228,153 @@ awaitable<base::Duration> BackupFollower::renew() {
 }
 
 awaitable<base::Duration> BackupFollower::report() {
-    const auto complete_at = std::exchange(complete_at_, std::nullopt);
-    if (!complete_at || context_.scheduler.now() > *complete_at + retry_pause) co_return poll_pause;
+    if (!is_complete()) co_return poll_pause;
     if (backup_pause_ >= backup_pause_max) co_return poll_pause; // new sets keep failing: let the alert fire
-    co_await report_backup(context_, sources_, secret_, "/v1/backup-followed");
+    std::string target = "/v1/backup-followed"; // earlier releases refuse parameters, and have no description
+    if (!shop_.values.empty())
+        target += std::string("?ahead=") + (set_ahead().empty() ? "false" : "true") +
+                  "&cannot_mail=" + (cannot_mail_ ? "true" : "false");
+    const auto sources = order_servers(replicas_);
+    co_await report_backup(*calls_, sources, secret_, target);
     co_return report_pause;
 }
 
-awaitable<LogPage> BackupFollower::read_page(std::size_t source, std::string query) {
-    const ReplicaAddress& replica = sources_[source];
+std::string BackupFollower::set_ahead() const {
+    for (const offline::BackupSet& set : offline::find_sets(folder_.path()))
+        if (exists(set.ahead_mark())) return set.folder;
+    return {};
+}
+
+void BackupFollower::adopt(const std::string& description) {
+    shop_ = cluster::parse_description(description);
+    if (!context_.options.tls.authority.empty() || shop_.one("about.ca.pem").empty()) return;
+    const net::TlsFiles files{{}, {}, folder_.path() / "ca.pem"};
+    write_file(files.authority, shop_.one("about.ca.pem"), std::filesystem::perms(0600));
+    if (with_tls_)
+        with_tls_->tls = net::Tls(files);
+    else
+        with_tls_ = std::make_unique<WithTls>(context_, loop_, net::Tls(files));
+    if (!shop_.one("tls.cert-file").empty()) calls_ = &with_tls_->context;
+}
+
+/// The configuration stays as a way to the shop: it may name a tunnel, or the hosts of a restored shop.
+awaitable<base::Duration> BackupFollower::learn() {
+    std::vector<Context*> ways{calls_}; // so the credential never goes back to plain text
+    if (with_tls_ && calls_ == &context_) ways.push_back(&with_tls_->context);
+    const std::array<std::vector<ReplicaAddress>, 2> lists{members_, configured_};
+    for (const auto& list : lists)
+        for (Context* way : ways)
+            for (const ReplicaAddress& replica : list)
+                try {
+                    if (replica.catalog() || context_.interruption.happened()) continue;
+                    const std::string text = co_await ask_description(*way, replica, secret_);
+                    const cluster::Description told = cluster::parse_description(text);
+                    if (way != &context_) calls_ = way;
+                    replicas_ = list;
+                    if (text.empty()) co_return learn_pause;
+                    members_ = replicas_in(told);
+                    if (log_ && is_complete() && told.values != shop_.values) { // not that of another shop
+                        set_.describe(text);
+                        adopt(text);
+                    }
+                    co_return learn_pause;
+                } catch (const ReplicaUnavailable&) { // NOLINT(bugprone-empty-catch): follow() warns
+                }
+    co_return retry_pause;
+}
+
+/// Files come from beside this machine's configuration: the shop must not choose which ones are read.
+cluster::MailSettings BackupFollower::mail_settings() const {
+    const auto own = [&](const std::string& key) {
+        const std::filesystem::path name = std::filesystem::path(shop_.one(key)).filename();
+        return name.empty() ? name : context_.options.config.parent_path() / name;
+    };
+    cluster::MailSettings mail{
+        shop_.one("mail.server"), shop_.one("mail.user"), "", own("mail.password-file"),
+        own("mail.ca-file"),      shop_.one("mail.from"), "", shop_.one("about.alerts")};
+    for (const auto& file : {mail.password_file, mail.ca_file})
+        if (!file.empty() && ::access(file.c_str(), R_OK) != 0)
+            throw CommandFailed("cannot mail the owner: copy " + file.string() + " from a host of the shop");
+    if (!mail.user.empty()) mail.password = cluster::read_one_secret(mail.password_file);
+    if (mail.user == cluster::Description::same_as_password) mail.user = mail.password;
+    return mail;
+}
+
+/// A server that only the shop's host reaches, such as its localhost, must show before that host dies.
+awaitable<void> BackupFollower::probe_mail_server(std::string url) {
+    const std::string address = url.substr(url.find("//") + 2);
+    const auto server =
+        net::parse_endpoint(address.substr(0, address.find('/')), url.starts_with("smtps") ? 465 : 25);
+    if (!server) throw CommandFailed("cannot mail the owner: " + url + " names no server");
+    const auto stream = co_await net::connect(loop_, context_.scheduler, net::plain_tcp, *server,
+                                              context_.scheduler.now() + context_.options.timeout);
+    if (!stream) throw CommandFailed("cannot mail the owner: this machine does not reach " + url);
+    next_probe_ = context_.scheduler.now() + std::chrono::hours(1);
+}
+
+awaitable<base::Duration> BackupFollower::watch() {
+    const base::TimePoint now = context_.scheduler.now();
+    std::vector<findings::Finding> found;
+    if (now > answered_at_ + silence_max)
+        found.push_back({"shop-silent", findings::Severity::error, "shop",
+                         "does not answer its following backup",
+                         "check its hosts; if they are lost, run bookstorectl restore " +
+                             folder_.path().string() + " --hosts=NAME --run here"});
+    if (const std::string set = set_ahead(); !set.empty())
+        found.push_back({"follower-ahead", findings::Severity::error, set,
+                         "has changes that the shop has lost",
+                         "see docs/operate/restore.md#if-the-shop-has-gone-back-in-time"});
+    alarm_.observe(std::move(found), now, context_.scheduler.wall_now());
+    if (!shop_.values.empty() && shop_.one("about.alerts").empty()) {
+        cannot_mail_ = false; // the owner's choice
+        if (!std::exchange(said_no_mail_, true))
+            context_.warn("the shop has no [mail] alerts or staff, so nobody is told when it is silent");
+    }
+    if (shop_.one("about.alerts").empty()) co_return retry_pause;
+    try {
+        co_await mail_owner();
+        cannot_mail_ = is_mail_refused_;
+    } catch (const std::exception&) {
+        cannot_mail_ = true;
+        throw;
+    }
+    co_return retry_pause;
+}
+
+awaitable<void> BackupFollower::mail_owner() {
+    const cluster::MailSettings settings = mail_settings();
+    if (context_.scheduler.now() >= next_probe_) co_await probe_mail_server(settings.server);
+    const auto due = alarm_.due(context_.scheduler.now());
+    if (!due) co_return;
+    papers::Shop shop;
+    shop.name = shop_.one("about.name");
+    shop.locale = shop_.one("about.locale");
+    shop.time_zone = shop_.one("about.time-zone");
+    shop.url = shop_.one("checkout.url");
+    const outside::Mail mail = findings::alarm_mail(settings, shop, *due, boost::asio::ip::host_name(),
+                                                    context_.scheduler.wall_now());
+    const outside::Reply reply =
+        co_await network_->send(settings, mail, context_.scheduler.now() + base::seconds(60));
+    is_mail_refused_ = reply.status != 0 && reply.status != 250;
+    if (reply.status != 250) {
+        next_probe_ = {};
+        alarm_.mail_failed(context_.scheduler.now());
+        throw CommandFailed("cannot mail the owner: " + reply.problem);
+    }
+    alarm_.mailed(*due, context_.scheduler.now());
+    write_file(memo_file(), alarm_.memo(), std::filesystem::perms(0600));
+}
+
+awaitable<LogPage> BackupFollower::read_page(ReplicaAddress replica, std::string query) {
     const auto answer =
-        co_await send_to(context_, replica.endpoint, secret_, http::Verb::get, "/v1/backup-log" + query);
+        co_await send_to(*calls_, replica.endpoint, secret_, http::Verb::get, "/v1/backup-log" + query);
     const std::string name = replica.name() + ": ";
     if (!answer) throw CommandFailed(name + answer.error().message());
     if (answer->status == 404) throw CommandFailed(name + "its release cannot be followed; upgrade it");
     if (answer->status != 200) throw CommandFailed(name + problem_text(*answer));
     auto page = replication::decode_log_page(answer->body);
     if (!page) throw CommandFailed(name + "its answer is not a page of commands");
+    if (page->current && page->to.lineage != refused_lineage_) answered_at_ = context_.scheduler.now();
     co_return std::move(*page);
 }
 
@@ -194,10 +384,12 @@ awaitable<BackupFollower::Progress> BackupFollower::extend(std::shared_ptr<Comma
     std::string problem = "a group of the shop has no leader";
     bool gap = false;
     const std::size_t first = preferred_;
-    for (std::size_t tried = 0; tried < sources_.size(); ++tried) {
-        const std::size_t source = (first + tried) % sources_.size();
+    const auto sources = order_servers(replicas_);
+    for (std::size_t tried = 0; tried < sources.size(); ++tried) {
+        const std::size_t source = (first + tried) % sources.size();
         try {
-            const LogPage page = co_await read_page(source, "?after=" + std::to_string(log->end().index));
+            const LogPage page =
+                co_await read_page(sources[source], "?after=" + std::to_string(log->end().index));
             const bool continues = page.from.matches(log->end());
             if (continues && page.to.index > page.from.index)
                 log->append(page, context_.scheduler.wall_now());
@@ -215,7 +407,8 @@ awaitable<BackupFollower::Progress> BackupFollower::extend(std::shared_ptr<Comma
 
 awaitable<std::uint64_t> BackupFollower::ask_lineage() {
     std::string problem = "a group of the shop has no leader";
-    for (std::size_t source = 0; source < sources_.size(); ++source) {
+    const auto sources = order_servers(replicas_);
+    for (const ReplicaAddress& source : sources) {
         try {
             const LogPage page = co_await read_page(source, "");
             if (page.current) co_return page.to.lineage;
@@ -227,12 +420,13 @@ awaitable<std::uint64_t> BackupFollower::ask_lineage() {
 }
 
 awaitable<void> BackupFollower::begin_set(std::uint64_t lineage) {
-    const bool rehearses = co_await is_rehearsal(context_);
+    const std::vector<ReplicaAddress> replicas = replicas_;
+    const bool rehearses = co_await is_rehearsal(*calls_, replicas);
     if (rehearses) throw offline::AnotherShop("the shop that answers is a rehearsal, and is not followed");
     const offline::ScratchFolder scratch(folder_.path());
     const offline::BackupSet unfinished{scratch.path()};
     const std::filesystem::path file = unfinished.backup();
-    const auto contents = co_await write_backup(context_, replicas_, secret_, file, spare_bytes);
+    const auto contents = co_await write_backup(*calls_, replicas, secret_, file, spare_bytes);
     const std::uint64_t lineage_now = co_await ask_lineage();
     if (lineage_now != lineage) throw CommandFailed("the shop was replaced during the backup");
 
@@ -240,16 +434,21 @@ awaitable<void> BackupFollower::begin_set(std::uint64_t lineage) {
     const replication::LogPoint start{lineage, orders.version, orders.term, orders.digest};
     const auto log = std::make_shared<CommandLog>(unfinished.log(), start, context_.scheduler.wall_now());
     // A restore takes the newest set, which therefore needs all that the one before it has.
-    while (log_ && !has_gap_ && log->end().index < log_->end().index) {
+    bool continues = log_ && !has_gap_;
+    if (continues) continues = co_await extend(log_) != Progress::gap;
+    while (continues && log_ && log->end().index < log_->end().index) {
         const Progress progress = co_await extend(log);
         if (progress == Progress::gap || context_.interruption.happened())
             throw CommandFailed("the shop has dropped its log during the backup; raise storage.log-keep-mb");
     }
-    offline::BackupSet added = folder_.add(unfinished, today());
+    offline::BackupSet added = folder_.add(unfinished, today(), continues);
     log_ = std::make_shared<CommandLog>(added.log()); // so that its errors have the new name
     set_ = std::move(added);
     has_gap_ = said_complete_ = false;
     say(set_, "written and verified");
+    adopt(offline::description_of(set_.folder));
+    if (const std::string ahead = set_ahead(); !ahead.empty())
+        context_.warn(ahead + ": has changes that the shop has lost; it stays until you move it away");
     for (const auto& removed : folder_.remove_old(kept_days_))
         say(removed, "removed");
 }
@@ -267,7 +466,10 @@ void BackupFollower::say(const offline::BackupSet& set, std::string_view event) 
 awaitable<int> following_backup(Context& context) {
     if (context.options.arguments.front() == "-") throw UsageError("-: allowed with --follow is a folder");
     auto replicas = co_await find_replicas(context);
-    BackupFollower follower(context, std::move(replicas));
+    const auto executor = co_await boost::asio::this_coro::executor;
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-static-cast-downcast): run() has made it
+    auto& loop = static_cast<boost::asio::io_context&>(executor.context());
+    BackupFollower follower(context, loop, std::move(replicas));
     co_await follower.run();
     co_return 0;
 }

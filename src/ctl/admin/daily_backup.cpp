@@ -84,15 +84,18 @@ awaitable<bool> take_unless_stored(Context& context, const DailyRun& run) {
         throw CommandFailed(run.file(".shop").string() +
                             ": is a backup of another shop. If this shop has lost its data, restore that "
                             "file; otherwise move it away");
-    if (fs::exists(run.file(".shop"))) co_return false;
-    co_await wait_for_other_backup(context, run);
+    const bool again = context.options.has("again"), has_file = fs::exists(run.file(".shop"));
+    if (has_file && !again) co_return false;
+    if (!again) co_await wait_for_other_backup(context, run);
     for (int attempt = 1;; ++attempt) {
         const BackupOfDay known = co_await ask_about_backup(context, run);
-        if (known == BackupOfDay::stored) co_return false;
+        if (known == BackupOfDay::stored && !again) co_return false;
         try {
             // The folder may be on the disk of a replica, which refuses writes below its reserve.
             const std::optional<std::uint64_t> spare_bytes = 2 * run.config.storage.reserve_bytes;
-            const std::string file = run.file(".shop").string();
+            std::string file = run.file(".shop");
+            for (int number = 2; has_file && fs::exists(file); ++number)
+                file = run.file("x" + std::to_string(number) + ".shop");
             co_await take_backup(context, file, spare_bytes);
             co_return true;
         } catch (const std::runtime_error& failure) {
@@ -120,8 +123,12 @@ void remove_old_backups(Context& context, const DailyRun& run) {
         storage::File(run.file(".elsewhere"), storage::File::Mode::create).sync();
     std::map<std::string, std::vector<fs::path>> by_day;
     for (const auto& entry : fs::directory_iterator(run.folder)) {
-        const std::string stem = entry.path().stem(), kind = entry.path().extension();
-        if (::fnmatch("daily-[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]", stem.c_str(), 0) != 0) continue;
+        std::string stem = entry.path().stem();
+        const std::string kind = entry.path().extension();
+        if (::fnmatch("daily-[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]?(x+([0-9]))", stem.c_str(),
+                      FNM_EXTMATCH) != 0)
+            continue;
+        stem = stem.substr(0, stem.find('x')); // of --again
         if (kind == ".shop" && run.is_of_other_shop(entry.path())) {
             if (run.shop_id != 0)
                 context.warn(entry.path().string() + ": kept, because it is a backup of another shop");
@@ -180,7 +187,8 @@ awaitable<int> daily_backup(Context& context) {
     run.wait = options.duration("wait", daily_wait_default);
     run.config = read_cluster_config(options);
     run.day = local_day(base::unix_seconds(context.scheduler.wall_now()));
-    const bool rehearses = co_await is_rehearsal(context);
+    const auto replicas = co_await find_replicas(context);
+    const bool rehearses = co_await is_rehearsal(context, replicas);
     if (rehearses) throw CommandFailed("the shop is a rehearsal, and gets no daily backup");
     std::string reason;
     try {

@@ -40,13 +40,6 @@ struct InitPlan {
     std::optional<Entrance> entrance{};
 };
 
-/// An odd number of at most five, because each purchase waits for a majority, and an even number tolerates no
-/// more failures. Two hosts get two replicas, so that the data is on both.
-std::size_t replicas_on(std::size_t hosts) {
-    if (hosts < 3) return hosts;
-    return std::min<std::size_t>(hosts % 2 == 0 ? hosts - 1 : hosts, usual_replicas_max);
-}
-
 std::string make_token() {
     std::string token;
     for (int i = 0; i < 4; ++i)
@@ -203,6 +196,13 @@ constexpr CommandOption init_options[] = {
 };
 
 } // namespace
+
+/// An odd number of at most five, because each purchase waits for a majority, and an even number tolerates no
+/// more failures. Two hosts get two replicas, so that the data is on both.
+std::size_t replicas_on(std::size_t hosts) {
+    if (hosts < 3) return hosts;
+    return std::min<std::size_t>(hosts % 2 == 0 ? hosts - 1 : hosts, usual_replicas_max);
+}
 
 std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments) {
     std::vector<std::string> hosts;

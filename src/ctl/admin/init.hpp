@@ -17,6 +17,9 @@ inline constexpr std::size_t hosts_max = 100;
 /// Further hosts get only a frontend, because each purchase waits for a majority.
 inline constexpr std::size_t usual_replicas_max = 5;
 
+/// How many of a new shop's hosts get a replica of each group.
+std::size_t replicas_on(std::size_t hosts);
+
 /// Names or IP addresses that are safe in paths and shell commands. Throws UsageError.
 std::vector<std::string> parse_hosts(const std::vector<std::string>& arguments);
 

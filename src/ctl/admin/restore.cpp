@@ -1,8 +1,13 @@
+#include "ctl/admin/restore.hpp"
+
 #include <algorithm>
+#include <charconv>
+#include <cstring>
 #include <filesystem>
 #include <list>
 
 #include <boost/algorithm/string/join.hpp>
+#include <boost/algorithm/string/split.hpp>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <spawn.h>
@@ -10,6 +15,7 @@
 #include <unistd.h>
 
 #include <bookstore/cluster/config.hpp>
+#include <bookstore/cluster/description.hpp>
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/following.hpp>
 #include <bookstore/offline/restore.hpp>
@@ -17,6 +23,8 @@
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/storage/file.hpp>
 
+#include "ctl/admin/init.hpp"
+#include "ctl/admin/plan.hpp"
 #include "ctl/replicas.hpp"
 
 namespace bookstore::ctl {
@@ -48,17 +56,26 @@ constexpr std::string_view rehearsal_note =
     "This is a rehearsal: the copy sends no mail and no webhook, and never calls Stripe.\n";
 
 /// A running follower may begin a set at any time, and both groups must come from the same one.
-std::string newest_backup(const std::string& argument) {
-    if (argument == "-") return argument;
-    const auto sets = offline::find_sets(argument);
-    return sets.empty() ? argument : sets.back().folder.string();
+std::string chosen_backup(const Options& options) {
+    const std::string& argument = options.arguments[0];
+    return argument == "-" && !options.has("until")
+               ? argument
+               : offline::choose_backup(argument, restored_until(options)).string();
 }
 
 offline::Restored restore_from(Context& context, const offline::BackupInput& input, const fs::path& directory,
                                offline::RestoreTarget target) {
     target.rehearsal = context.options.has("rehearsal");
     target.until_damage = context.options.has("until-damage");
+    target.until = restored_until(context.options);
+    const std::string currency = read_cluster_config(context.options).currency;
     try {
+        const std::string saved =
+            cluster::parse_description(offline::description_of(input.file())).one("shop.currency");
+        if (!saved.empty() && saved != currency)
+            throw CommandFailed("the backup's prices are in " + printable(saved) + ", but " +
+                                context.options.config.string() + " has " + currency +
+                                "; set [shop] currency there");
         offline::Restored restored = offline::restore_backup(input.file(), directory, target);
         if (restored.set.empty() || target.group != "order") return restored;
         if (!restored.loss.empty()) context.warn(restored.loss);
@@ -137,7 +154,7 @@ std::vector<std::string> replace_directories(Context& context, const fs::path& t
     std::optional<offline::BackupInput> input;
     for (const HostProcess& process : processes) {
         if (!process.target) continue;
-        if (!input) input.emplace(newest_backup(context.options.arguments[0]));
+        if (!input) input.emplace(chosen_backup(context.options));
         fs::remove_all(top / (process.name + ".restoring")); // of a command that has failed
         restore_from(context, *input, top / (process.name + ".restoring"), *process.target);
     }
@@ -171,8 +188,6 @@ void start_units(const std::vector<HostProcess>& processes) {
 
 boost::asio::awaitable<int> restore_host(Context& context, std::string host) {
     const Options& options = context.options;
-    if (options.has("role") || options.has("id"))
-        throw UsageError("--host: allowed without --role and --id, which the configuration gives");
     const cluster::Config config = read_cluster_config(options);
     const auto all = co_await find_processes(context);
     const std::vector<HostProcess> processes = processes_on(host, config, all);
@@ -202,16 +217,43 @@ boost::asio::awaitable<int> restore_host(Context& context, std::string host) {
     co_return 0;
 }
 
+/// The folder of the second argument gets the configuration, too.
+boost::asio::awaitable<int> restore_into_bare_folder(Context& context, std::string host) {
+    Options options = context.options;
+    const offline::BackupInput input(chosen_backup(options));
+    options.arguments[0] = input.file();
+    options.config = fs::absolute(options.arguments[1]) / "bookstored.conf";
+    configure_from_backup(context, input.file(), host, options.config.parent_path());
+    options.shop = cluster::read_for_client(options.config);
+    Context configured{options,        context.shop,         context.http, context.scheduler,
+                       context.random, context.interruption, context.out,  context.err,
+                       context.style,  context.interactive};
+    co_return co_await restore_host(configured, host);
+}
+
 boost::asio::awaitable<int> restore(Context& context) {
-    const std::optional<std::string> host = context.options.setting("host");
-    if (host) co_return co_await restore_host(context, *host);
-    const auto& arguments = context.options.arguments;
+    const Options& options = context.options;
+    const auto& arguments = options.arguments;
+    const std::optional<std::string> host = options.setting("host"), hosts = options.setting("hosts");
+    if ((host || hosts) && (options.has("role") || options.has("id")))
+        throw UsageError("--host: allowed without --role and --id, which the configuration gives");
+    if (hosts ? host || arguments.size() > 1 : options.has("run") || options.has("shared-address"))
+        throw UsageError("--hosts: allowed without --host and DIR; --run and --shared-address need it");
+    if (host && !options.config.empty()) co_return co_await restore_host(context, *host);
+    if (host && arguments.size() > 1) co_return co_await restore_into_bare_folder(context, *host);
+    if (host || hosts) {
+        std::vector<std::string> names;
+        boost::split(names, hosts.value_or(host.value_or("")), [](char c) { return c == ','; });
+        co_await restore_on_bare_hosts(context, parse_hosts(names), !hosts);
+        co_return 0;
+    }
     if (arguments.size() < 2)
-        throw UsageError(
-            "restore: an argument is missing; allowed is FILE --host=NAME, or FILE DIR --role=ROLE");
+        throw UsageError("restore: an argument is missing; allowed is FILE --hosts=A,B,C, FILE --host=NAME, "
+                         "or FILE DIR --role=ROLE");
     offline::RestoreTarget target = target_of(context.options);
     target.shop_id = co_await ask_shop_id(context, target.group);
-    const auto restored = restore_from(context, offline::BackupInput(arguments[0]), arguments[1], target);
+    const auto restored =
+        restore_from(context, offline::BackupInput(chosen_backup(context.options)), arguments[1], target);
     if (context.options.has("rehearsal"))
         (context.json() ? context.err : context.out)
             << rehearsal_note << "Its other processes, also frontends, need an empty file "
@@ -235,21 +277,45 @@ boost::asio::awaitable<int> restore(Context& context) {
 }
 
 constexpr CommandOption restore_options[] = {
+    {"hosts", "A,B,C", "Bare hosts for the whole shop."},
+    run_option,
+    {"shared-address", "IP", "With --hosts: another one than the backup's, or none."},
     {"host", "NAME", "This host, as the replica lines name it."},
     {"role", "ROLE", "catalog or order."},
     {"id", "N", "Which replica of it: the first that is not retired."},
     {"rehearsal", "", "The copy sends no mail or webhook, and never calls\nStripe."},
+    {"until", "TIME", "What a following backup had then, such as\n2026-01-31T12:00:00Z."},
     {"until-damage", "", "Takes the intact beginning of a following backup."},
 };
 
 } // namespace
 
+std::optional<base::WallTime> restored_until(const Options& options) {
+    const auto text = options.setting("until");
+    if (!text) return std::nullopt;
+    std::tm parts{};
+    unsigned ms = 0;
+    const char* rest = ::strptime(text->c_str(), "%FT%T", &parts);
+    if (rest != nullptr && *rest == '.' && std::strlen(rest) > 4)
+        rest = std::from_chars(rest + 1, rest + 4, ms).ptr;
+    if (rest != nullptr) rest = ::strptime(rest, "%z", &parts);
+    if (rest == nullptr || *rest != '\0')
+        throw UsageError("--until=" + *text +
+                         ": allowed is a time such as 2026-01-31T12:00:00Z or 2026-01-31T13:00:00+01:00");
+    const std::int64_t offset = parts.tm_gmtoff; // timegm() resets it
+    return base::WallTime{(::timegm(&parts) - offset) * 1'000 + ms};
+}
+
 const Command restore_command{
     .name = "restore",
     .synopsis = "FILE [DIR]",
-    .summary = "Restores a host, or one replica, from a backup.",
+    .summary = "Restores a shop, a host or one replica from a backup.",
     .details =
-        "With --host, on each host of a stopped shop: moves the data directories of its processes away,\n"
+        "With --hosts, on any machine: makes a shop of hosts that have only the packages. The configuration\n"
+        "comes from the backup FILE, the cluster's secrets are new, and other missing ones are named. "
+        "Without\n"
+        "--run it prints the steps. --host does the same for this host alone, if it has no configuration.\n"
+        "\nWith --host, on each host of a stopped shop: moves the data directories of its processes away,\n"
         "restores the first replica of each group from the backup FILE if it is on this host, and starts "
         "the\n"
         "units. Other hosts do not read FILE. With DIR in the place of /var/lib/bookstored, nothing is "

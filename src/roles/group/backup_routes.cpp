@@ -92,6 +92,22 @@ Handling record_report(BackupSource& source, http::Request&) {
     co_return http::Response{204, "application/json", {}, ""};
 }
 
+Handling record_follower(BackupSource& source, http::Request& request, BackupSource::FollowerReport report) {
+    source.show(report);
+    co_await source.note_following(true, request.deadline); // the next report tries again
+    co_return co_await record_report<BackupSource::Report::followed>(source, request);
+}
+
+Handling forget_follower(BackupSource& source, http::Request& request) {
+    CO_CHECK(co_await source.note_following(false, request.deadline));
+    co_return http::Response{204, "application/json", {}, ""};
+}
+
+Handling describe_for_backup(BackupSource& source, http::Request& request) {
+    CO_TRY(description, co_await source.describe(request.deadline));
+    co_return http::json_response(description);
+}
+
 } // namespace
 
 void backup_routes(Routes& routes, BackupSource& source, cluster::Role group) {
@@ -106,7 +122,9 @@ void backup_routes(Routes& routes, BackupSource& source, cluster::Role group) {
     route(post, "/v1/backup-stored", for_cluster, &record_report<Report::stored>);
     if (group != cluster::Role::order) return;
     route(get, "/v1/backup-log", for_cluster, &read_commands);
-    route(post, "/v1/backup-followed", for_cluster, &record_report<Report::followed>);
+    route(post, "/v1/backup-followed", for_cluster, &record_follower);
+    route(delete_, "/v1/backup-followed", for_cluster, &forget_follower);
+    route(get, "/v1/backup-description", for_cluster, &describe_for_backup);
 }
 
 } // namespace bookstore::roles

@@ -15,10 +15,13 @@
 #include <sys/stat.h>
 
 #include <bookstore/base/log.hpp>
+#include <bookstore/cluster/description.hpp>
 #include <bookstore/net/promise.hpp>
 #include <bookstore/shop/commands.hpp>
 #include <bookstore/storage/file.hpp>
 #include <bookstore/storage/snapshot_store.hpp>
+
+#include "roles/group/group_member.hpp"
 
 namespace bookstore::roles {
 namespace {
@@ -140,24 +143,80 @@ awaitable<base::result<std::string>> BackupSource::begin(base::TimePoint deadlin
 }
 
 void BackupSource::show_times() {
+    followed_at_ = modified_at(folder_ / reported_times.back().file);
     for (const auto& [file, metric, help] : reported_times)
         context_.metrics.gauge(metric, help, {{"group", folder_.filename()}})
             .Set(modified_at(folder_ / file));
+    if (orders_ != nullptr) show_following();
+}
+
+/// Runs each second, because the group's state changes without a request to this replica.
+void BackupSource::show_following() {
+    const bool followed = orders_->is_followed().value_or(followed_at_ > 0);
+    context_.metrics.gauge("bookstored_backup_followed", "1 if a following backup should run")
+        .Set(followed ? 1 : 0);
+    context_.metrics.gauge(reported_times.back().metric, reported_times.back().help, {{"group", "order"}})
+        .Set(followed ? followed_at_ : 0);
+    next_showing_ = context_.scheduler.after(base::seconds(1), [this] { show_following(); });
+}
+
+void BackupSource::show(FollowerReport report) {
+    context_.metrics.gauge("bookstored_backup_follower_ahead", "1 if it has changes that the shop has lost")
+        .Set(report.ahead ? 1 : 0);
+    context_.metrics.gauge("bookstored_backup_follower_cannot_mail", "1 if it cannot mail the owner")
+        .Set(report.cannot_mail ? 1 : 0);
+}
+
+void BackupSource::serve_follower(const shop::OrderState& state, cluster::LeaderClient& group) {
+    orders_ = &state;
+    order_group_ = &group;
+    show({});
+    show_following();
+}
+
+awaitable<base::result<void>> BackupSource::note_following(bool followed, base::TimePoint deadline) {
+    if (replica_.feature_level() < shop::NoteFollowing::feature_level) co_return Errc::not_ready;
+    if (followed && orders_->is_followed() == true) co_return base::result<void>();
+    std::string command = shop::encode(shop::OrderCommand{shop::NoteFollowing{followed}});
+    CO_CHECK(co_await propose_to(*order_group_, order_group_methods, std::move(command), deadline,
+                                 cluster::Repeat::always));
+    co_return base::result<void>();
+}
+
+awaitable<base::result<std::string>> BackupSource::describe(base::TimePoint deadline) {
+    CO_CHECK(co_await barrier_(deadline)); // a replica that is cut off may know former members
+    const auto described = std::make_shared<cluster::Description>(
+        cluster::describe(context_.config, context_.directory->replicas()));
+    const shop::Settings* saved = orders_->settings();
+    const shop::Settings& settings = saved != nullptr ? *saved : context_.config.settings;
+    described->values["about.name"] = {settings.name};
+    described->values["about.locale"] = {settings.locale};
+    described->values["about.time-zone"] = {settings.time_zone};
+    std::function<void()> job = [described, file = context_.config.file] {
+        described->add_files_beside(file);
+    };
+    const bool complete = co_await use_small_files(std::move(job));
+    if (!complete) co_return Errc::storage_failed;
+    co_return described->to_json();
 }
 
 awaitable<bool> BackupSource::record(Report report) {
-    net::Promise<bool> promise;
     const auto file = folder_ / reported_times.at(static_cast<std::size_t>(report)).file;
-    worker().submit([file] { touch_durably(file); },
-                    [promise](std::exception_ptr failure) {
-                        if (failure)
-                            base::log::warning("cannot record the time of a backup",
-                                               {{"cause", base::describe(failure)}});
-                        promise.set(!failure);
-                    });
-    const bool recorded = co_await std::move(promise).wait();
+    std::function<void()> job = [file] { touch_durably(file); };
+    const bool recorded = co_await use_small_files(std::move(job));
     show_times();
     co_return recorded;
+}
+
+awaitable<bool> BackupSource::use_small_files(std::function<void()> job) {
+    if (!small_files_) small_files_ = make_worker_();
+    net::Promise<bool> promise;
+    small_files_->submit(std::move(job), [promise](const std::exception_ptr& failure) {
+        if (failure)
+            base::log::warning("cannot use a file for a backup", {{"cause", base::describe(failure)}});
+        promise.set(!failure);
+    });
+    co_return co_await std::move(promise).wait();
 }
 
 base::Worker& BackupSource::worker() {

@@ -13,10 +13,12 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <bookstore/base/worker.hpp>
+#include <bookstore/cluster/leader_client.hpp>
 #include <bookstore/protocol/route.hpp>
 #include <bookstore/replication/log_page.hpp>
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
+#include <bookstore/shop/order_state.hpp>
 #include <bookstore/storage/snapshot_store.hpp>
 
 namespace bookstore::roles {
@@ -75,10 +77,29 @@ public:
     /// Shows the present time in the metric of `report`, also after a restart. False when the disk fails.
     boost::asio::awaitable<bool> record(Report report);
 
+    /// The order group calls this before the functions below. Both arguments outlive this.
+    void serve_follower(const shop::OrderState& state, cluster::LeaderClient& group);
+    /// As cluster::Description::to_json().
+    boost::asio::awaitable<base::result<std::string>> describe(base::TimePoint deadline);
+    /// Makes the group remember whether a backup follows. Needs the feature level of shop::NoteFollowing.
+    boost::asio::awaitable<base::result<void>> note_following(bool followed, base::TimePoint deadline);
+    struct FollowerReport {
+        bool ahead = false;       ///< it has changes that the shop has lost
+        bool cannot_mail = false; ///< the owner
+        void read(http::Parameters& given) {
+            given.flag("ahead", ahead);
+            given.flag("cannot_mail", cannot_mail);
+        }
+    };
+    void show(FollowerReport report);
+
 private:
     struct Current;
     void show_times();
+    void show_following();
     base::Worker& worker();
+    /// Runs `job` on a worker that copies no state, and so answers soon. False if the job throws.
+    boost::asio::awaitable<bool> use_small_files(std::function<void()> job);
     void remove(const std::filesystem::path& file);
     void make(std::shared_ptr<Current> current);
     void make_later(const std::shared_ptr<Current>& current);
@@ -95,7 +116,11 @@ private:
     std::shared_ptr<Current> current_;   ///< shared with the worker's job
     std::unique_ptr<base::Timer> timer_; ///< then it is given up
     std::unique_ptr<base::Timer> again_;
-    std::unique_ptr<base::Worker> worker_; ///< null until worker() is called
+    const shop::OrderState* orders_ = nullptr;
+    cluster::LeaderClient* order_group_ = nullptr;
+    double followed_at_ = 0;
+    std::unique_ptr<base::Timer> next_showing_;
+    std::unique_ptr<base::Worker> worker_, small_files_; ///< null until they are needed
     std::shared_ptr<BackupSource*> self_;
 };
 

@@ -126,8 +126,9 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
     for (const auto make : {&order::make_customer_service, &order::make_notifier, &order::make_mailer,
                             &order::make_payment_service, &order::make_image_service})
         services_.push_back(make({context_, replica_, journal_, link_}));
-    if (context.config.role == cluster::Role::order)
-        serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
+    if (context.config.role != cluster::Role::order) return;
+    serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
+    serving_->backups.serve_follower(state_, own_group_);
 }
 
 void OrderNode::start() {

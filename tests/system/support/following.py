@@ -46,7 +46,7 @@ def restore(shop: Shop, backup: Path, *options: str, status: int = 0) -> str:
 class Follower:
     """Runs until kill(), or until the block is left. Its time zone has noon now, or a time on another day."""
 
-    def __init__(self, shop: Shop, *options: str, other_day: bool = False) -> None:
+    def __init__(self, shop: Shop, *options: str, other_day: bool = False, config: Path | None = None) -> None:
         self.folder: Path = shop.folder / 'backups'
         self.output: Path = shop.folder / 'follower.log'
         zone = HOURS_AFTER_NOON
@@ -55,7 +55,8 @@ class Follower:
         with self.output.open('w') as output:
             # SIGXFSZ stays ignored, so that a limit for the size of files acts like a full disk.
             self.process = subprocess.Popen(
-                [BIN / 'bookstorectl', f'--config={shop.config}', 'backup', '--follow', self.folder, *options],
+                [BIN / 'bookstorectl', f'--config={config or shop.config}', 'backup', '--follow', self.folder,
+                 *options],
                 stdout=output, stderr=output, env={**os.environ, 'TZ': f'ZONE{zone:+}'}, restore_signals=False)
 
     def __enter__(self) -> 'Follower':

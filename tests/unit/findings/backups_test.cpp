@@ -25,7 +25,21 @@ TEST_CASE("a following backup that is behind", "[findings]") {
     facts.now += 60;
     CHECK(findings(facts) ==
           Texts{"warning backup: shop: the following backup is up to 65 s behind -> on its "
-                "machine, journalctl -u bookstored-follow says why"});
+                "machine, journalctl -u bookstored-follow says why; if it is to stay off, run bookstorectl "
+                "backup --unfollow"});
+}
+
+TEST_CASE("a follower that has never reached the present hosts has stopped", "[findings]") {
+    CHECK(codes(shop("bookstored_backup_followed 0\n")).empty());
+    CHECK(codes(shop("bookstored_backup_followed 1\n")) == Texts{"follower-behind"});
+}
+
+TEST_CASE("only the follower's last report says whether it is ahead or cannot mail", "[findings]") {
+    Facts facts = shop("bookstored_backup_followed_timestamp_seconds 1799999990\n"
+                       "bookstored_backup_follower_ahead 1\nbookstored_backup_follower_cannot_mail 1\n");
+    CHECK(codes(facts) == Texts{"follower-ahead", "follower-cannot-mail"});
+    facts.processes[3].samples.push_back({"bookstored_backup_followed_timestamp_seconds", {}, facts.now - 4});
+    CHECK(codes(facts).empty());
 }
 
 TEST_CASE("a backup has failed when it is not complete after a quarter of an hour", "[findings]") {

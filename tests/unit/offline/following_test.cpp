@@ -198,5 +198,22 @@ TEST_CASE("a folder keeps the last days of one shop, whatever the clock says", "
     CHECK(find_sets(folder.path()).size() == FollowingFolder::sets_per_day_max + 1);
 }
 
+TEST_CASE("a set with changes that the shop has lost stays, and is not passed over", "[offline][following]") {
+    const TemporaryFolder folder;
+    FollowingFolder sets(folder.path());
+    FollowedShop longer;
+    longer.append(longer.sell());
+    longer.add_to(sets, "2026-01-01");
+    const FollowedShop set_back;
+    for (const char* day : {"2026-01-02", "2026-01-03"})
+        set_back.add_to(sets, day);
+    CHECK(sets.remove_old(1).size() == 1);
+    CHECK_THROWS_WITH(choose_backup(folder.path(), {}), Contains("000001-2026-01-01: has changes"));
+    const auto first = folder.path() / "000001-2026-01-01";
+    CHECK(choose_backup(first, {}) == first);
+    std::filesystem::remove_all(first);
+    CHECK(choose_backup(folder.path(), {}).filename() == "000003-2026-01-03");
+}
+
 } // namespace
 } // namespace bookstore::offline::following_test

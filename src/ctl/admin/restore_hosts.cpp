@@ -1,0 +1,291 @@
+#include <ranges>
+
+#include <boost/algorithm/string/join.hpp>
+
+#include <bookstore/base/hash.hpp>
+#include <bookstore/cluster/description.hpp>
+#include <bookstore/net/certificates.hpp>
+#include <bookstore/offline/backup.hpp>
+#include <bookstore/offline/backup_file.hpp>
+#include <bookstore/offline/following.hpp>
+
+#include "cluster/config_text.hpp"
+#include "ctl/admin/entrance.hpp"
+#include "ctl/admin/host_plans.hpp"
+#include "ctl/admin/init.hpp"
+#include "ctl/admin/restore.hpp"
+
+namespace bookstore::ctl {
+namespace {
+
+namespace fs = std::filesystem;
+using cluster::Role;
+
+/// A backup of an earlier release has no description, so it needs the shop's configuration.
+cluster::Description described_shop(const Options& options, const fs::path& backup) {
+    cluster::Description shop = cluster::parse_description(offline::description_of(backup));
+    if (!shop.values.empty()) return shop;
+    if (options.config.empty())
+        throw UsageError(
+            "--config is missing: a backup of a release before 0.3.0 has no configuration and no currency");
+    shop = cluster::describe(read_cluster_config(options), options.shop.replicas);
+    shop.add_files_beside(options.config);
+    return shop;
+}
+
+/// The files of a restored shop. All new secrets follow from one seed, so a repeated command makes the same.
+class RestoredFiles {
+public:
+    /// Keeps the seed in `folder`. The hosts will have the files in `place`.
+    RestoredFiles(Context& context, cluster::Description shop, std::vector<std::string> hosts,
+                  fs::path folder, fs::path place);
+
+    /// Writes the folder of each host.
+    void write() const;
+
+    std::map<std::string, std::string> texts; ///< by name, the same on all hosts
+    cluster::Replicas replicas;
+    std::optional<Entrance> entrance;
+
+private:
+    std::string token(const std::string& name) const { return base::sha256_hex(seed_ + name); }
+    std::string add_file(const std::string& key, const fs::path& former);
+    void add_files();
+
+    Context& context_;
+    cluster::Description shop_;
+    std::vector<std::string> hosts_;
+    fs::path folder_, place_;
+    std::string seed_;
+    std::map<fs::path, std::string> added_; ///< the new paths by the former ones
+};
+
+RestoredFiles::RestoredFiles(Context& context, cluster::Description shop, std::vector<std::string> hosts,
+                             fs::path folder, fs::path place)
+    : context_(context),
+      shop_(std::move(shop)),
+      hosts_(std::move(hosts)),
+      folder_(std::move(folder)),
+      place_(std::move(place)) {
+    fs::create_directories(folder_);
+    fs::permissions(folder_, fs::perms::owner_all);
+    if (!fs::exists(folder_ / "seed")) {
+        write_file(folder_ / "seed.new", single_host_files().at("secret"), fs::perms(0600));
+        storage::File(folder_ / "seed.new", storage::File::Mode::update).sync();
+        storage::rename_durably(folder_ / "seed.new", folder_ / "seed");
+    }
+    seed_ = contents_of_file(folder_ / "seed");
+    // A rehearsal must not take the shop's address or ask for its certificate.
+    if (const std::string record = shop_.one("about.entrance.env");
+        !record.empty() && !context.options.has("rehearsal"))
+        entrance = choose_entrance(parse_entrance_record(record), std::nullopt,
+                                   context.options.setting("shared-address"));
+    for (const Role role : {Role::catalog, Role::order, Role::frontend}) {
+        std::uint16_t port = 0;
+        for (const net::Endpoint& line : shop_.lines(role))
+            if (port == 0) port = line.port;
+        auto& lines = shop_.values[std::string(to_string(role)) + ".replica"] = {};
+        for (const std::string& host :
+             hosts_ | std::views::take(role == Role::frontend ? hosts_.size() : replicas_on(hosts_.size())))
+            lines.push_back(to_string(
+                replicas.at(static_cast<std::size_t>(role)).emplace_back(net::Endpoint{host, port})));
+    }
+    add_files();
+    std::string text = "# The same file on every host, from the restore " + token("id").substr(0, 16) + ".\n",
+                section;
+    for (const auto& [key, values] : shop_.values) {
+        const std::size_t dot = key.find('.');
+        if (key.starts_with("about.")) continue;
+        if (std::exchange(section, key.substr(0, dot)) != section) text += "\n[" + section + "]\n";
+        for (const std::string& value : values)
+            text += key.substr(dot + 1) + " = " + cluster::quoted_if_needed(value) + "\n";
+    }
+    texts["bookstored.conf"] = text;
+}
+
+void RestoredFiles::add_files() {
+    auto& values = shop_.values;
+    const bool has_tls = values.contains("tls.cert-file");
+    for (const auto& [key, name] :
+         std::map<std::string, std::string>{{"cluster.secret-file", "secret"},
+                                            {"cluster.admin-secret-file", "admin-secret"},
+                                            {"tls.cert-file", "cert.pem"},
+                                            {"tls.key-file", "key.pem"},
+                                            {"tls.trusted-ca-file", "ca.pem"}})
+        if (has_tls || key.starts_with("cluster.")) values[key] = {place_ / name};
+    values["cluster.new-shop-needs-permit"] = {"yes"};
+    texts = {{"secret", token("secret") + "\n"}, {"admin-secret", "admin: " + token("admin") + "\n"}};
+    for (auto& [key, lines] : values)
+        for (std::string& line : lines) {
+            const std::size_t start =
+                key == "webhook.endpoint" ? line.find_first_not_of(" \t", line.find_first_of(" \t")) : 0;
+            if (start != 0 ||
+                (key.ends_with("-file") && !key.starts_with("cluster.") && !key.starts_with("tls.")))
+                line = line.substr(0, start) + add_file(key, line.substr(start));
+        }
+    std::erase_if(values, [](const auto& key) { return key.second.front().empty(); });
+    if (shop_.one("mail.user") == cluster::Description::same_as_password)
+        values["mail.user"] = {
+            std::string(cluster::trimmed(texts.at(fs::path(shop_.one("mail.password-file")).filename())))};
+}
+
+/// Copies a file from this machine's configuration, if that is the shop's. A missing secret gets a value that
+/// nobody accepts, so mails and webhooks wait for the right one. Empty: the key is left out.
+std::string RestoredFiles::add_file(const std::string& key, const fs::path& former) {
+    if (added_.contains(former)) return added_[former];
+    const Options& own = context_.options;
+    std::string name = former.filename();
+    while (name.starts_with('.') || texts.contains(name) || name == "ca.pem" || name == "cert.pem" ||
+           name == "key.pem")
+        name.insert(0, "other-");
+    const fs::path copy = own.config.parent_path() / name, path = place_ / name;
+    const bool is_secret = !key.starts_with("frontend.") && key != "mail.ca-file";
+    if (!own.config.empty() && own.shop.checkout.url == shop_.one("checkout.url") && fs::exists(copy) &&
+        !own.has("rehearsal")) {
+        texts[name] = contents_of_file(copy);
+    } else if (is_secret) {
+        texts[name] =
+            (key == "stripe.secret-key-file" ? "sk_live_missing0" : "whsec_missing0") + token(name) + "\n";
+        if (!own.has("rehearsal"))
+            context_.warn(key + " is missing: write the secret into " + path.string() +
+                          " on each host, and restart its processes");
+    } else {
+        context_.warn(key + " is left out, because " + former.string() + " is missing");
+        return {};
+    }
+    return added_[former] = path;
+}
+
+void RestoredFiles::write() const {
+    const bool has_tls = shop_.values.contains("tls.cert-file");
+    if (has_tls) net::write_certificates(folder_, hosts_);
+    const auto first = net::parse_endpoint(shop_.one("frontend.public"));
+    const net::Endpoint listener = first && net::is_loopback(*first) ? *first : entrance_listener;
+    for (const std::string& host : hosts_) {
+        fs::create_directory(folder_ / host);
+        if (entrance) write_public_files(folder_ / host, entrance_files(*entrance, host, hosts_, listener));
+        for (const auto& [name, text] : texts)
+            write_file(folder_ / host / name, text, fs::perms(name == "bookstored.conf" ? 0644 : 0640));
+        if (has_tls)
+            fs::copy_file(folder_ / "ca-key.pem", folder_ / host / "ca-key.pem",
+                          fs::copy_options::overwrite_existing);
+    }
+}
+
+/// Two copies of a shop would both mail its customers, and refund their payments.
+boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::Description& shop,
+                                               const std::vector<std::string>& hosts) {
+    const std::vector<net::Endpoint> lines = shop.lines(Role::order);
+    for (const net::Endpoint& line : lines) {
+        if (cluster::is_retired(line) || net::is_loopback(line) || std::ranges::count(hosts, line.host) > 0)
+            continue;
+        auto request = request_to(http::Verb::get, "/readyz");
+        const auto answer =
+            co_await context.http.send(line, std::move(request), context.scheduler.now() + base::seconds(2));
+        if (answer && answer->status == 200)
+            throw CommandFailed("a shop still serves at " + to_string(line) +
+                                "; stop it, or add --rehearsal");
+    }
+}
+
+/// The first host has the first replica of both groups. The others start empty, and join.
+HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, const fs::path& backup,
+                         const std::string& options, bool is_local) {
+    const std::string spool = "/var/backups/bookstored/restore/";
+    const bool is_set = fs::is_directory(backup);
+    const std::vector<std::string> hosts = hosts_in(files.replicas);
+    const std::string first = is_local ? this_machine : hosts.front();
+    HostPlan plan;
+    plan.steps.push_back({first, "makes room for the backup", "install -d -m 700 " + spool});
+    plan.steps.push_back(
+        {first, "gets the backup", spool, shell_word(fs::absolute(backup)) + (is_set ? "/*" : "")});
+    for (std::size_t id = 0; id < hosts.size(); ++id) {
+        const std::string host = is_local ? this_machine : hosts[id];
+        plan.checks.push_back(
+            {host, "lacks the packages bookstored and bookstorectl of release 0.3.0 or later",
+             "command -v bookstored && command bookstorectl restore --help | grep -e --hosts"});
+        plan.checks.push_back(
+            free_host_check(host, files.texts.at("bookstored.conf"), files.texts.at("secret")));
+        if (files.entrance) {
+            const std::string needed =
+                files.entrance->shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
+            plan.checks.push_back({host, "needs: apt-get install " + needed, "hash " + needed});
+        }
+        plan.steps.push_back(copy_step(host, "gets its files", shell_word(folder / hosts[id]) + "/*"));
+        std::string start = "systemctl enable --now --quiet bookstored-backup.timer";
+        for (const auto& [process, its_host] : hosts_by_process(files.replicas))
+            if (its_host == hosts[id]) start += " bookstored@" + process;
+        // A host that has started may have new orders. A killed command may have left its step running.
+        plan.steps.push_back(
+            {host, id == 0 ? "restores the backup" : "joins",
+             "exec 9</var/backups/bookstored && flock 9 && { test -e /var/lib/bookstored/frontend-" +
+                 std::to_string(id) + "/lock || bookstorectl restore " +
+                 shell_word(spool + (is_set ? "" : backup.filename().string())) + " --host=" + hosts[id] +
+                 options + "; } && " + start});
+    }
+    plan.steps.push_back(
+        {first, "waits until all processes serve", "bookstorectl host wait --ready && rm -rf " + spool});
+    for (const std::string& host : files.entrance ? hosts : std::vector<std::string>())
+        plan.steps.push_back(
+            {is_local ? this_machine : host, "opens the entrance", std::string(entrance_script) + " on"});
+    return plan;
+}
+
+} // namespace
+
+boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts,
+                                                   bool is_local) {
+    const Options& options = context.options;
+    const bool runs = is_local || options.has("run"), rehearses = options.has("rehearsal");
+    if (!runs && options.arguments.front() == "-")
+        throw UsageError("-: allowed with --hosts only together with --run");
+    const offline::BackupInput input(options.arguments.front());
+    const fs::path backup = offline::choose_backup(input.file(), restored_until(options));
+    const cluster::Description shop = described_shop(options, backup);
+    if (is_local && !net::is_loopback({hosts.front(), 1}) &&
+        std::ranges::count_if(shop.lines(Role::order), std::not_fn(cluster::is_retired)) > 1)
+        throw UsageError("--host=" + hosts.front() +
+                         ": the shop had several hosts; name all new ones with --hosts=A,B,C --run");
+    const auto contents = offline::verify_source(backup, options.has("until-damage"));
+    if (!rehearses) co_await require_shop_gone(context, shop, hosts);
+
+    std::string passed =
+        std::string(rehearses ? " --rehearsal" : "") + (options.has("until-damage") ? " --until-damage" : "");
+    if (const auto until = restored_until(options)) passed += " --until=" + base::to_iso8601(*until);
+    // Only a repetition of this restore finds the same secrets, and so takes its hosts for free.
+    const std::string identity = base::to_iso8601(contents.summary.at) +
+                                 std::to_string(contents.summary.order.digest) + boost::join(hosts, ",") +
+                                 passed;
+    const fs::path folder = fs::path(top_folder) / ("restore-" + base::sha256_hex(identity).substr(0, 8));
+    const RestoredFiles files(context, shop, hosts, folder, "/etc/bookstored");
+    files.write();
+    const HostPlan plan = plan_of_restore(files, folder, backup, passed, is_local);
+    if (!runs)
+        co_return print_plan(context, plan,
+                             "The folder " + folder.string() +
+                                 " has the configuration and new secrets of each host.");
+    co_await run_plan(context, plan);
+    if (context.json())
+        co_return context.print_json({{"hosts", boost::json::array(hosts.begin(), hosts.end())}});
+    context.out << "The shop runs on " << boost::join(hosts, ", ") << ", in "
+                << printable(shop.one("shop.currency"))
+                << ". Check it there with bookstorectl audit --wait=60 and bookstorectl doctor.\nIts secrets "
+                   "are new, so a following backup needs a new copy of /etc/bookstored. Remove "
+                << folder.string() << ", which has them, too.\n"
+                << (files.entrance ? dns_advice(*files.entrance, hosts) + "\n" : "");
+}
+
+void configure_from_backup(Context& context, const fs::path& backup, const std::string& host,
+                           const fs::path& folder) {
+    if (fs::exists(folder / "bookstored.conf")) return;
+    cluster::Description shop = described_shop(context.options, backup);
+    fs::create_directories(folder);
+    const offline::ScratchFolder scratch(folder);
+    RestoredFiles(context, std::move(shop), parse_hosts({host}), scratch.path(), folder).write();
+    for (const auto& file : fs::directory_iterator(scratch.path() / host))
+        if (file.path().filename() != "bookstored.conf")
+            fs::copy_file(file, folder / file.path().filename(), fs::copy_options::skip_existing);
+    fs::rename(scratch.path() / host / "bookstored.conf", folder / "bookstored.conf");
+}
+
+} // namespace bookstore::ctl
