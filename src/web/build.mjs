@@ -48,11 +48,12 @@ async function buildProgram(program, pages) {
     const folder = path.join(out, program);
     await rm(folder, {recursive: true, force: true});
     await mkdir(folder, {recursive: true});
-    const {metafile} = await build({
-        entryPoints: [{in: 'common/icon.svg', out: 'icon'}, ...pages.map(page => ({in: `${page}/main.tsx`, out: page}))],
+    const options = {
         outdir: folder,
         entryNames: '[name]-[hash]',
         assetNames: '[name]-[hash]',
+        chunkNames: 'part-[hash]',
+        splitting: true,
         bundle: true,
         minify: true,
         format: 'esm',
@@ -65,7 +66,16 @@ async function buildProgram(program, pages) {
         legalComments: 'none',
         metafile: true,
         logLevel: 'warning',
-    });
+    };
+    // Each page has a build of its own, so that only its import() calls split it.
+    const metafile = {inputs: {}, outputs: {}};
+    for (const entry of [{in: 'common/icon.svg', out: 'icon'}, ...pages.map(page => ({in: `${page}/main.tsx`, out: page}))]) {
+        const {inputs, outputs} = (await build({...options, entryPoints: [entry]})).metafile;
+        Object.assign(metafile.inputs, inputs);
+        Object.assign(metafile.outputs, outputs);
+    }
+    // The page's style sheet has the styles of its parts, too.
+    for (const output of Object.keys(metafile.outputs).filter(name => /part-\w+\.css$/.test(name))) await rm(output);
     const icon = Object.keys(metafile.outputs).find(output => output.endsWith('.svg'));
     for (const page of pages.filter(name => existsSync(`${name}/page.html`))) {
         const [script, {cssBundle}] = Object.entries(metafile.outputs).find(([, output]) => output.entryPoint === `${page}/main.tsx`);

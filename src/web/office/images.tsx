@@ -7,10 +7,9 @@ import {Refusal} from '../common/request';
 import {locale} from '../common/settings';
 import {signal} from '../common/signal';
 import {count_text, parse_isbn} from './numbers';
-import {Card, Explained, PageHead, Switch} from './parts';
+import {Card, Explained, PageHead, Paged, Switch} from './parts';
 import {make, new_key, persist, staff_request} from './session';
 import {t} from './texts';
-import {Paged} from './upload_lists';
 
 const words = t.images;
 const types = ['image/jpeg', 'image/png', 'image/webp'];

@@ -26,9 +26,7 @@ import {scan_lists} from './scans';
 import {is_personal, join, repeating, sign_in, sign_out, staff_request, token} from './session';
 import {Guide, SettingsPage} from './settings';
 import {useShop} from './shop';
-import {TakingsPage} from './takings';
 import {t} from './texts';
-import {UploadPage} from './uploading';
 
 /** `parameter` names the page in the address, and `below` the pages that belong to it. The icons are paths in a square of 24. */
 const menu = [
@@ -42,6 +40,15 @@ const menu = [
     {parameter: 'settings', label: t.settings.title, icon: 'M4 7h9M17 7h3M13 5v4h4V5zM4 17h3M11 17h9M7 15v4h4v-4z'},
 ];
 const owners_pages = ['takings', 'settings'];
+
+type RarePages = typeof import('./rare_pages');
+
+/** Loads the script of the rare pages when one is opened. Only a reload repeats a failed import(). */
+function Rare({page}: {page: (pages: RarePages) => preact.JSX.Element}) {
+    const [pages, setPages] = useState<RarePages | null>();
+    useEffect(() => { import('./rare_pages').then(setPages, () => setPages(null)); }, []);
+    return pages ? page(pages) : pages === null ? <Notice kind="bad">{t.reload_page}</Notice> : null;
+}
 
 function sign_in_problem(failure: unknown) {
     const status = failure instanceof Refusal ? failure.status : 0;
@@ -101,7 +108,7 @@ function SalesPage({query}: {query: URLSearchParams}) {
     if (order === 'new' && shop.checkout) return <NewOrderPage offered={shop.checkout} />;
     if (order !== null) return <OrderPage key={order} number={Number(order)} shop={shop} />;
     if (query.has('payments')) return <PaymentsPage />;
-    if (query.has('takings')) return <TakingsPage from={query.get('from')} to={query.get('to')} />;
+    if (query.has('takings')) return <Rare page={({TakingsPage}) => <TakingsPage from={query.get('from')} to={query.get('to')} />} />;
     return <OrdersPage chosen={query.get('orders')!} words={query.get('q') ?? ''} shop={shop} />;
 }
 
@@ -116,7 +123,7 @@ function Page({query, role}: {query: URLSearchParams; role?: string}) {
     if (query.has('new')) return <NewBookPage isbn={query.get('isbn')} from={kinds.find(parameter => parameter === query.get('from'))} />;
     if (kind) return <ScanPage key={kind} list={scan_lists[kind]} />;
     if (query.has('low')) return <RunningOutPage chosen={query.get('low')!} />;
-    if (query.has('upload')) return <UploadPage />;
+    if (query.has('upload')) return <Rare page={({UploadPage}) => <UploadPage />} />;
     if (query.has('covers')) return <CoversPage is_owner={role === 'owner'} />;
     return <BooksPage words={query.get('q') ?? ''} unlisted={query.has('unlisted')}>{role === 'owner' && <><Health /><Guide /></>}</BooksPage>;
 }

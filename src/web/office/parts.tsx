@@ -1,6 +1,6 @@
 /** Parts that several pages of the back office use. */
 import {ComponentChildren} from 'preact';
-import {useId} from 'preact/hooks';
+import {useId, useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Problem} from '../common/api';
 import {Cover} from '../common/cover';
@@ -96,4 +96,23 @@ export function Explained({problem}: {problem?: Problem & {item?: number}}) {
 
 export function More({shown, more}: {shown: boolean | undefined; more: () => void}) {
     return shown ? <p class="more"><button type="button" class="button" onClick={more}>{t.more}</button></p> : null;
+}
+
+/** At most the 100 ids that one look-up takes. */
+const page_rows = 20;
+
+/** A table of a long list, which grows page by page. `draw` makes the rows of one page. */
+export function Paged<T>({title, kind, all, heads, draw}: {title: string; kind: string; all: T[]; heads: string[]; draw: (page: T[]) => ComponentChildren}) {
+    const [pages, setPages] = useState(1);
+    if (all.length === 0) return null;
+    return (
+        <section class={`card rows ${kind}`}>
+            <h2>{title}</h2>
+            <table>
+                <thead><tr>{heads.map(head => <th key={head}>{head}</th>)}</tr></thead>
+                {Array.from({length: pages}, (_, page) => <tbody key={page}>{draw(all.slice(page * page_rows, (page + 1) * page_rows))}</tbody>)}
+            </table>
+            <More shown={all.length > pages * page_rows} more={() => setPages(pages + 1)} />
+        </section>
+    );
 }

@@ -1,5 +1,4 @@
 /** The lists of the upload page that call for a decision: surprises, rows that may mean several books, and earlier imports. */
-import {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 import {useAnswer} from '../common/answer';
 import type {Book, Import, Problem} from '../common/api';
@@ -7,30 +6,12 @@ import {Notice} from '../common/parts';
 import {locale} from '../common/settings';
 import {shown_value} from './fields';
 import {count_text} from './numbers';
-import {Explained, More} from './parts';
+import {Explained, Paged} from './parts';
 import {make, new_key, staff_request} from './session';
 import {t} from './texts';
 import {Matches, Preview, Row, examine, has_doubtful_id, upload} from './upload';
 
-/** At most the 100 ids that one look-up takes. */
-const page_rows = 20;
 const times = new Intl.DateTimeFormat(locale, {dateStyle: 'medium', timeStyle: 'short'});
-
-/** A table of a long list, which grows page by page. `draw` makes the rows of one page. */
-export function Paged<T>({title, kind, all, heads, draw}: {title: string; kind: string; all: T[]; heads: string[]; draw: (page: T[]) => ComponentChildren}) {
-    const [pages, setPages] = useState(1);
-    if (all.length === 0) return null;
-    return (
-        <section class={`card rows ${kind}`}>
-            <h2>{title}</h2>
-            <table>
-                <thead><tr>{heads.map(head => <th key={head}>{head}</th>)}</tr></thead>
-                {Array.from({length: pages}, (_, page) => <tbody key={page}>{draw(all.slice(page * page_rows, (page + 1) * page_rows))}</tbody>)}
-            </table>
-            <More shown={all.length > pages * page_rows} more={() => setPages(pages + 1)} />
-        </section>
-    );
-}
 
 export function Surprises({preview: {differing, added}}: {preview: Preview}) {
     const draw = ({line, book, former, surprises = []}: Row) => (

@@ -7,10 +7,10 @@ import {link} from '../common/route';
 import {Answers, Column, Header, Unreadable, empty_fields, field_label, note_text, remember_columns, remembered_columns, translated, without_options} from './book_file';
 import {FieldName, field_names, label_of, parse_field, shown_value} from './fields';
 import {count_text} from './numbers';
-import {Card, Explained, Field, PageHead, TopicList} from './parts';
+import {Card, Explained, Field, PageHead, Paged, TopicList} from './parts';
 import {t} from './texts';
 import {Choice, Preview, Refused, Row, Step, examine, file_bytes_max, is_taken, rows_to_save, save_upload, upload} from './upload';
-import {EarlierImports, OpenRows, Paged, Surprises, Undo} from './upload_lists';
+import {EarlierImports, OpenRows, Surprises, Undo} from './upload_lists';
 
 function Chooser() {
     const choose = (files?: FileList | null) => { if (files?.[0]) void examine(files[0]); };

@@ -1,0 +1,3 @@
+/** The pages that a first visit does not load. They share one script, because each further one compresses less well. */
+export {TakingsPage} from './takings';
+export {UploadPage} from './uploading';
