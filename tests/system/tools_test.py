@@ -264,6 +264,11 @@ class Manuals(unittest.TestCase):
                 for phrase in phrases:
                     self.assertIn(phrase, text)
 
+    def test_a_short_line_of_the_help_ends_a_paragraph(self):
+        page = self.made('bookstorectl.1')
+        self.assertIn('names.\n.PP\nWithout an action, shows the room in use.', page)
+        self.assertNotIn('+', page.splitlines()[0], 'a long version runs into the date of the footer')
+
 
 if __name__ == '__main__':
     unittest.main()
