@@ -51,14 +51,33 @@ void JsonReader::parse(std::string_view text, const std::function<void(const jso
         visit(value);
 }
 
-const json::object* JsonReader::object_of(const json::value& value, std::string_view name) {
-    if (!value.is_object() && !problem_)
-        problem_ = name.empty() ? "the body must be a JSON object"
-                                : "a value of \"" + std::string(name) + "\" must be an object";
-    return value.if_object();
+std::string Place::path() const {
+    const std::string before = outer == nullptr ? "" : outer->path();
+    return before + (before.empty() ? "" : ".") + (index ? std::to_string(*index) : std::string(name));
 }
 
-std::int64_t JsonReader::integer_of(const json::value& value, std::string_view name, const Rules& rules) {
+const json::value* JsonReader::member_of(const json::object& object, std::string_view name) const {
+    const json::value* member = object.if_contains(name);
+    return form_ != nullptr && member != nullptr && member->is_null() ? nullptr : member;
+}
+
+const json::object* JsonReader::object_of(const json::value& value, const Place& at) {
+    if (value.is_object()) return &value.get_object();
+    if (form_ != nullptr)
+        fail(at, "must be an object");
+    else if (!problem_)
+        problem_ = at.name.empty() ? "the body must be a JSON object"
+                                   : "a value of \"" + std::string(at.name) + "\" must be an object";
+    return nullptr;
+}
+
+const json::array* JsonReader::array_of(const json::value& value, const Place& at, const Rules& rules) {
+    const json::array* array = value.if_array();
+    if (array == nullptr) return fail(at, "must be an array"), nullptr;
+    return form_ == nullptr || form_->check_length(at.path(), array->size(), rules) ? array : nullptr;
+}
+
+std::int64_t JsonReader::integer_of(const json::value& value, const Place& at, const Rules& rules) {
     constexpr double exact_max = 9'007'199'254'740'992.0; // 2^53: from there on a double skips some
     std::int64_t number = 0;
     if (value.is_int64())
@@ -69,37 +88,46 @@ std::int64_t JsonReader::integer_of(const json::value& value, std::string_view n
              real != nullptr && std::trunc(*real) == *real && std::abs(*real) < exact_max)
         number = static_cast<std::int64_t>(*real);
     else
-        fail(name, "must be an integer of at most 64 bits");
+        return fail(at, form_ != nullptr ? "must be an integer" : "must be an integer of at most 64 bits"), 0;
     // Here and not in check(): a given value may equal the default that stands for a missing one.
-    if (!problem_ && source_ == Source::request) problem_ = problem_with_number(name, number, rules);
+    if (form_ != nullptr)
+        form_->check_value(at.path(), number, rules);
+    else if (!problem_ && source_ == Source::request)
+        problem_ = problem_with_number(at.name, number, rules);
     return number;
 }
 
-std::string JsonReader::text_of(const json::value& value, std::string_view name) {
-    if (!value.is_string()) return fail(name, "must be a string"), std::string();
+std::string JsonReader::text_of(const json::value& value, const Place& at, const Rules& rules) {
+    if (!value.is_string()) return fail(at, "must be a string"), std::string();
     const std::string_view given = value.get_string();
     if (source_ == Source::own) return std::string(given);
     auto text = base::normalise(given);
-    if (!text) fail(name, "must be valid UTF-8");
-    return std::move(text).value_or("");
+    if (!text) return fail(at, "must be valid UTF-8"), std::string();
+    if (form_ != nullptr) form_->check_value(at.path(), *text, rules);
+    return std::move(*text);
 }
 
-base::WallTime JsonReader::time_of(const json::value& value, std::string_view name) {
-    const std::string text = text_of(value, name);
+base::WallTime JsonReader::time_of(const json::value& value, const Place& at) {
+    const std::string text = text_of(value, at, {});
     std::tm parts{};
     int ms = 0;
     if (const char* fraction = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S.", &parts))
         std::from_chars(fraction, text.data() + text.size(), ms);
     const base::WallTime time{::timegm(&parts) * 1'000 + ms};
-    if (base::to_iso8601(time) != text) fail(name, "must be a time such as 2026-01-31T12:00:00.000Z");
+    if (base::to_iso8601(time) != text) fail(at, "must be a time such as 2026-01-31T12:00:00.000Z");
     return time;
 }
 
-void JsonReader::allow_only(const json::object& object, std::span<const std::string_view> names) {
+void JsonReader::allow_only(const json::object& object, const Place& at,
+                            std::span<const std::string_view> names) {
     constexpr std::size_t quoted_bytes_max = 40;
     for (const auto& member : object) {
         const std::string_view given = member.key();
         if (problem_ || (!given.empty() && std::ranges::find(names, given) != names.end())) continue;
+        if (form_ != nullptr) {
+            form_->refuse_unknown(Place{given, &at}.path());
+            continue;
+        }
         std::string known;
         for (const std::string_view name : names)
             if (!name.empty()) known.append(known.empty() ? "\"" : ", \"").append(name).append("\"");
@@ -108,8 +136,11 @@ void JsonReader::allow_only(const json::object& object, std::span<const std::str
     }
 }
 
-void JsonReader::fail(std::string_view name, std::string_view what) {
-    if (!problem_) problem_ = '"' + std::string(name) + "\" " + std::string(what);
+void JsonReader::fail(const Place& at, std::string_view what, std::string_view code) {
+    if (form_ != nullptr)
+        form_->refuse(at.path(), code, what);
+    else if (!problem_)
+        problem_ = '"' + std::string(at.name) + "\" " + std::string(what);
 }
 
 } // namespace bookstore::record

@@ -91,8 +91,8 @@ bool is_language_tag(const std::string& text) {
            language_bytes <= 3;
 }
 
-/// Unlike record::JsonReader, it goes on after an error, and knows the path of each.
-class SettingsForm {
+/// The rules of settings, from a request or from the configuration file.
+class SettingsForm final : public record::Form {
 public:
     std::vector<FieldError> errors;
 
@@ -104,33 +104,69 @@ public:
         errors.push_back(std::move(error));
     }
 
+    void refuse(const std::string& path, std::string_view code, std::string_view what) override {
+        fail({path, std::string(code), std::string(what)});
+    }
+
+    void refuse_unknown(const std::string& path) override {
+        // Answers have "services", and may be sent back.
+        if (path != "services") fail({path, "unknown", "is not a setting"});
+    }
+
+    void check_value(const std::string& path, std::int64_t number, const record::Rules& own) override {
+        const record::Rules& rules = own.max == record::Rules{}.max ? item_rules : own;
+        if (number < rules.min || number > rules.max)
+            fail({path, "range",
+                  "must be from " + std::to_string(rules.min) + " to " + std::to_string(rules.max), rules.min,
+                  rules.max});
+    }
+
+    void check_value(const std::string& path, const std::string& text, const record::Rules& own) override {
+        const record::Rules& rules = own.max == record::Rules{}.max ? Seller::text : own;
+        if (text.empty() && rules.min > 0) fail({path, "required", "must not be blank"});
+        if (std::cmp_greater(text.size(), rules.max))
+            fail({path,
+                  "too-long",
+                  "must not be longer than " + std::to_string(rules.max) + " bytes",
+                  {},
+                  rules.max});
+        if (record::problem_with_text(path, text, rules))
+            fail({path, "characters", "must not contain control characters"});
+    }
+
+    bool check_length(const std::string& path, std::size_t length, const record::Rules& rules) override {
+        if (std::cmp_less_equal(length, rules.max)) return true;
+        fail(
+            {path, "too-many", "may have at most " + std::to_string(rules.max) + " elements", {}, rules.max});
+        return false;
+    }
+
+    /// The checks above, for a value that no reader has read.
     template <typename T>
-    void read(const boost::json::value& json, T& into, const std::string& path, const record::Rules& rules) {
+    void check_limits(const T& value, const record::Place& at = {}, const record::Rules& rules = {}) {
         if constexpr (record::Record<T>) {
-            if (!json.is_object()) return fail({path, "type", "must be an object"});
-            read_members(json.get_object(), into, path.empty() ? path : path + ".");
+            record::for_each_field<T>([&]<typename F>(F) {
+                if constexpr (!F::rules.read_only) this->check_limits(F::of(value), {F::name, &at}, F::rules);
+            });
         } else if constexpr (record::is_list<T>) {
-            if (!json.is_array()) return fail({path, "type", "must be an array"});
-            if (std::cmp_greater(json.get_array().size(), rules.max))
-                return fail({path,
-                             "too-many",
-                             "may have at most " + std::to_string(rules.max) + " elements",
-                             {},
-                             rules.max});
-            into = T(json.get_array().size());
-            for (std::size_t i = 0; i < into.size(); ++i)
-                read(json.get_array()[i], into[i],
-                     record::Record<typename T::value_type> ? path + "." + std::to_string(i) : path,
-                     record::Number<typename T::value_type> ? item_rules : Seller::text);
-        } else {
-            record::JsonReader reader(record::Source::request);
-            reader.read(json, into);
-            const std::string kind = std::is_same_v<T, bool> ? "true or false"
-                                     : record::Number<T>     ? "an integer"
-                                                             : "a string";
-            if (reader.problem()) return fail({path, "type", "must be " + kind});
-            check_value(into, path, rules);
+            if (!check_length(at.path(), value.size(), rules)) return;
+            for (std::size_t i = 0; i < value.size(); ++i)
+                check_limits(value[i],
+                             record::Record<typename T::value_type> ? record::Place{at.name, &at, i} : at);
+        } else if constexpr (!std::is_same_v<T, bool>) {
+            check_value(at.path(), value, rules);
         }
+    }
+
+    /// All that limits cannot say, except check_rates_cover_deliveries().
+    void check_rules(Settings& settings, const Settings& before, bool has_stripe) {
+        check_texts(settings, before);
+        check_window(settings);
+        check_payments(settings, has_stripe || before.offers(payment_method::stripe));
+        check_deliveries(settings.deliveries);
+        check_taxes(settings.taxes);
+        if (record::to_json(settings).size() > Settings::json_bytes_max)
+            fail({"", "too-large", "must not exceed " + std::to_string(Settings::json_bytes_max) + " bytes"});
     }
 
     /// Only changed texts are checked, so that nothing that the file allows stops the first save.
@@ -235,49 +271,6 @@ public:
 private:
     using SeenCountries = std::set<std::pair<std::string, std::string>>; ///< with the name of their line
 
-    template <typename R>
-    void read_members(const boost::json::object& object, R& into, const std::string& prefix) {
-        constexpr bool is_patch = std::is_same_v<R, Settings>;
-        std::set<std::string_view> known;
-        if (is_patch) known.insert("services"); // answers have it, and may be sent back
-        record::for_each_field<R>([&]<typename F>(F) {
-            known.insert(F::name);
-            if constexpr (!F::rules.read_only) {
-                const std::string path = prefix + std::string(F::name);
-                const auto* member = object.if_contains(F::name);
-                if (member != nullptr && !member->is_null())
-                    return this->read(*member, F::of(into), path, F::rules);
-                if (is_patch && member == nullptr) return;
-                F::of(into) = R().*F::member;
-                if (is_patch ? record::check(F::of(into), path, F::rules).has_value()
-                             : !F::rules.optional && !record::is_list<typename F::Type>)
-                    this->fail({path, "required", "is missing"});
-            }
-        });
-        for (const auto& member : object)
-            if (!known.contains(member.key()))
-                fail({prefix + std::string(member.key()), "unknown", "is not a setting"});
-    }
-
-    void check_value(std::int64_t number, const std::string& path, const record::Rules& rules) {
-        if (number < rules.min || number > rules.max)
-            fail({path, "range",
-                  "must be from " + std::to_string(rules.min) + " to " + std::to_string(rules.max), rules.min,
-                  rules.max});
-    }
-
-    void check_value(const std::string& text, const std::string& path, const record::Rules& rules) {
-        if (text.empty() && rules.min > 0) fail({path, "required", "must not be blank"});
-        if (std::cmp_greater(text.size(), rules.max))
-            fail({path,
-                  "too-long",
-                  "must not be longer than " + std::to_string(rules.max) + " bytes",
-                  {},
-                  rules.max});
-        if (record::problem_with_text(path, text, rules))
-            fail({path, "characters", "must not contain control characters"});
-    }
-
     void check_link(const std::string& path, const std::string& text) {
         if (!is_web_link(text))
             fail({path, "url", "must be an address that begins with https:// or http://"});
@@ -305,21 +298,15 @@ private:
     }
 };
 
-SettingsForm patched_form(Settings& settings, std::string_view patch, bool has_stripe) {
-    const Settings before = settings;
-    SettingsForm form;
-    record::JsonReader parser(record::Source::request);
-    parser.parse(patch, [&](const boost::json::value& json) { form.read(json, settings, "", {}); });
-    if (parser.problem()) form.fail({"", "type", "must be JSON"});
-    form.check_texts(settings, before);
-    form.check_window(settings);
-    form.check_payments(settings, has_stripe || before.offers(payment_method::stripe));
-    form.check_deliveries(settings.deliveries);
-    form.check_taxes(settings.taxes);
-    if (record::to_json(settings).size() > Settings::json_bytes_max)
-        form.fail(
-            {"", "too-large", "must not exceed " + std::to_string(Settings::json_bytes_max) + " bytes"});
-    return form;
+/// In a merge patch, null stands for the default of a member.
+void reset_nulls(Settings& settings, const boost::json::object& patch, SettingsForm& form) {
+    record::for_each_field<Settings>([&]<typename F>(F) {
+        const auto* member = patch.if_contains(F::name);
+        if (F::rules.read_only || member == nullptr || !member->is_null()) return;
+        F::of(settings) = Settings().*F::member;
+        if (record::check(F::of(settings), F::name, F::rules))
+            form.fail({std::string(F::name), "required", "is missing"});
+    });
 }
 
 } // namespace
@@ -367,14 +354,24 @@ std::vector<Delivery> expanded_deliveries(const Settings& settings) {
 }
 
 std::vector<FieldError> patch_settings(Settings& settings, std::string_view patch, bool has_stripe) {
-    SettingsForm form = patched_form(settings, patch, has_stripe);
+    SettingsForm form;
+    record::Patch<Settings> patched{settings};
+    record::JsonReader reader(form);
+    reader.parse(patch, [&](const boost::json::value& json) {
+        if (json.is_object()) reset_nulls(patched.values, json.get_object(), form);
+        reader.read(json, patched);
+    });
+    if (reader.problem()) form.fail({"", "type", "must be JSON"});
+    form.check_rules(patched.values, settings, has_stripe);
+    settings = std::move(patched.values);
     if (form.errors.empty()) form.check_rates_cover_deliveries(settings);
     return std::move(form.errors);
 }
 
 std::vector<FieldError> check_settings(Settings& settings) {
-    const std::string whole = record::to_json(std::exchange(settings, {}));
-    SettingsForm form = patched_form(settings, whole, true);
+    SettingsForm form;
+    form.check_limits(settings);
+    form.check_rules(settings, {}, true);
     form.check_rates_cover_deliveries(settings);
     return std::move(form.errors);
 }

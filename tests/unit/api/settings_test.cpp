@@ -101,6 +101,16 @@ TEST_CASE("a wrong setting gets an error at its field, and changes nothing", "[a
             .expect(400, filled(R"({"errors": [{"field": $, "code": $}]})", field, code));
     shop.staff.patch("/v1/settings", R"({"notice": "Fine", "copies_max": -1, "email": "a"})")
         .expect(400, R"({"errors": [{"field": "copies_max", "min": 0}, {"field": "email"}]})");
+    shop.staff
+        .patch("/v1/settings", R"({"size": 1, "picks": [0], "services": 1, "name": null,
+            "deliveries": [{"size": 1, "name": "a", "price": -1}, {"name": null, "price": "1"}, 7]})")
+        .expect(400, R"({"errors": [{"field": "name", "detail": "name is missing"},
+            {"field": "deliveries.0.price", "code": "range"}, {"field": "deliveries.0.size", "code": "unknown"},
+            {"field": "deliveries.1.name", "code": "required"},
+            {"field": "deliveries.1.price", "detail": "deliveries.1.price must be an integer"},
+            {"field": "deliveries.2", "code": "type"}, {"field": "picks", "min": 1},
+            {"field": "size", "detail": "size is not a setting"},
+            {"field": "deliveries.2.name", "code": "duplicate"}]})");
     shop.staff.get("/v1/settings").expect(200, R"({"version": 0, "notice": ""})");
 }
 
