@@ -26,6 +26,21 @@ struct EntrySettings {
     }
 };
 
+/// The error that an outcome stands for.
+base::result<void> failure_in(const shop::CatalogOutcome& outcome) {
+    if (std::holds_alternative<shop::NotReady>(outcome)) return base::Errc::not_ready;
+    if (std::holds_alternative<shop::MemoryFull>(outcome)) return base::Errc::overloaded;
+    if (std::holds_alternative<shop::InvalidCommand>(outcome)) return base::Errc::invalid_argument;
+    return {};
+}
+
+/// Released programs lack two outcomes: CustomerNeeded travels as Outdated, and other settings as NotReady.
+ShopLink::PricedOutcome priced_outcome(shop::CatalogOutcome received) {
+    if (std::holds_alternative<shop::Outdated>(received)) return {shop::CustomerNeeded{}};
+    const bool other_settings = std::holds_alternative<shop::NotReady>(received);
+    return {std::move(received), other_settings};
+}
+
 /// Proposes commands to the catalog. The reservations and checkouts of one turn of the loop share a call.
 class Proposer {
 public:
@@ -128,13 +143,20 @@ Call<ShopLink::Decision> ShopLink::decide(std::string command, base::TimePoint d
 Call<shop::CatalogOutcome> ShopLink::propose(shop::CatalogCommand command, base::TimePoint deadline,
                                              cluster::Repeat repeat) {
     CO_TRY(decided, co_await decide(shop::encode(command), deadline, repeat));
-    shop::CatalogOutcome& outcome = decided.outcome;
-    if (std::holds_alternative<shop::NotReady>(outcome)) co_return base::Errc::not_ready;
-    if (std::holds_alternative<shop::MemoryFull>(outcome)) co_return base::Errc::overloaded;
-    if (std::holds_alternative<shop::InvalidCommand>(outcome)) co_return base::Errc::invalid_argument;
-    if (std::holds_alternative<shop::Reserve>(command) && std::holds_alternative<shop::Outdated>(outcome))
-        outcome = shop::CustomerNeeded{};
-    co_return std::move(outcome);
+    CO_CHECK(failure_in(decided.outcome));
+    co_return std::move(decided.outcome);
+}
+
+Call<ShopLink::PricedOutcome> ShopLink::quote(QuoteRequest wanted, base::TimePoint deadline) {
+    CO_TRY(outcome, co_await ask(method::quote, wanted, deadline));
+    co_return priced_outcome(std::move(outcome));
+}
+
+Call<ShopLink::PricedOutcome> ShopLink::check_out(shop::CatalogCommand reserve, base::TimePoint deadline) {
+    CO_TRY(decided, co_await decide(shop::encode(reserve), deadline, cluster::Repeat::always));
+    PricedOutcome priced = priced_outcome(std::move(decided.outcome));
+    if (!priced.other_settings) CO_CHECK(failure_in(priced.outcome));
+    co_return priced;
 }
 
 Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted, base::TimePoint deadline) {

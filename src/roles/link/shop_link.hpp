@@ -50,6 +50,17 @@ public:
     Call<shop::CatalogOutcome> propose(shop::CatalogCommand command, base::TimePoint deadline,
                                        cluster::Repeat repeat = cluster::Repeat::always);
 
+    /// The outcome of a quote or a checkout, whose prices come from one version of the settings.
+    struct PricedOutcome {
+        shop::CatalogOutcome outcome;
+        /// The catalog has other settings. One that is not ready looks the same, so try again only with newer
+        /// ones.
+        bool other_settings = false;
+    };
+    Call<PricedOutcome> quote(QuoteRequest wanted, base::TimePoint deadline);
+    /// Errors as propose(), except for NotReady.
+    Call<PricedOutcome> check_out(shop::CatalogCommand reserve, base::TimePoint deadline);
+
     Call<std::vector<shop::Reservation>> find(FindReservations wanted, base::TimePoint deadline);
     /// Returns the reservation as it is afterwards; not_found when the catalog has forgotten it.
     Call<shop::Reservation> change(shop::ChangeReservation command, base::TimePoint deadline);

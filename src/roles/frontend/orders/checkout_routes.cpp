@@ -39,29 +39,38 @@ json::ShownCheckout shown_checkout(const shop::Reservation& checkout) {
     return shown;
 }
 
-/// The catalog is "not ready" for prices that come from other settings than its own: released programs know
-/// no other outcome for that. So a request that a save overtakes is handled again.
+/// The reply under one version of the settings.
+struct Attempt : Reply {
+    using Reply::Reply;
+    Attempt() = default;
+    Attempt(Reply reply, bool overtaken = false) : Reply(std::move(reply)), is_overtaken(overtaken) {}
+    bool is_overtaken = false; ///< see PricedOutcome::other_settings
+};
+using Attempting = boost::asio::awaitable<Attempt>;
+
+/// A request that a save overtakes is handled again.
 Handling under_current_settings(const RouteContext& context, base::TimePoint deadline,
-                                std::function<Handling(const shop::Settings&)> handle) {
+                                std::function<Attempting(const shop::Settings&)> handle) {
     CO_TRY(used, co_await context.settings.read(deadline));
     for (;;) {
-        Reply reply = co_await handle(used->settings);
-        if (reply.status != 503) co_return reply;
+        Attempt attempt = co_await handle(used->settings);
+        Reply& reply = attempt;
+        if (!attempt.is_overtaken) co_return std::move(reply);
         const auto current = co_await context.settings.read(deadline);
-        if (!current || (*current)->settings.version == used->settings.version) co_return reply;
+        if (!current || (*current)->settings.version == used->settings.version) co_return std::move(reply);
         used = *current;
     }
 }
 
-Handling quote_under(const RouteContext& context, const shop::Settings& settings, const json::NewQuote& body,
-                     base::TimePoint deadline) {
+Attempting quote_under(const RouteContext& context, const shop::Settings& settings,
+                       const json::NewQuote& body, base::TimePoint deadline) {
     const auto tariff =
         tariff_for(settings, body.delivery, boost::to_upper_copy(body.country, std::locale::classic()));
     if (!tariff.value) co_return http::problem(400, tariff.problem);
-    const QuoteRequest wanted{body.lines, *tariff.value, settings.version};
-    CO_TRY(outcome, co_await context.link.ask(method::quote, wanted, deadline));
-    if (const auto* quoted = std::get_if<shop::Quoted>(&outcome)) co_return quoted->quote;
-    co_return change_response(outcome, 0);
+    QuoteRequest wanted{body.lines, *tariff.value, settings.version};
+    CO_TRY(priced, co_await context.link.quote(std::move(wanted), deadline));
+    if (const auto* quoted = std::get_if<shop::Quoted>(&priced.outcome)) co_return quoted->quote;
+    co_return Attempt(change_response(priced.outcome, 0), priced.other_settings);
 }
 
 Handling answer_quote(const RouteContext& context, http::Request& request, json::NewQuote body) {
@@ -199,9 +208,6 @@ Handling open_checkout(const RouteContext& context, shop::Reservation made, std:
 Handling reopen_checkout(const RouteContext& context, shop::Reservation made, shop::StoreCustomer customer,
                          bool anonymous, base::TimePoint deadline) {
     customer.compare_only = true;
-    customer.customer.billing.reset(); // the setting `invoices` may have changed since
-    if (made.checkout && made.checkout->sale && made.checkout->sale->invoice)
-        customer.customer.billing = customer.customer.as_billing();
     if (!anonymous) CO_CHECK(co_await store_customer(context, customer, deadline));
     co_return co_await open_checkout(context, std::move(made), customer.customer.email, deadline);
 }
@@ -211,57 +217,67 @@ http::Response no_checkout() {
                               "configuration no [checkout] payment.");
 }
 
-/// Answers `refusal`, unless earlier settings have allowed a checkout with this key.
-Handling refuse_new_checkout(const RouteContext& context, const json::NewCheckout& wanted,
-                             const std::string& key, shop::StoreCustomer customer, http::Response refusal,
-                             base::TimePoint deadline) {
+/// The checkout with this key and payment, which earlier settings may have allowed.
+Call<std::optional<shop::Reservation>> earlier_checkout(const RouteContext& context,
+                                                        const json::NewCheckout& wanted,
+                                                        const std::string& key, base::TimePoint deadline) {
     const FindReservations by_key{{}, key};
     CO_TRY(found, co_await context.link.find(by_key, deadline));
     const auto made = found.empty() ? std::nullopt : found.front().checkout;
-    if (!made || (!wanted.payment.empty() && wanted.payment != made->method)) co_return refusal;
-    shop::Reserve asked{.key = key, .lines = wanted.lines, .expected_total = wanted.expected_total};
-    asked.checkout = {.method = made->method,
-                      .delivery = wanted.delivery.empty() ? made->delivery : wanted.delivery,
+    std::optional<shop::Reservation> earlier;
+    if (made && (wanted.payment.empty() || wanted.payment == made->method))
+        earlier = std::move(found.front());
+    co_return earlier;
+}
+
+/// Answers with the result of earlier_checkout(), if `wanted` is the request that has made it.
+Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& wanted,
+                         shop::Reservation earlier, shop::StoreCustomer customer, base::TimePoint deadline) {
+    const shop::CheckoutTerms made = earlier.checkout.value_or(shop::CheckoutTerms());
+    shop::Reserve asked{.key = earlier.key, .lines = wanted.lines, .expected_total = wanted.expected_total};
+    asked.checkout = {.method = made.method,
+                      .delivery = wanted.delivery.empty() ? made.delivery : wanted.delivery,
                       .anonymous = !wanted.customer};
-    Reply reply = refusal_response(shop::KeyReused().refusal());
-    if (asked.has_made(found.front()))
-        reply =
-            co_await reopen_checkout(context, found.front(), std::move(customer), !wanted.customer, deadline);
-    co_return std::move(reply).with("Idempotency-Key", key);
+    if (!asked.has_made(earlier)) co_return refusal_response(shop::KeyReused().refusal());
+    co_return co_await reopen_checkout(context, std::move(earlier), std::move(customer), !wanted.customer,
+                                       deadline);
 }
 
 /// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
-Handling make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve command,
-                       shop::StoreCustomer customer, base::TimePoint deadline) {
+Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve command,
+                         shop::StoreCustomer customer, base::TimePoint deadline) {
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
     shop::NewCheckout& terms = command.checkout.value();
     shop::CatalogCommand proposed = command;
-    auto outcome = co_await context.link.propose(proposed, deadline);
-    const bool is_new = outcome && std::holds_alternative<shop::CustomerNeeded>(*outcome);
+    auto priced = co_await context.link.check_out(proposed, deadline);
+    const bool is_new = priced && std::holds_alternative<shop::CustomerNeeded>(priced->outcome);
     if (is_new) {
         CO_TRY(id, co_await store_customer(context, customer, deadline));
         terms.customer = id;
         proposed = command;
-        outcome = co_await context.link.propose(proposed, deadline);
+        priced = co_await context.link.check_out(proposed, deadline);
     }
-    if (!outcome) context.selector.note_refusal(outcome.error());
-    if (!outcome) co_return change_failure(outcome.error(), true);
-    const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
+    if (!priced) context.selector.note_refusal(priced.error());
+    if (!priced) co_return change_failure(priced.error(), true);
+    if (priced->other_settings) co_return Attempt(base::Errc::not_ready, true);
+    const shop::CatalogOutcome& outcome = priced->outcome;
+    const auto* reserved = std::get_if<shop::Reserved>(&outcome);
     // A request without a delivery or a payment gets the shop's only one, which may differ between attempts.
-    if (std::holds_alternative<shop::KeyReused>(*outcome) &&
+    if (std::holds_alternative<shop::KeyReused>(outcome) &&
         (wanted.delivery.empty() || wanted.payment.empty())) {
-        const http::Response reused = reservation_refusal(*outcome);
-        co_return co_await refuse_new_checkout(context, wanted, command.key, customer, reused, deadline);
+        CO_TRY(earlier, co_await earlier_checkout(context, wanted, command.key, deadline));
+        if (earlier)
+            co_return co_await repeat_checkout(context, wanted, *earlier, std::move(customer), deadline);
     }
-    if (reserved == nullptr) co_return reservation_refusal(*outcome, terms.tariff);
+    if (reserved == nullptr) co_return reservation_refusal(outcome, terms.tariff);
     if (is_new)
         co_return co_await open_checkout(context, reserved->reservation, customer.customer.email, deadline);
     co_return co_await reopen_checkout(context, reserved->reservation, std::move(customer), terms.anonymous,
                                        deadline);
 }
 
-Handling checkout_under(const RouteContext& context, const shop::Settings& settings,
-                        const http::Request& request, const Checked<json::NewCheckout>& body) {
+Attempting checkout_under(const RouteContext& context, const shop::Settings& settings,
+                          const http::Request& request, const Checked<json::NewCheckout>& body) {
     const NodeContext& node = context.node;
     if (!settings.has_checkout() && !settings.is_saved()) co_return no_checkout();
     const std::string key(request.header("Idempotency-Key").value_or(""));
@@ -289,21 +305,24 @@ Handling checkout_under(const RouteContext& context, const shop::Settings& setti
     shop::StoreCustomer customer{base::hash64(shop::unquoted_key(key)),
                                  body->customer.value_or(shop::Customer()), caller.now,
                                  trusted ? 0 : settings.mails_per_address_max};
-    if (refusal)
-        co_return co_await refuse_new_checkout(context, *body, key, customer, std::move(*refusal),
-                                               request.deadline);
-
-    INVARIANT(command.value.has_value());
-    shop::Reserve reserve = std::move(*command.value);
-    reserve.key = key;
-    reserve.author.at = caller.now;
-    CO_CHECK(context.levels.check(customer.customer));
-    if (caller.accounts && settings.always_invoices())
-        customer.customer.billing = customer.customer.as_billing();
-    Reply reply =
-        co_await make_checkout(context, *body, std::move(reserve), std::move(customer), request.deadline);
-    if (!reply.header("Idempotency-Key")) reply.with("Idempotency-Key", key);
-    co_return reply;
+    Attempt attempt;
+    if (refusal) {
+        CO_TRY(earlier, co_await earlier_checkout(context, *body, key, request.deadline));
+        if (!earlier) co_return std::move(*refusal);
+        attempt = co_await repeat_checkout(context, *body, *earlier, std::move(customer), request.deadline);
+    } else {
+        INVARIANT(command.value.has_value());
+        shop::Reserve reserve = std::move(*command.value);
+        reserve.key = key;
+        reserve.author.at = caller.now;
+        CO_CHECK(context.levels.check(customer.customer));
+        if (caller.accounts && settings.always_invoices())
+            customer.customer.billing = customer.customer.as_billing();
+        attempt =
+            co_await make_checkout(context, *body, std::move(reserve), std::move(customer), request.deadline);
+    }
+    attempt.with("Idempotency-Key", key);
+    co_return attempt;
 }
 
 Handling create_checkout(const RouteContext& context, http::Request& request,
@@ -386,10 +405,6 @@ Handling list_checkouts(const RouteContext& context, http::Request& request, Che
     co_return page;
 }
 
-Handling receive_event(const RouteContext& context, http::Request& request) {
-    return context.cashier.receive(request);
-}
-
 } // namespace
 
 void checkout_routes(Routes& routes, const RouteContext& context) {
@@ -403,7 +418,7 @@ void checkout_routes(Routes& routes, const RouteContext& context) {
     // The signature alone decides about an event.
     route(post, "/v1/stripe/events",
           {http::Access::open, for_customers.level, BodyType::any, outside::stripe::event_bytes_max},
-          &receive_event);
+          [&context](http::Request& request) { return context.cashier.receive(request); });
 }
 
 } // namespace bookstore::roles::frontend
