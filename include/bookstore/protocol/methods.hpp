@@ -106,8 +106,8 @@ inline constexpr Method<Invalidation, InvalidationAnswer> invalidate{0x1003, Cal
 /// One-way, from the catalog's leader to a frontend: NewLeader.
 inline constexpr rpc::Method new_leader{0x1004};
 inline constexpr Method<FetchJournal, FetchJournalAnswer> fetch_journal{0x1005, Callee::catalog};
-/// Takes shop::ImportBooks.
-inline constexpr Method<shop::CatalogCommand, shop::CatalogOutcome> preview_import{0x1006, Callee::catalog};
+/// Takes the encoded command shop::ImportBooks.
+inline constexpr Method<std::string, shop::CatalogOutcome> preview_import{0x1006, Callee::catalog};
 inline constexpr Method<FindReservations, FoundReservations> find_reservations{0x1007, Callee::catalog};
 /// Answers shop::Quoted or a refusal.
 inline constexpr Method<QuoteRequest, shop::CatalogOutcome> quote{0x1008, Callee::catalog};
@@ -185,8 +185,7 @@ Call<typename M::Answer> call_leader(cluster::LeaderClient& group, M method,
 /// command takes and returns bytes, as the replicated log does.
 template <typename Request, typename Answer, typename Handler>
 void serve(rpc::Transport& transport, Method<Request, Answer> method, Handler handler) {
-    if constexpr (std::is_same_v<Request, std::string> || std::is_same_v<Request, shop::CatalogCommand> ||
-                  std::is_same_v<Request, shop::OrderCommand>) {
+    if constexpr (std::is_same_v<Request, std::string> || std::is_same_v<Request, shop::OrderCommand>) {
         transport.on_call(method, std::move(handler));
     } else {
         transport.on_call(

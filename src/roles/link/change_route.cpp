@@ -125,7 +125,7 @@ Handling propose_change(const ChangeContext& context, http::Request& request, sh
         std::string bytes = shop::encode(command);
         if (const auto level = context.link.missing_level(bytes)) co_return feature_level_response(*level);
         if (dry_run) {
-            CO_TRY(outcome, co_await context.link.ask(method::preview_import, command, request.deadline));
+            CO_TRY(outcome, co_await context.link.ask(method::preview_import, bytes, request.deadline));
             co_return change_response(outcome, 0);
         }
 

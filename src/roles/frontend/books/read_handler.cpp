@@ -12,6 +12,8 @@
 #include <bookstore/http/server.hpp>
 #include <bookstore/net/loop.hpp>
 
+#include "roles/frontend/routes.hpp"
+
 namespace bookstore::roles::frontend {
 namespace {
 
@@ -20,8 +22,8 @@ using boost::asio::awaitable;
 
 constexpr const char* cache_source = "cache"; ///< value of Bookstore-Source
 
-/// Of a CachedResponse or a QueryAnswer, without the body.
-http::Response response_head(const auto& answer, std::string source) {
+/// The response without its body.
+http::Response response_head(const QueryAnswer& answer, std::string source) {
     http::Response response;
     response.status = answer.status;
     if (answer.status != 200) response.content_type = "application/problem+json";
@@ -55,12 +57,6 @@ http::Response failure_response(boost::system::error_code failure, const Query& 
     return http::problem_from(failure, "No catalog replica could answer in time.");
 }
 
-/// Without secret files everybody is an administrator, but not on the public listener.
-bool comes_from_staff(const http::Request& request, const http::Credentials& credentials) {
-    return http::administrator(credentials, request) &&
-           !(request.is_public && credentials.administrators.empty());
-}
-
 } // namespace
 
 ReadHandler::ReadHandler(const NodeContext& context, LeasedCache& cache, LeaseRenewer& lease,
@@ -68,8 +64,8 @@ ReadHandler::ReadHandler(const NodeContext& context, LeasedCache& cache, LeaseRe
     : context_(context), cache_(cache), lease_(lease), selector_(selector), metrics_(metrics) {}
 
 Handling ReadHandler::answer(const http::Request& request, Query query) {
-    if (query.unlisted && !comes_from_staff(request, context_.config.credentials))
-        co_return http::bearer(request.headers) ? http::credential_wrong() : http::credential_missing();
+    if (query.unlisted && !is_staff(context_.config, request))
+        co_return staff_only(http::bearer(request.headers).has_value());
     CO_TRY(found, co_await find(query, request.deadline, request.target));
     auto response =
         response_head(found, found.replica ? "replica " + std::to_string(*found.replica) : cache_source);
@@ -182,12 +178,13 @@ ReadHandler::FetchResult ReadHandler::finish(const InFlightFetch& fetch, unsigne
                          {{"replica", replica}, {"version", answer->version}, {"fence", fetch.ticket.fence}});
         return Errc::protocol_error;
     }
+    http::Response response = response_head(*answer, cache_source);
+    response.body = std::move(answer->body);
+    std::string head = http::prepare_head(response);
     auto fetched = std::make_shared<Fetched>();
-    fetched->answer = {answer->status, std::move(answer->body), answer->version, std::move(answer->tags)};
+    fetched->answer = {answer->status, std::move(response.body), answer->version, std::move(answer->tags)};
     fetched->answer.change_number = answer->change_number;
-    http::Response response = response_head(fetched->answer, cache_source);
-    response.body = fetched->answer.body;
-    fetched->answer.head = http::prepare_head(response);
+    fetched->answer.head = std::move(head);
     fetched->replica = replica;
     fetched->times = answer->times;
     if (fetch.query.is_cacheable())
