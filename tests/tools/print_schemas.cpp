@@ -1,7 +1,8 @@
 // Prints the parts of docs/openapi.json that follow from the code, for update-openapi. "schemas" follow from
 // the lists of fields; each name is a place in the document, with spaces between the steps. "routes" follow
-// from the tables of the three roles.
+// from the tables of the three roles, and "order_actions" from the table of that name.
 #include <iostream>
+#include <sstream>
 #include <string>
 
 #include <boost/json/parse.hpp>
@@ -14,6 +15,7 @@
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/order_actions.hpp>
 #include <bookstore/protocol/settings.hpp>
+#include <bookstore/protocol/staff_json.hpp>
 #include <bookstore/record/json_reader.hpp>
 #include <bookstore/roles/group/node.hpp>
 
@@ -179,6 +181,9 @@ void add_settings(Places& places) {
     places.component<shop::FieldError>("FieldError", Source::own);
     places.component<roles::ServiceCheck>("ServiceCheck", Source::own);
     places.request<roles::TestMail>("/v1/settings/test-mail post");
+    places.response<roles::json::StaffList>("/v1/staff get");
+    places.request<roles::json::SignInCode>("/v1/sign-ins post");
+    places.response<roles::json::SignIn>("/v1/sign-ins post", "201");
     // The patch shares the schemas of deliveries and taxes with the answer.
     object& patch = places.request<shop::Settings>("/v1/settings patch") =
         schema_of<shop::Settings>(Source::own);
@@ -205,6 +210,21 @@ object described(const http::Parameter& parameter) {
             {"in", parameter.in_path ? "path" : "query"},
             {"required", parameter.required},
             {"schema", schema}};
+}
+
+/// The back office's buttons for an order. One with "members" needs a form.
+object order_actions() {
+    object actions;
+    roles::for_each_order_route([&]<typename Body>(roles::OrderRoute<Body> row) {
+        object action{{"method", to_string(row.verb)}, {"path", row.part}};
+        array members;
+        record::for_each_field<Body>([&]<typename F>(F) { members.emplace_back(F::name); });
+        if (!members.empty()) action["members"] = std::move(members);
+        std::istringstream names{std::string(row.buttons)};
+        for (std::string name; names >> name;)
+            actions[name] = action;
+    });
+    return actions;
 }
 
 /// Makes a node of the role, which never starts.
@@ -292,7 +312,8 @@ int main() try {
     array routes;
     for (const auto role : {cluster::Role::frontend, cluster::Role::catalog, cluster::Role::order})
         add_routes(routes, role);
-    std::cout << boost::json::serialize(object{{"schemas", places.schemas}, {"routes", routes}}) << '\n';
+    const object all{{"schemas", places.schemas}, {"routes", routes}, {"order_actions", order_actions()}};
+    std::cout << boost::json::serialize(all) << '\n';
 } catch (const std::exception& e) {
     std::cerr << "print_schemas: " << e.what() << '\n';
     return 1;

@@ -1,8 +1,8 @@
 #pragma once
 
 /// \file
-/// The changes to an order that clients can ask for. Frontends make their routes from this table, and
-/// bookstorectl its requests.
+/// The changes to an order that clients can ask for. Frontends make their routes from this table,
+/// bookstorectl its requests, and the back office its buttons (through order_actions.json).
 
 #include <bookstore/protocol/json.hpp>
 #include <bookstore/protocol/route.hpp>
@@ -92,7 +92,8 @@ template <typename Body>
 struct OrderRoute {
     shop::ChangeOrder::Action action;
     http::Verb verb;
-    std::string_view part; ///< of the path, after /v1/orders/{number}/
+    std::string_view part;    ///< of the path, after /v1/orders/{number}/
+    std::string_view buttons; ///< its names in shop::actions_of() that the back office offers, between spaces
     int status = 200;
     http::Access access = http::Access::administrator;
 };
@@ -100,15 +101,15 @@ struct OrderRoute {
 void for_each_order_route(const auto& visit) {
     using enum shop::ChangeOrder::Action;
     using enum http::Verb;
-    visit(OrderRoute<json::Payment>{pay, post, "payment"});
-    visit(OrderRoute<json::NoMembers>{undo_payment, delete_, "payment"});
-    visit(OrderRoute<json::Shipment>{ship, post, "shipment"});
-    visit(OrderRoute<json::Tracking>{correct_tracking, patch, "shipment"});
-    visit(OrderRoute<json::Cancellation>{cancel, post, "cancellation"});
-    visit(OrderRoute<json::NewReturn>{take_back, post, "returns", 201});
-    visit(OrderRoute<json::NoMembers>{ready, post, "ready"});
-    visit(OrderRoute<json::NoMembers>{withdraw, post, "withdrawal", 201, http::Access::open});
-    visit(OrderRoute<json::NewInvoice>{invoice, post, "invoices", 201});
+    visit(OrderRoute<json::Payment>{pay, post, "payment", "pay pay_more"});
+    visit(OrderRoute<json::NoMembers>{undo_payment, delete_, "payment", "undo_payment"});
+    visit(OrderRoute<json::Shipment>{ship, post, "shipment", "ship"});
+    visit(OrderRoute<json::Tracking>{correct_tracking, patch, "shipment", "correct_tracking"});
+    visit(OrderRoute<json::Cancellation>{cancel, post, "cancellation", "cancel"});
+    visit(OrderRoute<json::NewReturn>{take_back, post, "returns", "return refund", 201});
+    visit(OrderRoute<json::NoMembers>{ready, post, "ready", "ready"});
+    visit(OrderRoute<json::NoMembers>{withdraw, post, "withdrawal", "", 201, http::Access::open});
+    visit(OrderRoute<json::NewInvoice>{invoice, post, "invoices", "invoice", 201});
 }
 
 } // namespace bookstore::roles

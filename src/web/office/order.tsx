@@ -8,7 +8,7 @@ import {link} from '../common/route';
 import {prices_in} from '../common/settings';
 import {act, forget_result, useAction} from './actions';
 import {count_text} from './numbers';
-import {FormProps, customer_forms, order_forms} from './order_forms';
+import {FormProps, customer_actions, order_actions} from './order_forms';
 import {Bill, OrderProblem, Pills, Trouble, delivery_text, is_plain, sum, useFresh} from './order_parts';
 import {Card, PageHead} from './parts';
 import {staff_request} from './session';
@@ -18,9 +18,9 @@ import {t} from './texts';
 /** `version` is the entity tag, for If-Match. */
 type TaggedOrder = Order & {version?: number};
 
-const forms = {...order_forms, ...customer_forms};
-type OrderAction = keyof typeof forms;
-const allows = (order: Order, name: OrderAction) => name in customer_forms ? order.customer !== undefined : order.actions?.includes(name);
+const all_actions = {...order_actions, ...customer_actions};
+type OrderAction = keyof typeof all_actions;
+const allows = (order: Order, name: OrderAction) => name in customer_actions ? order.customer !== undefined : order.actions?.includes(name);
 
 const entries_max = 1000;
 
@@ -128,9 +128,11 @@ function useForms(order: TaggedOrder, shop: Shop, current: boolean) {
     };
     // An action applies to the order as it was when its form opened. After a refusal the staff has seen the present one.
     const version = result?.problem ? order.version : opened?.version;
-    const send: FormProps['send'] = (method, path, body, expected = 'order') =>
-        act(subject, {name: opened!.name, method, path: `v1/orders/${order.order}/${path}`, body, version, expected});
-    const Form = opened && !is_over && forms[opened.name];
+    const send: FormProps['send'] = (body, expected = 'order') => {
+        const {name} = opened!, {method, path} = all_actions[name];
+        act(subject, {name, method, path: `v1/orders/${order.order}/${path}`, body, version, expected});
+    };
+    const Form = opened && !is_over && all_actions[opened.name].Form;
     const is_among = (names: OrderAction[], name?: string) => names.some(other => other === name);
     return {
         button: (name: OrderAction, label: string, is_main = false) => allows(order, name) &&
@@ -158,7 +160,7 @@ function situation(order: Order, collected: boolean) {
 
 function NextStep({order, shop, forms: {button, form, report}}: CardProps) {
     const collected = is_collected(order, shop), {actions} = t.orders, {balance = 0} = order;
-    const names = (Object.keys(order_forms) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
+    const names = (Object.keys(order_actions) as OrderAction[]).filter(name => name !== (collected ? 'correct_tracking' : 'ready'));
     const labels = {...actions, ...collected && {ship: actions.hand_over}, ...order.status === 'open' && {return: actions.remove}};
     const main = balance < 0 ? 'refund' : order.flags?.length || order.test ? undefined : balance > 0 ? 'pay' : 'ship';
     return (

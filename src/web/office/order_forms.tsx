@@ -1,4 +1,5 @@
 /** The forms with which the staff confirms an action on an order. The order says which are possible, and with how much money. */
+import type {FunctionComponent} from 'preact';
 import {useState} from 'preact/hooks';
 import type {Order} from '../common/api';
 import {is_too_long, tidy} from '../common/customer';
@@ -6,10 +7,11 @@ import {full_title} from '../common/order';
 import {Notice} from '../common/parts';
 import {prices_in} from '../common/settings';
 import {count_text, parse_price, price_text} from './numbers';
+import order_routes from './order_actions.json';
 import {Choice, Confirm, CopiesLine, copies_within, is_plain, sum, useChecked} from './order_parts';
 import {Field} from './parts';
 import {address_parts, usePerson} from './person';
-import {Change} from './session';
+import type {Change} from './session';
 import {t} from './texts';
 
 export interface FormProps {
@@ -17,8 +19,8 @@ export interface FormProps {
     collected: boolean;
     accounts: boolean; ///< the shop has the feature level for part payments and the like
     locked: boolean;
-    /** `path` follows that of the order. `expected` is as in an Action. */
-    send: (method: Change['method'], path: string, body?: object, expected?: string | null) => void;
+    /** Makes the request of the form's action. `expected` is as in an Action. */
+    send: (body?: object, expected?: string | null) => void;
     close: () => void;
 }
 
@@ -49,7 +51,7 @@ function Pay({order, collected, accounts, send, ...rest}: FormProps) {
     const [method, setMethod] = useState(collected ? 'cash' : 'bank');
     const is_untouched = !order.paid && !order.lines.some(line => line.returned); // a cancelled order has no balance to suggest
     const {amount, field, unreadable} = useAmount(order, is_untouched ? order.total : balance);
-    const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send('POST', 'payment', accounts ? {amount, method} : {}));
+    const {checked, submit} = useChecked(!accounts || Boolean(amount), () => send(accounts ? {amount, method} : {}));
     const hint = order.status === 'cancelled' ? texts.reopens : !amount || amount === balance ? undefined : amount < balance ? texts.too_little : texts.overpays;
     return (
         <Confirm {...rest} title={amount ? texts.pay(price(amount)) : t.orders.actions.pay} button={texts.pay_button} submit={submit}>
@@ -62,12 +64,12 @@ function Pay({order, collected, accounts, send, ...rest}: FormProps) {
 
 function UndoPayment({order, send, ...rest}: FormProps) {
     const amount = prices_in(order)(order.payments?.at(-1)?.amount ?? order.paid ?? 0);
-    return <Confirm {...rest} dangerous title={texts.undo_payment(amount)} button={texts.undo_button} submit={() => send('DELETE', 'payment')}><p>{texts.undo_hint}</p></Confirm>;
+    return <Confirm {...rest} dangerous title={texts.undo_payment(amount)} button={texts.undo_button} submit={() => send()}><p>{texts.undo_hint}</p></Confirm>;
 }
 
 function Ready({order: {customer}, send, ...rest}: FormProps) {
     return (
-        <Confirm {...rest} title={texts.ready} button={texts.ready_button} submit={() => send('POST', 'ready', {})}>
+        <Confirm {...rest} title={texts.ready} button={texts.ready_button} submit={() => send({})}>
             <p>{customer?.email ? texts.ready_hint : `${texts.no_email} ${customer?.phone ?? ''}`}</p>
         </Confirm>
     );
@@ -83,7 +85,7 @@ function useTracking(order: Order, locked: boolean, send: (tracking: string) => 
 }
 
 function Ship({order, collected, send, ...rest}: FormProps) {
-    const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send('POST', 'shipment', tracking ? {tracking} : {}));
+    const {balance = 0} = order, {submit, field} = useTracking(order, rest.locked, tracking => send(tracking ? {tracking} : {}));
     return (
         <Confirm {...rest} title={collected ? texts.hand_over : texts.ship} button={collected ? texts.hand_over_button : texts.ship_button} submit={submit}>
             {balance > 0 && <Notice kind="warn">{texts.still_unpaid(prices_in(order)(balance))}</Notice>}
@@ -93,7 +95,7 @@ function Ship({order, collected, send, ...rest}: FormProps) {
 }
 
 function CorrectTracking({order, send, ...rest}: FormProps) {
-    const {submit, field} = useTracking(order, rest.locked, tracking => send('PATCH', 'shipment', {tracking}));
+    const {submit, field} = useTracking(order, rest.locked, tracking => send({tracking}));
     return <Confirm {...rest} title={t.orders.actions.correct_tracking} button={t.save} submit={submit}>{field}</Confirm>;
 }
 
@@ -101,7 +103,7 @@ function Cancel({order, accounts, send, ...rest}: FormProps) {
     const [reason, setReason] = useState('');
     const [restock, setRestock] = useState(true);
     const problem = length_problem('reason', reason), {refundable = 0} = order;
-    const {submit} = useChecked(!problem, () => send('POST', 'cancellation', {reason: tidy(reason) || undefined, ...!restock && {restock}}));
+    const {submit} = useChecked(!problem, () => send({reason: tidy(reason) || undefined, ...!restock && {restock}}));
     return (
         <Confirm {...rest} dangerous title={texts.cancel} button={texts.cancel_button} submit={submit}>
             {refundable > 0 && <p>{texts.gets_back(prices_in(order)(refundable))} {way_back(order)}</p>}
@@ -140,7 +142,7 @@ function Return({order, send, ...rest}: FormProps) {
     const is_unpaid = order.payment === 'unpaid', words = order.status === 'open' ? texts.remove : texts.take_back;
     const {refund, method, problem, shown, field} = useRefund(order, rest.accounts, is_unpaid ? 0 : sum(lines.map(line => line.cost * line.quantity)));
     const {checked, submit} = useChecked(!problem && count > 0 && !counts.includes(undefined),
-        () => send('POST', 'returns', {lines: lines.map(({item, quantity}) => ({item, quantity})), restock, refund, method}));
+        () => send({lines: lines.map(({item, quantity}) => ({item, quantity})), restock, refund, method}));
     return (
         <Confirm {...rest} title={words.title} button={shown ? words.with_refund(copies, shown) : words.button(copies)} submit={submit}>
             <ul class="returned">
@@ -157,7 +159,7 @@ function Return({order, send, ...rest}: FormProps) {
 
 function Refund({order, send, ...rest}: FormProps) {
     const {refund, method, problem, shown, field} = useRefund(order, rest.accounts, -(order.balance ?? 0)), title = t.orders.actions.refund;
-    const {checked, submit} = useChecked(!problem && refund !== 0, () => send('POST', 'returns', {lines: [], refund, method}));
+    const {checked, submit} = useChecked(!problem && refund !== 0, () => send({lines: [], refund, method}));
     return (
         <Confirm {...rest} title={title} button={shown ? texts.refund_button(shown) : title} submit={submit}>
             {field(checked, rest.locked)}
@@ -168,14 +170,14 @@ function Refund({order, send, ...rest}: FormProps) {
 
 function Invoice({order: {customer}, send, ...rest}: FormProps) {
     const person = usePerson(['name', 'tax_number', ...address_parts], {name: customer?.name, ...customer?.address}, customer ? 'name' : 'nothing');
-    const {checked, submit} = useChecked(person.is_valid, () => send('POST', 'invoices', {billing: person.body()}, 'number'));
+    const {checked, submit} = useChecked(person.is_valid, () => send({billing: person.body()}, 'number'));
     return <Confirm {...rest} title={texts.invoice} button={texts.invoice_button} submit={submit}><p class="soft">{texts.invoice_hint}</p>{person.fields(checked, rest.locked)}</Confirm>;
 }
 
 function Correct({order, accounts, send, ...rest}: FormProps) {
     const [{address, ...contact}] = useState(order.customer!); // a colleague may erase it meanwhile
     const person = usePerson(['name', 'email', ...accounts ? ['phone' as const] : [], ...address ? address_parts : []], {...contact, ...address}, address ? 'address' : 'name', !accounts);
-    const {checked, submit} = useChecked(person.is_valid, () => send('PATCH', 'customer', person.body(null)));
+    const {checked, submit} = useChecked(person.is_valid, () => send(person.body(null)));
     return (
         <Confirm {...rest} title={texts.correct} button={t.save} submit={submit}>
             {person.fields(checked, rest.locked)}
@@ -186,7 +188,7 @@ function Correct({order, accounts, send, ...rest}: FormProps) {
 
 function Erase({order, send, ...rest}: FormProps) {
     return (
-        <Confirm {...rest} dangerous title={texts.erase} button={texts.erase_button} submit={() => send('DELETE', 'customer', undefined, null)}>
+        <Confirm {...rest} dangerous title={texts.erase} button={texts.erase_button} submit={() => send(undefined, null)}>
             <p>{texts.erase_hint} {texts.final}</p>
             {order.status === 'open' && <Notice kind="warn">{texts.erase_open}</Notice>}
             {Boolean(order.balance) && <Notice kind="warn">{texts.erase_owing}</Notice>}
@@ -195,9 +197,26 @@ function Erase({order, send, ...rest}: FormProps) {
     );
 }
 
-/** By the names in an order's `actions`, in the order of their buttons. */
-export const order_forms = {
+/** A name in an order's `actions`. `scripts/build dev openapi` writes their routes from the table in order_actions.hpp. */
+type RouteName = keyof typeof order_routes;
+type WithMembers = {[Name in RouteName]: 'members' extends keyof typeof order_routes[Name] ? Name : never}[RouteName];
+type Form = FunctionComponent<FormProps>;
+
+/** In the order of their buttons. An action whose body has members needs a form. Others only ask for confirmation, and come last. */
+const forms: Record<WithMembers, Form> & Partial<Record<RouteName, Form>> = {
     pay: Pay, ready: Ready, ship: Ship, return: Return, refund: Refund, cancel: Cancel, invoice: Invoice, correct_tracking: CorrectTracking,
     pay_more: Pay, undo_payment: UndoPayment,
 };
-export const customer_forms = {correct: Correct, erase: Erase};
+
+const confirmation = (label: string): Form => ({send, ...rest}) => <Confirm {...rest} title={label} button={label} submit={() => send()}>{null}</Confirm>;
+
+/** `path` follows that of the order. */
+interface OfferedAction { method: Change['method']; path: string; Form: Form }
+
+export const order_actions = Object.fromEntries((Object.keys({...forms, ...order_routes}) as RouteName[])
+    .map(name => [name, {...order_routes[name], Form: forms[name] ?? confirmation(t.orders.actions[name])}])) as Record<RouteName, OfferedAction>;
+
+export const customer_actions = {
+    correct: {method: 'PATCH', path: 'customer', Form: Correct},
+    erase: {method: 'DELETE', path: 'customer', Form: Erase},
+} satisfies Record<string, OfferedAction>;
