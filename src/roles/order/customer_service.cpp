@@ -336,8 +336,7 @@ awaitable<base::result<std::uint64_t>> CustomerService::find_old_rows(std::uint6
         after = row.row;
         if (current->data && row.at < before) old.emplace(current->row, *current);
     }
-    if (old.empty()) co_return last;
-    CO_CHECK(co_await add_erasures(old, command));
+    if (!old.empty()) CO_CHECK(co_await add_erasures(old, command));
     co_return last;
 }
 
@@ -356,8 +355,7 @@ CustomerService::add_erasures(const std::map<std::uint64_t, StoredCustomer>& old
         CO_TRY(order, co_await order_of(row.customer, step_deadline()));
         if (!order.is_owing) command.changes.push_back(row.change(std::move(rest)));
     }
-    const base::result<void> done;
-    co_return done;
+    co_return base::result<void>();
 }
 
 } // namespace

@@ -6,10 +6,11 @@
 #include <bookstore/net/loop.hpp>
 
 namespace bookstore::roles::order {
+namespace {
 
 using boost::asio::awaitable;
 
-struct JournalFollower::Impl {
+struct FollowerService final : Service {
     /// The reason why a step has to be repeated; nothing: it has succeeded.
     using Failure = std::optional<std::string>;
 
@@ -17,7 +18,7 @@ struct JournalFollower::Impl {
     static constexpr base::Duration group_call_time = base::seconds(5);
     static constexpr std::size_t page_entries = 256;
 
-    Impl(const ServiceContext& context, Options given)
+    FollowerService(const ServiceContext& context, JournalFollower given)
         : node(context.node),
           replica(context.replica),
           options(std::move(given)),
@@ -30,6 +31,14 @@ struct JournalFollower::Impl {
                 .run = [this] { return run(); },
                 .report = [this](const std::string& why) { failed(why); },
                 .failing_for = [this] { return failing_for(); }}) {}
+
+    void start() override { task.start(); }
+    void stop() override { task.stop(); }
+
+    std::vector<std::string> stuck() const override {
+        if (!task.backoff.is_stuck() || !task.active()) return {};
+        return {options.name + " is stuck after entry " + std::to_string(number(position)) + ": " + reason};
+    }
 
     shop::EntryNumber head() const { return replica.state().cursor().number; }
     base::TimePoint deadline() const { return node.scheduler.now() + group_call_time; }
@@ -72,12 +81,12 @@ struct JournalFollower::Impl {
 
     /// Finds the last entry before the start of this process by bisection.
     awaitable<base::result<shop::EntryNumber>> first_position() {
-        std::uint64_t high = number(head());
-        std::uint64_t low = std::min(high, number(options.first_cursor()));
+        if (options.first_cursor) co_return std::min(head(), options.first_cursor());
+        std::uint64_t low = 0, high = number(head());
         // Counted back from now, because the wall clock may have been wrong at the start.
         const auto uptime = std::chrono::ceil<base::milliseconds>(node.scheduler.now() - started);
         const base::WallTime since{static_cast<std::int64_t>(node.scheduler.wall_now()) - uptime.count()};
-        while (options.only_new && low < high) {
+        while (low < high) {
             const shop::EntryNumber middle{low + (high - low) / 2};
             const base::Selection next = shop::OrderState::select_entries(middle, 1);
             CO_TRY(found, co_await read_entries(replica, next, deadline()));
@@ -105,11 +114,12 @@ struct JournalFollower::Impl {
                 co_return unreadable(base::Errc::storage_failed);
             const bool wanted = options.wants(entry);
             if (wanted) {
-                Failure failure = co_await options.handle(entry, node.scheduler.now() + handle_time);
+                Failure failure =
+                    co_await options.handle(entry, node.scheduler.now() + JournalFollower::handle_time);
                 if (failure) co_return failure;
             }
             position = entry.number;
-            store_due = wanted || ++passed_entries >= passed_entries_max;
+            store_due = wanted || ++passed_entries >= JournalFollower::passed_entries_max;
             if (!store_due) continue;
             Failure failure = co_await store_if_due();
             if (failure) co_return failure;
@@ -152,7 +162,7 @@ struct JournalFollower::Impl {
 
     NodeContext node;
     OrderReplica& replica;
-    Options options;
+    JournalFollower options;
     LeaderTask task;
     const base::TimePoint started = node.scheduler.now();
 
@@ -165,23 +175,10 @@ struct JournalFollower::Impl {
     base::LogLimit log_limit{base::seconds(60)};
 };
 
-JournalFollower::JournalFollower(const ServiceContext& context, Options options)
-    : impl_(std::make_unique<Impl>(context, std::move(options))) {}
+} // namespace
 
-JournalFollower::~JournalFollower() = default;
-
-void JournalFollower::start() {
-    impl_->task.start();
-}
-
-void JournalFollower::stop() {
-    impl_->task.stop();
-}
-
-std::vector<std::string> JournalFollower::stuck() const {
-    if (!impl_->task.backoff.is_stuck() || !impl_->task.active()) return {};
-    return {impl_->options.name + " is stuck after entry " + std::to_string(number(impl_->position)) + ": " +
-            impl_->reason};
+std::unique_ptr<Service> make_service(const ServiceContext& context, JournalFollower follower) {
+    return std::make_unique<FollowerService>(context, std::move(follower));
 }
 
 } // namespace bookstore::roles::order

@@ -209,9 +209,8 @@ Call<void> LedgerCache::add_entries(shop::Cursor after, shop::EntryNumber last) 
 
 Call<void> LedgerCache::add(std::vector<base::Row> entries, std::vector<shop::OrderNumber> orders) {
     const LedgerPosition before = stored_;
-    auto rows = co_await orders_.rows(std::move(orders), read_deadline());
-    if (!rows) co_return rows.error();
-    Job write = [before, entries = std::move(entries), rows = std::move(*rows)](LedgerStore& store) {
+    CO_TRY(rows, co_await orders_.rows(std::move(orders), read_deadline()));
+    Job write = [before, entries = std::move(entries), rows = std::move(rows)](LedgerStore& store) {
         if (store.position() == before) store.add(entries, rows); // unless a failure has erased it meanwhile
     };
     co_return co_await run(std::move(write));

@@ -150,12 +150,11 @@ public:
         : node_(context.node),
           replica_(context.replica),
           sender_(context),
-          follower_(context, {.name = "mail",
-                              .first_cursor = [] { return shop::EntryNumber{}; },
-                              .wants = [this](const shop::Entry& entry) { return !mails_of(entry).empty(); },
-                              .handle = std::bind_front(&Mailer::take, this),
-                              .only_new = true,
-                              .queued = &server_}),
+          follower_(make_service(
+              context, {.name = "mail",
+                        .wants = [this](const shop::Entry& entry) { return !mails_of(entry).empty(); },
+                        .handle = std::bind_front(&Mailer::take, this),
+                        .queued = &server_})),
           task_(node_, replica_,
                 {.name = "outbox",
                  .pause = [this] { return base::milliseconds(sends_ ? 100 : 1'000); },
@@ -163,18 +162,18 @@ public:
 
     void start() override {
         serve(node_.transport, method::unsent_mails, std::bind_front(&Mailer::answer, this));
-        if (sends_) follower_.start();
+        if (sends_) follower_->start();
         task_.start();
         look();
     }
 
     void stop() override {
         task_.stop();
-        follower_.stop();
+        follower_->stop();
     }
 
     std::vector<std::string> stuck() const override {
-        std::vector<std::string> all = follower_.stuck();
+        std::vector<std::string> all = follower_->stuck();
         if (server_.is_stuck() && leads()) all.push_back("mail is stuck in the outbox: " + server_reason_);
         return all;
     }
@@ -435,7 +434,7 @@ private:
     Backoff server_; ///< of the failures that all mails may share
     base::TimePoint last_taken_{};
     std::string server_reason_;
-    JournalFollower follower_;
+    std::unique_ptr<Service> follower_;
     prometheus::Gauge& waiting_ = unsent_gauge(shop::mail_status::waiting);
     prometheus::Gauge& failed_ = unsent_gauge(shop::mail_status::failed);
     LeaderTask task_;       ///< it has no run, because mails are sent side by side

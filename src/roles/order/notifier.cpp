@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <iterator>
 
 #include <prometheus/counter.h>
 
@@ -53,51 +52,15 @@ private:
     std::string failure_; ///< the last one
 };
 
-class Notifier final : public Service {
-public:
-    explicit Notifier(const ServiceContext& context) {
-        const cluster::Config& config = context.node.config;
-        if (context.node.outside == nullptr) return;
-        for (const cluster::WebhookEndpoint& endpoint : config.webhooks) {
-            const auto sender =
-                std::make_shared<WebhookSender>(context.node, context.replica.state(), endpoint);
-            add(context, {.name = outside::name_of(endpoint),
-                          .first_cursor = {},
-                          .wants = [](const shop::Entry&) { return true; },
-                          .handle = std::bind_front(&WebhookSender::handle, sender)});
-        }
-    }
-
-    void start() override {
-        for (const auto& follower : followers_)
-            follower->start();
-    }
-    void stop() override {
-        for (const auto& follower : followers_)
-            follower->stop();
-    }
-    std::vector<std::string> stuck() const override {
-        std::vector<std::string> all;
-        for (const auto& follower : followers_)
-            std::ranges::move(follower->stuck(), std::back_inserter(all));
-        return all;
-    }
-
-private:
-    /// A new follower begins with the entries that were made since this process has had its settings.
-    void add(const ServiceContext& context, JournalFollower::Options options) {
-        options.first_cursor = [] { return shop::EntryNumber{}; };
-        options.only_new = true;
-        followers_.push_back(std::make_unique<JournalFollower>(context, std::move(options)));
-    }
-
-    std::vector<std::unique_ptr<JournalFollower>> followers_;
-};
-
 } // namespace
 
-std::unique_ptr<Service> make_notifier(const ServiceContext& context) {
-    return std::make_unique<Notifier>(context);
+std::unique_ptr<Service> make_notifier(const ServiceContext& context,
+                                       const cluster::WebhookEndpoint& endpoint) {
+    if (context.node.outside == nullptr) return nullptr;
+    const auto sender = std::make_shared<WebhookSender>(context.node, context.replica.state(), endpoint);
+    return make_service(context, {.name = outside::name_of(endpoint),
+                                  .wants = [](const shop::Entry&) { return true; },
+                                  .handle = std::bind_front(&WebhookSender::handle, sender)});
 }
 
 } // namespace bookstore::roles::order

@@ -72,11 +72,11 @@ public:
 private:
     /// The parts of a replica that the tie-breaker does not have.
     struct Serving {
-        Serving(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
-            : orders(context, replica, catalog),
+        Serving(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
+                order::JournalReader& journal)
+            : orders(context, replica, catalog, journal),
               backups(context, replica, context.config.data_dir / "order", replica.state().tables()) {
-            backups.use_barrier(
-                std::bind_front(&order::JournalReader::catch_up_with_customers, &orders.journal()));
+            backups.use_barrier(std::bind_front(&order::JournalReader::catch_up_with_customers, &journal));
         }
 
         order::OrderService orders;
@@ -99,9 +99,9 @@ private:
     cluster::LeaderClient catalog_;
     order::Reconciler reconciler_{{context_.scheduler, replica_, catalog_}};
     order::Follower follower_;
+    order::JournalReader journal_{context_, replica_, catalog_};
     std::unique_ptr<Serving> serving_;
     cluster::LeaderClient own_group_;
-    order::JournalReader journal_{context_, replica_, catalog_};
     order::OrderReader reader_{replica_, journal_};
     ShopLink link_;
     RosterKeeper keeper_{context_, cluster::Role::order, replica_, [this] { return state_.shop_id().value; }};
@@ -122,12 +122,16 @@ OrderNode::OrderNode(const NodeContext& context, const OpenDisk& open_disk)
               return own_group_.call(method, std::move(request), deadline, cluster::Repeat::always);
           },
           [this] { return replica_.feature_level(); }) {
-    services_.push_back(order::make_order_queries({context_, replica_, journal_, link_}, disk_));
-    for (const auto make : {&order::make_customer_service, &order::make_notifier, &order::make_mailer,
-                            &order::make_payment_service, &order::make_image_service})
-        services_.push_back(make({context_, replica_, journal_, link_}));
+    const order::ServiceContext shared{context_, replica_, journal_, link_};
+    services_.push_back(order::make_order_queries(shared, disk_));
+    services_.push_back(order::make_customer_service(shared));
+    for (const cluster::WebhookEndpoint& endpoint : context.config.webhooks)
+        services_.push_back(order::make_notifier(shared, endpoint));
+    for (const auto make : {&order::make_mailer, &order::make_payment_service, &order::make_image_service})
+        services_.push_back(make(shared));
+    std::erase(services_, nullptr);
     if (context.config.role != cluster::Role::order) return;
-    serving_ = std::make_unique<Serving>(context_, replica_, catalog_);
+    serving_ = std::make_unique<Serving>(context_, replica_, catalog_, journal_);
     serving_->backups.serve_follower(state_, own_group_);
 }
 
@@ -140,7 +144,7 @@ void OrderNode::start() {
         serve(context_.transport, method::find_order,
               std::bind_front(&order::OrderService::find_order, &serving_->orders));
         serve(context_.transport, method::read_journal,
-              std::bind_front(&order::JournalReader::read, &serving_->orders.journal()));
+              std::bind_front(&order::JournalReader::read, &journal_));
     }
     if (context_.fatal) replica_.on_fatal(context_.fatal);
     context_.directory->on_change([this] {
@@ -231,7 +235,7 @@ Handling OrderNode::find_order(const http::Request& request, OrderPath path) {
 
 /// Read at this replica, so that replicas can be compared.
 Handling OrderNode::list_orders(const http::Request& request, OrdersAfter page) {
-    CO_CHECK(co_await serving_->orders.journal().catch_up(request.deadline));
+    CO_CHECK(co_await journal_.catch_up(request.deadline));
     const std::uint64_t version = replica_.applied();
     if (!replica_.status().contents_whole) co_return base::Errc::not_ready;
     CO_TRY(orders, co_await serving_->orders.list(page.after, page.limit + 1, request.deadline));
@@ -263,7 +267,7 @@ Handling OrderNode::list_entries(const http::Request& request, EntriesAfter want
         co_return replica_.phase() == replication::Phase::serving
             ? feature_level_response(shop::journal_level)
             : http::problem_from(base::Errc::not_ready);
-    CO_TRY(found, co_await serving_->orders.journal().read(wanted, request.deadline));
+    CO_TRY(found, co_await journal_.read(wanted, request.deadline));
     co_return read_at(journal_page(found), context_.config.id, replica_.applied());
 }
 

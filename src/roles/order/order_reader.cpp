@@ -99,8 +99,7 @@ Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadli
     }
     if (!reached) co_return reached.error();
     if (replica_.phase() != replication::Phase::serving) co_return Errc::not_ready;
-    const base::result<void> done;
-    co_return done;
+    co_return base::result<void>();
 }
 
 Call<std::vector<Entry>> OrderReader::entries_of_payment(std::string payment_id, EntryNumber last,

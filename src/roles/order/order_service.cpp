@@ -169,12 +169,13 @@ awaitable<void> PurchaseExecutor::sell(Batch& batch, base::TimePoint deadline) {
         if (batch.answers[i]) batch.answers[i]->times.catalog = sale->took;
 }
 
-OrderService::OrderService(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog)
+OrderService::OrderService(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
+                           JournalReader& journal)
     : scheduler_(context.scheduler),
       replica_(replica),
       catalog_(catalog),
       executor_(context.scheduler, *this, context.metrics),
-      journal_(context, replica, catalog) {}
+      journal_(journal) {}
 
 awaitable<base::result<PurchaseAnswers>> OrderService::purchase(Purchases batch, base::TimePoint deadline) {
     if (draining_) co_return Errc::stopping;
@@ -191,9 +192,8 @@ awaitable<base::result<PurchaseAnswers>> OrderService::purchase(Purchases batch,
 awaitable<base::result<PurchaseAnswer>> OrderService::purchase(Purchase purchase, base::TimePoint deadline) {
     Purchases batch;
     batch.purchases.push_back(purchase);
-    const auto answers = co_await this->purchase(std::move(batch), deadline);
-    if (!answers) co_return answers.error();
-    const auto& answer = answers->answers.front();
+    CO_TRY(all, co_await this->purchase(std::move(batch), deadline));
+    const auto& answer = all.answers.front();
     if (!answer || answer->result != PurchaseAnswer::Result::repeated) co_return answer;
     const FindOrderRequest order{shop::number(answer->order.number)};
     co_return answer_repeated(purchase, *answer, co_await find_order(order, deadline));
@@ -209,21 +209,19 @@ awaitable<base::result<FindOrderAnswer>> OrderService::find_order(FindOrderReque
     if (!reached) co_return reached.error();
     if (replica_.phase() != replication::Phase::serving) co_return Errc::not_ready;
     if (!replica_.state().is_recorded(number)) co_return answer;
-    auto orders = co_await list(shop::OrderNumber{request.number - 1}, 1, deadline);
-    if (!orders) co_return orders.error();
+    CO_TRY(orders, co_await list(shop::OrderNumber{request.number - 1}, 1, deadline));
     // The disk has lost the row. Scrubbing will repair that; until then another replica must answer.
-    if (orders->empty() || orders->front().number != number) co_return Errc::storage_failed;
-    answer.order = std::move(orders->front());
+    if (orders.empty() || orders.front().number != number) co_return Errc::storage_failed;
+    answer.order = std::move(orders.front());
     co_return answer;
 }
 
 awaitable<base::result<std::vector<shop::Order>>>
 OrderService::list(shop::OrderNumber after, std::size_t limit, base::TimePoint deadline) {
     const base::Selection selection{shop::OrderState::orders_table, static_cast<std::int64_t>(after), limit};
-    const auto rows = co_await read_archive(replica_, replica_.state(), selection, deadline);
-    if (!rows) co_return rows.error();
+    CO_TRY(rows, co_await read_archive(replica_, replica_.state(), selection, deadline));
     std::vector<shop::Order> orders;
-    for (const base::Row& row : *rows)
+    for (const base::Row& row : rows)
         orders.push_back(shop::OrderState::order_of(row));
     co_return orders;
 }
@@ -247,9 +245,8 @@ awaitable<base::result<SaleOutcomes>> OrderService::sell(std::vector<shop::Catal
     SaleOutcomes sold{{}, applied->took};
     sold.outcomes.reserve(sales.size());
     for (const std::string_view bytes : applied->outcomes) {
-        auto outcome = shop::decode_catalog_outcome(bytes);
-        if (!outcome) co_return outcome.error();
-        sold.outcomes.push_back(std::move(*outcome));
+        CO_TRY(outcome, shop::decode_catalog_outcome(bytes));
+        sold.outcomes.push_back(std::move(outcome));
     }
     co_return sold;
 }

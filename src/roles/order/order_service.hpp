@@ -104,7 +104,8 @@ private:
 /// this its executor's handlers.
 class OrderService final : private PurchaseBackends {
 public:
-    OrderService(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog);
+    OrderService(const NodeContext& context, OrderReplica& replica, cluster::LeaderClient& catalog,
+                 JournalReader& journal);
 
     /// Answers method::purchase, as PurchaseExecutor::execute(). not_ready while the replica does not serve:
     /// it may lack recent orders.
@@ -118,7 +119,6 @@ public:
     /// At most `limit` orders with numbers above `after`, by number, as far as this replica has applied them.
     boost::asio::awaitable<base::result<std::vector<shop::Order>>>
     list(shop::OrderNumber after, std::size_t limit, base::TimePoint deadline);
-    JournalReader& journal() { return journal_; }
 
     /// Refuses new purchases (stopping) and waits for pending ones.
     boost::asio::awaitable<void> drain(base::TimePoint deadline);
@@ -132,7 +132,7 @@ private:
     OrderReplica& replica_;
     cluster::LeaderClient& catalog_;
     PurchaseExecutor executor_;
-    JournalReader journal_;
+    JournalReader& journal_;
     bool draining_ = false;
 };
 

@@ -27,7 +27,7 @@ public:
           replica_(context.replica),
           shop_(context.link),
           stripe_(context.link, {call_spacing, call_spacing}),
-          refunds_(context, follower_options()) {}
+          refunds_(make_service(context, refund_follower())) {}
 
     void start() override {
         serve(node_.transport, method::note_stripe_account,
@@ -39,11 +39,11 @@ public:
     void stop() override {
         for (LeaderTask* task : {&watcher_, &sweeper_, &account_})
             task->stop();
-        refunds_.stop();
+        refunds_->stop();
     }
 
     std::vector<std::string> stuck() const override {
-        std::vector<std::string> all = refunds_.stuck();
+        std::vector<std::string> all = refunds_->stuck();
         const auto count =
             std::ranges::count_if(watched_, [](const auto& one) { return one.second.failures.is_stuck(); });
         if (count > 0 && watcher_.active())
@@ -212,7 +212,7 @@ private:
         if (!following_since_) {
             following_since_ =
                 journal->restored == shop::EntryNumber{} ? journal->head.number : before(journal->restored);
-            refunds_.start();
+            refunds_->start();
         }
         if (MUTANT("trusts-webhooks-alone")) co_return;
         if (!sweep_) sweep_ = std::make_unique<payments::Sweep>(node_, stripe_);
@@ -251,7 +251,7 @@ private:
 
     static shop::EntryNumber before(shop::EntryNumber entry) { return shop::EntryNumber{number(entry) - 1}; }
 
-    JournalFollower::Options follower_options() {
+    JournalFollower refund_follower() {
         return {.name = "refunds",
                 .first_cursor =
                     [this] {
@@ -305,7 +305,7 @@ private:
     OrderReplica& replica_;
     ShopLink& shop_;
     StripeLink stripe_;
-    JournalFollower refunds_;
+    std::unique_ptr<Service> refunds_;
     base::TimePoint account_refused_since_ = now(), next_review_{};
 
     std::map<shop::EntryNumber, Watched> watched_;
@@ -328,15 +328,10 @@ private:
     LeaderTask account_ = make_task({.name = "stripe", .failing_for = [this] { return refused_for(); }});
 };
 
-/// For a shop without Stripe.
-struct NoPaymentService final : Service {
-    void start() override {}
-};
-
 } // namespace
 
 std::unique_ptr<Service> make_payment_service(const ServiceContext& context) {
-    if (!StripeLink::is_configured(context.node)) return std::make_unique<NoPaymentService>();
+    if (!StripeLink::is_configured(context.node)) return nullptr;
     return std::make_unique<PaymentService>(context);
 }
 

@@ -37,9 +37,10 @@ std::unique_ptr<Service> make_customer_service(const ServiceContext& context);
 std::unique_ptr<Service> make_mailer(const ServiceContext& context);
 /// Stores, reads and removes images.
 std::unique_ptr<Service> make_image_service(const ServiceContext& context);
-/// Webhooks.
-std::unique_ptr<Service> make_notifier(const ServiceContext& context);
-/// Asks Stripe about open checkouts, and makes refunds.
+/// Webhooks to one endpoint. Null in a process that calls no other servers.
+std::unique_ptr<Service> make_notifier(const ServiceContext& context,
+                                       const cluster::WebhookEndpoint& endpoint);
+/// Asks Stripe about open checkouts, and makes refunds. Null in a shop without Stripe.
 std::unique_ptr<Service> make_payment_service(const ServiceContext& context);
 
 /// The personal data with this id, as far as this replica has applied it. Nothing when it is erased.
