@@ -111,7 +111,6 @@ public:
     std::vector<FileNote> notes() const;
     const files::Notes& findings() const { return notes_; }
     const record::Patch<Book>& defaults() const { return values_.defaults(); }
-    const std::vector<std::string>& ignored_columns() const { return notes_.ignored_columns(); }
 
 private:
     /// Calls `read`, and adds the likely encoding or the columns to its errors.
@@ -182,7 +181,7 @@ void CatalogFile::Reader::require_topic_and_price() {
     std::string text = "has no " + files::join(missing, " and no ") +
                        (missing.back() == "price" ? why_no_price : "") + "; " +
                        values_.defaults_option(missing) + " gives all its books the same";
-    if (!ignored_columns().empty())
+    if (!notes_.ignored_columns().empty())
         text += ", and --columns=" + files::join(missing, "=NAME,") + "=NAME takes another column";
     CatalogFileError error(text, "missing-values");
     error.missing = std::move(missing);
@@ -262,7 +261,7 @@ const record::Patch<Book>& CatalogFile::defaults() const {
 }
 
 const std::vector<std::string>& CatalogFile::ignored_columns() const {
-    return reader_->ignored_columns();
+    return reader_->findings().ignored_columns();
 }
 
 } // namespace bookstore::shop

@@ -129,12 +129,9 @@ shop::ByteSource RepeatableInput::open() {
 
 bool RepeatedRows::is_repeated(const shop::BookRow& row) {
     const std::string identity = shop::identity_of(row.book);
-    return !identity.empty() && remember(identity) && (!gives(row, "id") || !row.book.isbn.empty());
-}
-
-bool RepeatedRows::remember(const std::string& key) {
-    const std::size_t hash = std::hash<std::string>()(key);
-    if (hashes_.contains(hash)) return true;
+    if (identity.empty()) return false;
+    const std::size_t hash = std::hash<std::string>()(identity);
+    if (hashes_.contains(hash)) return !gives(row, "id") || !row.book.isbn.empty();
     if (hashes_.size() < capacity_)
         hashes_.insert(hash);
     else

@@ -64,9 +64,6 @@ public:
     bool overflowed() const { return overflowed_; }
 
 private:
-    /// Returns true if the key was known.
-    bool remember(const std::string& key);
-
     std::size_t capacity_;
     boost::unordered_flat_set<std::size_t> hashes_;
     bool overflowed_ = false;

@@ -56,7 +56,7 @@ awaitable<int> list_orders(Context& context) {
     const std::string filters = order_filters(options);
     const auto limit = static_cast<std::size_t>(options.number("limit", 100, 1, 100'000));
     const bool skips_cancelled = options.has("unpaid") && !options.has("status"); // nobody owes their money
-    ListedOrders all;
+    roles::OrderList all;
     if (options.has("after"))
         all.next = static_cast<shop::OrderNumber>(options.number("after", 0, 1, shop::order_number_max));
     const int decimals = co_await shown_decimals(context);
@@ -66,7 +66,7 @@ awaitable<int> list_orders(Context& context) {
         std::string target = "/v1/orders?sort=newest&limit=" + std::to_string(wanted) + filters;
         if (all.next) target += "&after=" + decimal(*all.next);
         const http::Response response = co_await fetch(context.shop, std::move(target));
-        auto page = parse<ListedOrders>(response);
+        auto page = parse<roles::OrderList>(response);
         if (page.next && all.next && *page.next >= *all.next) fail_shape("the pages do not advance");
         for (roles::ShownOrder& order : page.orders)
             if (!skips_cancelled || order.status != shop::order_status::cancelled)
@@ -82,20 +82,17 @@ awaitable<int> list_orders(Context& context) {
 
 // ---- Sales ----
 
-struct SalesRow {
+struct SalesRow : roles::SalesFigures {
     std::string day = {}, title = {}, rate = {}, country = {}, method = {};
     ItemId item{};
-    std::int64_t copies = 0, takings = 0, refunds = 0, tax = 0;
     static constexpr auto fields() {
         using R = SalesRow;
         constexpr record::Rules optional{.optional = true};
         return list(field("day", &R::day, optional), field("title", &R::title, optional),
                     field("rate", &R::rate, optional), field("country", &R::country, optional),
-                    field("method", &R::method, optional), field("item", &R::item, optional),
-                    field("copies", &R::copies), field("takings", &R::takings), field("refunds", &R::refunds),
-                    field("tax", &R::tax));
+                    field("method", &R::method, optional), field("item", &R::item, optional)) +
+               SalesFigures::fields();
     }
-    bool operator==(const SalesRow&) const = default;
 };
 
 struct Sales {

@@ -129,7 +129,7 @@ awaitable<int> show_slips(Context& context) {
     for (std::optional<shop::OrderNumber> after = shop::OrderNumber{}; after;) {
         const http::Response response =
             co_await fetch(context.shop, "/v1/orders?needs=packing&limit=100&after=" + decimal(*after));
-        const auto page = parse<ListedOrders>(response);
+        const auto page = parse<roles::OrderList>(response);
         if (page.next && page.next <= after) fail_shape("the pages do not advance");
         after = page.next;
         TextLines numbers;

@@ -2,6 +2,7 @@
 /// \file
 /// Shared by the commands for orders, payments and sales. Text from the shop is made safe for a terminal.
 #include <bookstore/protocol/checkout_protocol.hpp>
+#include <bookstore/protocol/order_queries.hpp>
 
 #include "ctl/shop_api.hpp"
 
@@ -11,14 +12,6 @@ extern const Command orders_command, slip_command, receipt_command, sales_comman
     mails_command;
 /// Those and the commands that change an order, as the help lists them.
 std::vector<const Command*> order_commands();
-
-struct ListedOrders {
-    std::vector<roles::ShownOrder> orders;
-    std::optional<shop::OrderNumber> next = {};
-    static constexpr auto fields() {
-        return list(field("orders", &ListedOrders::orders), field("next", &ListedOrders::next));
-    }
-};
 
 /// "/v1/orders/N" for the command's first argument. Throws UsageError.
 std::string order_path(const Context& context);

@@ -103,10 +103,8 @@ boost::asio::awaitable<int> run_settings(Context& context) {
         const int decimals = co_await fetch_decimals(context.shop);
         const auto current =
             with_json(response, [](const boost::json::value& all) { return all.as_object(); });
-        http::ClientRequest request;
-        request.verb = http::Verb::patch;
-        request.target = "/v1/settings";
-        request.body = boost::json::serialize(settings_patch(arguments, current, decimals));
+        auto request = request_to(http::Verb::patch, "/v1/settings",
+                                  boost::json::serialize(settings_patch(arguments, current, decimals)));
         request.headers.emplace_back("Idempotency-Key", context.random.uuid());
         const auto edits_list = [](const std::string& argument) {
             return argument.starts_with("deliveries.");
