@@ -6,6 +6,7 @@
 #include <bookstore/outside/network.hpp>
 
 #include "unit/api/samples.hpp"
+#include "unit/cluster/config_fixture.hpp"
 
 namespace bookstore::api::findings_test {
 
@@ -27,17 +28,14 @@ election-ms = 1000
 heartbeat-ms = 400
 )";
 
-void report_backup(Shop& shop) {
-    for (const char* replica : {"catalog-0", "order-0"})
-        shop.peer.at(replica).post("/v1/backup-stored").expect(204);
-}
-
+/// Without "backup-missing", which every new shop has.
 Texts codes_at(Shop& shop, const std::string& frontend = "frontend-0") {
     Texts codes;
     const boost::json::value found =
         shop.guest.at(frontend).get("/v1/findings").expect(200).json("/findings");
     for (const boost::json::value& finding : found.as_array())
         codes.emplace_back(finding.at("code").as_string());
+    std::erase(codes, "backup-missing");
     std::ranges::sort(codes);
     codes.erase(std::unique(codes.begin(), codes.end()), codes.end());
     return codes;
@@ -56,10 +54,9 @@ Texts host(int id) {
 
 const std::string one_is_down = "A server of the shop does not answer", all_well = "All is well again";
 
-TEST_CASE("a host that dies causes one mail, and its return another", "[api][findings]") {
+TEST_CASE("a host that dies causes one mail, and its return another", "[api][findings][heavy]") {
     const int dead = GENERATE(0, 2); // the first frontend is the one that mails
     Shop shop({.catalogs = 3, .orders = 3, .frontends = 3, .settings = mailing});
-    report_backup(shop);
     shop.run_for(base::seconds(20));
     CHECK(codes_at(shop).empty());
     for (const std::string& process : host(dead))
@@ -81,7 +78,7 @@ TEST_CASE("a host that dies causes one mail, and its return another", "[api][fin
                Catch::Contains(R"(bookstored_finding{code="replica-down",severity="error"} 0)"));
 }
 
-TEST_CASE("a rolling restart causes no mail, also while a finding stands", "[api][findings]") {
+TEST_CASE("a rolling restart causes no mail, also while a finding stands", "[api][findings][heavy]") {
     Shop shop({.catalogs = 3, .orders = 1, .frontends = 2, .settings = mailing});
     const bool stands = GENERATE(false, true);
     if (stands) shop.kill("catalog-2");
@@ -118,7 +115,6 @@ TEST_CASE("without a majority the owner gets findings, and a mail in the shop's 
 
 TEST_CASE("a cut link is mailed, although the shop works around it", "[api][findings]") {
     Shop shop({.catalogs = 3, .settings = mailing});
-    report_backup(shop);
     shop.cut(shop.leader("catalog"), "order-0");
     shop.run_for(base::seconds(110));
     CHECK(codes_at(shop) == Texts{"detour"});
@@ -132,7 +128,6 @@ TEST_CASE("checkouts that fail are a finding", "[api][findings]") {
     for (int customer = 0; customer < 4; ++customer)
         check_out(shop).expect(503);
     shop.restart("order-0");
-    report_backup(shop);
     shop.run_for(base::seconds(16));
     CHECK(codes_at(shop) == Texts{"sales-fail"});
     shop.run_for(minutes(2));
@@ -141,7 +136,6 @@ TEST_CASE("checkouts that fail are a finding", "[api][findings]") {
 
 TEST_CASE("a mail that the server refuses is a finding, and is sent later", "[api][findings]") {
     Shop shop({.catalogs = 3, .settings = mailing});
-    report_backup(shop);
     int status = 451;
     shop.outside.mail_server = [&](const std::string&) { return outside::Reply{status}; };
     shop.kill("catalog-2");
@@ -163,16 +157,29 @@ TEST_CASE("the staff's address gets the mails, unless alerts says none", "[api][
 }
 
 TEST_CASE("a healthy week causes no mail", "[.][week]") {
-    Shop shop({.catalogs = 3, .orders = 3, .frontends = 1, .settings = mailing});
+    // The replicas note the time of a backup in their data directory.
+    const cluster::TemporaryFile name("");
+    const std::filesystem::path folder = name.name() + ".data";
+    for (const char* group : {"catalog", "order"})
+        std::filesystem::create_directories(folder / group);
+    const std::string slow_timers =
+        "[health]\ninterval-ms = 15000\n[consensus]\nelection-ms = 10000\nheartbeat-ms = 4000\n"
+        "[cache]\nlease-ms = 20000\nlease-renewal-ms = 8000\n[http]\nrequest-ms = 30000\n";
+    Shop shop({.catalogs = 3,
+               .orders = 3,
+               .settings = mailing.substr(0, mailing.find("[health]")) + slow_timers +
+                           "[process]\ndata-dir = " + folder.string()});
     shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 1000}]})").expect(200);
     for (int hour = 0; hour < 7 * 24; ++hour) {
-        if (hour % 24 == 14) report_backup(shop); // at night
+        for (const char* replica : {"catalog-0", "order-0"})
+            if (hour % 24 == 14) shop.peer.at(replica).post("/v1/backup-stored").expect(204); // at night
         check_out(shop).expect(201);
         if (hour % 5 > 0)
             shop.staff.post("/v1/orders/" + std::to_string(hour + 1) + "/payment", "{}").expect(200);
         shop.run_for(minutes(60));
-        REQUIRE(subjects(shop).empty());
+        REQUIRE(subjects(shop) == Texts{});
     }
+    std::filesystem::remove_all(folder);
     CHECK(codes_at(shop).empty());
 }
 
