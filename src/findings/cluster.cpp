@@ -142,11 +142,11 @@ void check_reloads_and_warnings(const Facts& facts, Check& check) {
                                       "on its host, journalctl -u " + unit_of(process) +
                                           " says why; correct that, and reload again"});
         });
-    for_each_text(facts, "bookstored_config_warning_info", "warning",
-                  [&](const std::string& warning, const std::string& where) {
-                      check.findings.push_back({"config-warning", Severity::warning, where, warning,
-                                                "change the configuration, and restart these processes"});
-                  });
+    for (const char* metric : {"bookstored_config_warning_info", "bookstored_ignored_address_info"})
+        for_each_text(facts, metric, "warning", [&](const std::string& warning, const std::string& where) {
+            check.findings.push_back({"config-warning", Severity::warning, where, warning,
+                                      "change the configuration, and restart these processes"});
+        });
 }
 
 /// The keys in the frontends' files that saved settings override.
@@ -253,11 +253,14 @@ void check_configuration(const Facts& facts, Check& check) {
             check.findings.push_back(
                 {"config-differs", Severity::warning, place_of(process), differences[process.name],
                  "use the same configuration file on all hosts, then systemctl restart " + unit_of(process)});
+    const bool is_new = highest(facts, "bookstored_never_had_checkout") > 0;
     for (const Process& frontend : facts.processes)
         if (roles::member_or_default<bool>(frontend.status, "closed"))
             check.findings.push_back(
-                {"shop-closed", Severity::warning, place_of(frontend),
-                 "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
+                {is_new ? "shop-not-open" : "shop-closed", Severity::warning, place_of(frontend),
+                 is_new
+                     ? "is closed to customers: no payment is chosen yet"
+                     : "is closed to customers: the shop has had a checkout, but checkout.payment is not set",
                  "choose a payment in the back office's settings; checkout.sell-without-payment = yes gives "
                  "copies away instead"});
     for (const Process& frontend : facts.processes)

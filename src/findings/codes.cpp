@@ -31,6 +31,7 @@ constexpr Kind kinds[] = {
     {"foreign-data"},
 
     {"shop-closed", Effect::no_orders},
+    {.code = "shop-not-open", .effect = Effect::no_orders, .is_mailed = false}, // the owner still prepares it
     {"stripe-missing", Effect::some},
     {"config-unsafe"},
     {"config-differs", Effect::none, hours(1)},

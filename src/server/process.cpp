@@ -411,10 +411,16 @@ void Process::listen() {
     if (std::ranges::none_of(sockets_, &Systemd::Socket::is_public)) return;
     base::log::info("listening for the public",
                     {{"address", addresses_of(public_server_)}, {"from", "systemd"}});
-    for (const net::Endpoint& address : config_.public_addresses)
-        if (std::ranges::count(public_server_.addresses(), address.port, &net::Endpoint::port) == 0)
-            base::log::warning("ignoring an address of frontend.public: add it to the socket unit",
-                               {{"address", to_string(address)}});
+    for (const net::Endpoint& address : config_.public_addresses) {
+        if (std::ranges::count(public_server_.addresses(), address.port, &net::Endpoint::port) > 0) continue;
+        base::log::warning("ignoring an address of frontend.public: add it to the socket unit",
+                           {{"address", to_string(address)}});
+        const std::string warning = "frontend.public: the socket unit lacks " + to_string(address);
+        metrics_
+            .gauge("bookstored_ignored_address_info", "1 for each address that is not served.",
+                   {{"warning", warning}})
+            .Set(1);
+    }
 }
 
 void Process::wait_for_signal() {

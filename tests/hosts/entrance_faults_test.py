@@ -15,7 +15,7 @@ def expect(*wanted: str) -> None:
     def found() -> list[str]:
         checks = json.loads(on(1, 'bookstorectl --output=json doctor', None))['checks']
         return sorted(f"{one['severity']} {one['code']}" for check in checks for one in check['findings']
-                      if not one['code'].startswith(('backup', 'shop-closed')))
+                      if not one['code'].startswith(('backup', 'shop-not-open')))
     wait_until(lambda: found() == sorted(wanted), f'the findings {wanted}')
 
 

@@ -156,6 +156,26 @@ TEST_CASE("the staff's address gets the mails, unless alerts says none", "[api][
     CHECK(shop.outside.mails.size() == (line.empty() ? 1 : 0));
 }
 
+TEST_CASE("a shop without a payment causes a mail only if it has sold before", "[api][findings]") {
+    const bool has_sold = GENERATE(false, true);
+    Shop shop({.settings = mailing});
+    if (has_sold) check_out(shop).expect(201);
+    shop.staff.patch("/v1/settings", R"({"payments": []})").expect(200);
+    shop.run_for(base::seconds(90));
+    CHECK(codes_at(shop) == Texts{has_sold ? "shop-closed" : "shop-not-open"});
+    CHECK(subjects(shop) == (has_sold ? Texts{"The shop offers no way to pay"} : Texts{}));
+}
+
+TEST_CASE("a limit that refuses one customer causes a mail", "[api][findings]") {
+    Shop shop({.settings = mailing});
+    shop.staff.patch("/v1/settings", R"({"unpaid_max": 1})").expect(200);
+    check_out(shop).expect(201);
+    check_out(shop, cart("{}", "other@mail.example")).expect(429);
+    shop.run_for(base::seconds(90));
+    REQUIRE(subjects(shop).size() == 1);
+    CHECK_THAT(shop.outside.mails_to(owner)[0].text, Catch::Contains("[unpaid-orders-at-limit]"));
+}
+
 TEST_CASE("a healthy week causes no mail", "[.][week]") {
     // The replicas note the time of a backup in their data directory.
     const cluster::TemporaryFile name("");
