@@ -17,7 +17,8 @@ from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, free_ports, long
 
 class ShopTest(unittest.TestCase):
     def make_shop(self, orders=1, **more):
-        self.shop = self.enterContext(Shop(1, orders, 1, CHECKOUT + QUICK_ELECTIONS, books=BOOKS, credentials=True, **more))
+        self.shop = self.enterContext(Shop(1, orders, 1, CHECKOUT + QUICK_ELECTIONS, books=BOOKS,
+                                           credentials=True, **more))
         return self.shop
 
     def configure(self, text):
@@ -38,7 +39,8 @@ class ShopTest(unittest.TestCase):
 
     def wait_orders(self, number, orders):
         wait_until(lambda: any(f'{number:06}-' in line and f' {orders} orders' in line for line in
-                               ctl(self.shop, 'verify', self.follower.folder, status=None).splitlines()), what='the orders')
+                               ctl(self.shop, 'verify', self.follower.folder, status=None).splitlines()),
+                   what='the orders')
 
     def wait_finding(self, words, present=True):
         wait_until(lambda: (words in ctl(self.shop, 'doctor', status=None)) == present, what=words)
@@ -48,9 +50,11 @@ class BareHosts(ShopTest):
     def test_a_backup_alone_gives_the_same_shop_with_new_secrets(self):
         shop = self.make_shop()
         unused = self.enterContext(socket.create_server(('127.0.0.1', 0))).getsockname()[1]
-        secrets = {'key': 'sk_test_secret1', 'events': 'whsec_secret2', 'password': 'secret3', 'hook': 'whsec_' + 32 * 'A'}
+        secrets = {'key': 'sk_test_secret1', 'events': 'whsec_secret2', 'password': 'secret3',
+                   'hook': 'whsec_' + 32 * 'A'}
         key, events, password, hook = (shop._write_private(*secret) for secret in secrets.items())
-        self.configure(f'[stripe]\napi-url = http://127.0.0.1:{unused}\nsecret-key-file = {key}\nwebhook-secret-file = {events}\n'
+        self.configure(f'[stripe]\napi-url = http://127.0.0.1:{unused}\nsecret-key-file = {key}\n'
+                       f'webhook-secret-file = {events}\n'
                        f'[mail]\nserver = smtp://127.0.0.1:{unused}\nfrom = shop@example.org\nuser = secret3\n'
                        f'password-file = {password}\n[webhook]\nendpoint = http://127.0.0.1:{unused} {hook}\n'
                        '[shop]\nname = "Books #1"\n')
@@ -108,7 +112,8 @@ class BareHosts(ShopTest):
         rehearsal = self.bare(*command, '--rehearsal')
         self.assertEqual((3, 0), (rehearsal.count('--rehearsal'), rehearsal.count('entrance')))
         self.assertIn('1 orders', self.bare('verify', RELEASES / 'described'))
-        self.assertIn('--config is missing', self.bare('restore', RELEASES / 'level10' / 'backup.shop', '--hosts=a', status=2))
+        older = RELEASES / 'level10' / 'backup.shop'
+        self.assertIn('--config is missing', self.bare('restore', older, '--hosts=shop-1', status=2))
 
     def test_a_backup_goes_on_when_its_source_dies(self):
         shop = self.make_shop()
@@ -124,7 +129,8 @@ class BareHosts(ShopTest):
                     polls.append(self.path)
                     return
                 body = json.dumps(heartbeat if self.command == 'GET' else {'backup': 'name'}).encode()
-                self.wfile.write(b'HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s' % (len(body), body))
+                self.wfile.write(b'HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n' % len(body))
+                self.wfile.write(body)
 
             do_POST = do_DELETE = do_GET
 
@@ -158,7 +164,8 @@ class Following(ShopTest):
         for process in shop.processes.values():
             if process is not shop['order', 0]:
                 process.start()
-        wait_until(lambda: 'tls.cert-file' in (follower.sets()[0] / 'description').read_text(), what='the new description')
+        description = follower.sets()[0] / 'description'
+        wait_until(lambda: 'tls.cert-file' in description.read_text(), what='the new description')
         self.follower.kill()
         self.follow(first)
 
@@ -182,7 +189,8 @@ class Following(ShopTest):
         shop.start()
         check_out(shop, 'first')
         follower = self.follow()
-        before = datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=2))).isoformat(timespec='milliseconds')
+        zone = datetime.timezone(datetime.timedelta(hours=2))
+        before = datetime.datetime.now(zone).isoformat(timespec='milliseconds')
 
         def copy_all(source, target):
             for process in shop.processes.values():
