@@ -99,7 +99,6 @@ class Life(DomainTest):
         return [one for one, status in zip(answered, statuses, strict=True) if status != '200']
 
     def change_the_domain(self):
-        self.customer.communicate(timeout=TIMEOUT_S)
         for host in (*ALL, OUTSIDE):
             on(host, f'echo {SHARED} pages.example >>/etc/hosts')
         on(1, 'bookstorectl host entrance --domain=pages.example --run')
@@ -129,9 +128,8 @@ class Life(DomainTest):
             self.reinstall(2)
             follow_block(1, with_same_name)
         self.assert_healthy((1, 2, SPARE))
-        self.assertEqual([], self.lost_checkouts())
-        on(1, 'bookstorectl audit --wait=60')
 
+        restore, audit = blocks_of('Restore')
         with self.step('all hosts are lost, and restored'):
             cut = time.monotonic()
             for host in (1, 2, SPARE):
@@ -139,8 +137,9 @@ class Life(DomainTest):
             for host in ALL:
                 self.reinstall(host)
             on(OUTSIDE, 'systemctl stop bookstored-follow && rm /etc/bookstored/*')
-            for block in blocks_of('Restore')[:2]:
-                follow_block(OUTSIDE, block)
+            follow_block(OUTSIDE, restore)
+        self.customer.communicate(timeout=TIMEOUT_S)    # the audit needs a quiet moment
+        follow_block(OUTSIDE, audit)
         self.assert_healthy(ALL)
         self.assertIn('completed, paid', on(1, f'{AS_STAFF} order 1'))
         lost = self.lost_checkouts()
