@@ -212,6 +212,7 @@ std::string description_of(const std::filesystem::path& backup) {
 }
 
 bool has_entry(const std::filesystem::path& file, shop::Cursor entry) {
+    if (first_entry_of(file) == 0) return entry == shop::Cursor{}; // it may lack the table
     Database database(database_name(file), Database::Access::immutable);
     const std::string sql = "SELECT coalesce(max(hash), 0) FROM journal WHERE number = ";
     return entry == shop::Cursor{} ||

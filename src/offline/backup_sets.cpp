@@ -78,7 +78,8 @@ void mark_sets_ahead_of(const BackupSet& newer, const std::vector<BackupSet>& se
             has_entry(newer.backup(), {shop::EntryNumber{entry}, hash}))
             std::filesystem::remove(set.ahead_mark());
     }
-    if (const shop::Cursor last = last_entry_of(sets.back()); !has_entry(newer.backup(), last))
+    const shop::Cursor last = last_entry_of(sets.back());
+    if (!has_entry(newer.backup(), last) && last_entry_of(newer) != last)
         write_whole_file(sets.back().ahead_mark(),
                          std::to_string(number(last.number)) + " " + std::to_string(last.hash) + "\n");
 }
