@@ -54,7 +54,7 @@ bookstore_layer(roles/order    NEEDS roles/compat roles/link roles/group papers 
 bookstore_layer(roles/frontend NEEDS roles/compat roles/link roles/group findings papers ${below_roles} LIBRARIES ZLIB::ZLIB)
 bookstore_embed(roles/frontend docs/openapi.json roles::frontend::openapi_json)
 bookstore_embed_folder(roles/frontend src/web/dist/bookstored roles::frontend::web_files)
-bookstore_layer(server NEEDS roles/frontend roles/order roles/catalog roles/group ${below_roles} LIBRARIES PkgConfig::systemd)
+bookstore_layer(server NEEDS roles/frontend roles/order roles/catalog roles/group findings ${below_roles} LIBRARIES PkgConfig::systemd)
 
 bookstore_layer(ctl NEEDS legacy offline findings papers ${below_roles})
 bookstore_layer(lab NEEDS ctl verify ${below_roles})

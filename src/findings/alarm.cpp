@@ -77,7 +77,7 @@ void Alarm::observe(std::vector<Finding> found, base::TimePoint now, base::WallT
     const base::Duration step =
         std::min<base::Duration>(now - observed_at_.value_or(now), Kind::usual_patience / 2);
     observed_at_ = now;
-    if (!is_open_ && now - mailed_at_ > reminder_interval) calm_ = calm_min;
+    if (now - calm_grew_at_ > reminder_interval) calm_ = calm_min;
     for (auto& [key, one] : tracked_) {
         one.is_present = false;
         one.absent_for += step;
@@ -90,7 +90,9 @@ void Alarm::observe(std::vector<Finding> found, base::TimePoint now, base::WallT
         one = {std::move(finding), true, one.is_told, is_new ? base::Duration() : one.present_for + step};
     }
     std::erase_if(tracked_, [&](const auto& one) {
-        return one.second.absent_for >= (one.second.is_told ? calm_ : calm_min);
+        const bool is_over = one.second.absent_for >= (one.second.is_told ? calm_ : calm_min);
+        if (is_over && one.second.is_told) has_ended_ = true;
+        return is_over;
     });
 }
 
@@ -134,15 +136,19 @@ void Alarm::mailed(const std::vector<Finding>& mail, base::TimePoint now) {
     told_error_ = std::ranges::any_of(
         tracked_, [](const auto& one) { return one.second.is_told && is_error(one.first); });
     is_open_ = !mail.empty();
-    if (!is_open_) calm_ = std::min(2 * calm_, calm_max);
+    if (std::exchange(has_ended_, false)) {
+        calm_ = std::min(2 * calm_, calm_max);
+        calm_grew_at_ = now;
+    }
     mailed_at_ = now;
     not_before_ = now + mail_gap_min;
 }
 
 void Alarm::hand_over() {
+    if (told_error_) return;
     for (auto& [key, one] : tracked_)
         one.is_told = false;
-    is_open_ = told_error_ = false;
+    is_open_ = false;
 }
 
 std::string Alarm::memo() const {

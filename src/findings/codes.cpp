@@ -24,6 +24,7 @@ constexpr Kind kinds[] = {
     {"frontend-on-probation"},
     {"catalog-no-leader", Effect::closed},
     {"order-no-leader", Effect::no_orders},
+    {"no-frontend", Effect::closed}, // only a replica raises it
     {"votes-missing", Effect::none, minutes(15)},
     {"members-refused", Effect::none, minutes(15)},
     {"members-changing", Effect::none, hours(1)},

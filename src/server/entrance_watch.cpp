@@ -67,7 +67,7 @@ ProxyAnswer ask_own_proxy(const std::string& domain, std::stop_token stop) {
 
 /// The service may not list addresses, which needs netlink. With ip_nonlocal_bind, only connect() fails for
 /// the address of another host. Sends nothing.
-bool holds_address(const std::string& address) {
+bool holds_address(const std::string& address) try {
     boost::asio::io_context loop;
     boost::asio::ip::udp::socket socket(loop);
     boost::system::error_code error;
@@ -76,6 +76,8 @@ bool holds_address(const std::string& address) {
     if (!error) socket.bind({ip, 0}, error);
     if (!error) socket.connect({ip, 9}, error);
     return !error;
+} catch (const boost::system::system_error&) { // no file can be opened
+    return false;
 }
 
 /// The service sees no other process, but it sees keepalived's raw socket for IP protocol 112.

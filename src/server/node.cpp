@@ -14,6 +14,7 @@
 #include "roles/catalog/catalog_loader.hpp"
 #include "roles/group/clock_exchange.hpp"
 #include "roles/group/group_member.hpp"
+#include "server/frontend_watch.hpp"
 #include "server/process_metrics.hpp"
 
 namespace bookstore::server {
@@ -194,9 +195,12 @@ std::vector<std::unique_ptr<Node>> make_nodes(const NodeContext& host, const Dis
     const NodeContext context = host.with(*host.time, transport);
     std::vector<std::unique_ptr<Node>> nodes;
     nodes.push_back(make_clock_exchange(host.with(host.scheduler, transport)));
-    if (context.config.role == Role::catalog) nodes.push_back(make_catalog_node(context, disks.open));
-    if (context.config.role == Role::order) nodes.push_back(make_order_node(context, disks.open));
-    if (context.config.role == Role::frontend) {
+    if (context.config.role != Role::frontend) {
+        auto replica =
+            (context.config.role == Role::catalog ? make_catalog_node : make_order_node)(context, disks.open);
+        nodes.push_back(make_frontend_watch(context, *replica, disks.alarm));
+        nodes.push_back(std::move(replica));
+    } else {
         nodes.push_back(make_tie_breaker_host(context, Role::catalog, &make_catalog_node, disks));
         nodes.push_back(make_tie_breaker_host(context, Role::order, &make_order_node, disks));
         nodes.push_back(make_frontend_node(context, std::move(probe), disks.alarm));

@@ -66,15 +66,30 @@ def a_replica_is_paused(shop):
     shop['catalog', 2].signal(signal.SIGCONT)
 
 
-@fault(THREE_CATALOGS)
-def a_replica_crashes_every_ten_seconds(shop):
+def crashing(shop, process, life_s):
     def crash():
-        shop['catalog', 2].kill()
+        time.sleep(life_s - 10)
+        process.kill()
         time.sleep(2)
-        shop['catalog', 2].start()
+        process.start()
     shop.every_round = crash
     yield
     shop.every_round = None
+
+
+@fault(THREE_CATALOGS)
+def a_replica_crashes_every_ten_seconds(shop):
+    yield from crashing(shop, shop['catalog', 2], 10)
+
+
+@fault(ONE_HOST)
+def the_only_frontend_crashes_every_thirty_seconds(shop):
+    yield from crashing(shop, shop.frontend(), 30)
+
+
+@fault(ONE_HOST)
+def the_only_frontend_dies(shop):
+    yield from killed(shop.of('frontend'))
 
 
 @fault(ONE_HOST)

@@ -14,8 +14,7 @@ class Alarm {
 public:
     /// A finding that returns within this time is the same one. So a crash loop counts as a lasting fault.
     static constexpr base::Duration calm_min = std::chrono::minutes(2);
-    /// The calm before "all is well" doubles with each such mail, so that a fault that comes and goes causes
-    /// few.
+    /// The calm doubles with each mail after the end of a finding, so a fault that comes and goes causes few.
     static constexpr base::Duration calm_max = std::chrono::hours(4);
     static constexpr base::Duration mail_gap_min = std::chrono::minutes(2);
     static constexpr base::Duration retry_pause = std::chrono::seconds(30);
@@ -37,7 +36,8 @@ public:
     void mail_failed(base::TimePoint now) { not_before_ = now + retry_pause; }
     /// Whether the last mail had findings.
     bool is_open() const { return is_open_; }
-    /// Forgets what was mailed, because another process reports to the owner now.
+    /// Forgets what was mailed, because another process reports to the owner now. An error stays until its
+    /// end is mailed.
     void hand_over();
     /// What was mailed, as a short text.
     std::string memo() const;
@@ -53,9 +53,10 @@ private:
 
     std::map<std::string, Tracked> tracked_; ///< by severity, code and place
     std::optional<base::TimePoint> observed_at_;
-    base::TimePoint mailed_at_{}, not_before_{};
+    base::TimePoint mailed_at_{}, not_before_{}, calm_grew_at_{};
     base::Duration calm_ = calm_min;
     bool is_open_ = false, told_error_ = false;
+    bool has_ended_ = false; ///< a mailed finding, since the last mail
 };
 
 /// The mail to `settings.alerts` with these findings, in the shop's language. `sender` names the process.

@@ -76,7 +76,8 @@ void CatalogMaintenance::observe() {
         key_age_seen_ = now;
     }
     key_memory_.Set(static_cast<double>(state.sales_bytes()) / static_cast<double>(state.memory_max()));
-    const shop::Settings& settings = state.settings() != nullptr ? *state.settings() : context_.config.settings;
+    const shop::Settings& settings =
+        state.settings() != nullptr ? *state.settings() : context_.config.settings;
     for (const shop::LimitUse& limit : state.limits(settings))
         limits_.measure(limit.name, limit.used, limit.max);
     check_tax_classes(settings.taxes);
@@ -85,7 +86,8 @@ void CatalogMaintenance::observe() {
 /// The check stays at such a book until it is corrected. The gauge keeps its value until the round ends, so
 /// that it does not fall to 0 between two such books.
 void CatalogMaintenance::check_tax_classes(const std::vector<shop::Tax>& taxes) {
-    const auto books = replica_.state().page(std::nullopt, checked_book_, taxes.empty() ? 0 : books_per_check);
+    const auto books =
+        replica_.state().page(std::nullopt, checked_book_, taxes.empty() ? 0 : books_per_check);
     for (const shop::StoredBook* book : books) {
         const std::string name = base::lower_ascii(book->book().tax_class);
         const auto has_name = [&](const shop::Tax& tax) { return base::lower_ascii(tax.tax_class) == name; };

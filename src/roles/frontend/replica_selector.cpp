@@ -15,7 +15,11 @@ using cluster::ReplicaState;
 using cluster::Role;
 
 ReplicaSelector::ReplicaSelector(const NodeContext& context, cluster::HealthMonitor& monitor)
-    : levels(context, monitor), limits(context.metrics, context.scheduler), config_(context.config), scheduler_(context.scheduler), monitor_(monitor) {}
+    : levels(context, monitor),
+      limits(context.metrics, context.scheduler),
+      config_(context.config),
+      scheduler_(context.scheduler),
+      monitor_(monitor) {}
 
 std::optional<unsigned> ReplicaSelector::next(Role role, std::optional<unsigned> avoided) {
     const auto now = scheduler_.now();
@@ -158,7 +162,8 @@ Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
         if (!attempts.failed(*attempt, answer.error())) break;
         retries.Increment();
     }
-    if (finds_order || called.number == method::store_customer.number) selector.note_refusal(attempts.failure());
+    if (finds_order || called.number == method::store_customer.number)
+        selector.note_refusal(attempts.failure());
     co_return attempts.failure();
 }
 

@@ -15,6 +15,7 @@ namespace {
 using boost::asio::awaitable;
 
 constexpr base::Duration facts_lifetime = base::seconds(1); ///< limits the calls that requests cause
+constexpr std::size_t restarts_of_crash_loop = 3; ///< such a frontend may never live long enough to mail
 constexpr base::Duration sales_window = std::chrono::minutes(2), restarts_window = std::chrono::minutes(15);
 
 /// For a process that has not reported since its state changed.
@@ -32,6 +33,58 @@ boost::json::value time_or_null(double seconds) {
 
 } // namespace
 
+AlarmMailer::AlarmMailer(const NodeContext& context, Memo memo)
+    : can_mail(context.outside != nullptr && !context.config.mail.alerts.empty()),
+      alarm(memo.at_start),
+      context_(context),
+      memo_(std::move(memo)),
+      open_(context.metrics.gauge("bookstored_alarm_open",
+                                  "1 if this process's last mail to the owner had findings.")),
+      failing_(context.metrics.gauge("bookstored_alarm_failing",
+                                     "1 while this process cannot send a mail about findings.")) {
+    open_.Set(alarm.is_open() ? 1 : 0);
+    context.metrics.gauge("bookstored_alarm_enabled", "1 if this process can mail findings to the owner.")
+        .Set(can_mail ? 1 : 0);
+}
+
+awaitable<void> AlarmMailer::send_due(const shop::Settings& settings) {
+    const auto found = alarm.due(context_.scheduler.now());
+    if (!can_mail || is_sending_ || !found) co_return;
+    const cluster::Config& config = context_.config;
+    papers::Shop seller = papers::Shop::of(config, settings);
+    if (!config.public_office && !config.public_addresses.empty())
+        seller.url.clear(); // it has no back office
+    outside::Mail message =
+        findings::alarm_mail(config.mail, seller, *found, config.name() + " (" + config.self().host + ")",
+                             context_.scheduler.wall_now());
+    is_sending_ = true;
+    const outside::Reply reply = co_await context_.outside->send(
+        config.mail, std::move(message), context_.scheduler.now() + std::chrono::minutes(1));
+    is_sending_ = false;
+    if (outside::result_of_mail(reply) == outside::MailResult::sent) {
+        base::log::info("mailed the findings to the owner", {{"findings", found->size()}});
+        alarm.mailed(*found, context_.scheduler.now());
+        failing_.Set(0);
+        co_return;
+    }
+    if (!is_failing())
+        base::log::error("cannot mail the findings to the owner, will keep trying",
+                         {{"reason", outside::describe_mail_failure(reply)}});
+    alarm.mail_failed(context_.scheduler.now());
+    // A frontend tries until it has mailed this finding, too. A replica could never end it.
+    failing_.Set(config.role == cluster::Role::frontend ? 1 : 0);
+}
+
+void AlarmMailer::remember() {
+    open_.Set(alarm.is_open() ? 1 : 0);
+    if (std::string text = alarm.memo(); text != memo_.at_start && memo_.keep)
+        memo_.keep(memo_.at_start = std::move(text));
+}
+
+bool AlarmMailer::is_failing() const {
+    return failing_.Value() > 0;
+}
+
 Watcher::Watcher(const NodeContext& context, cluster::HealthMonitor& monitor, const SettingsCache& settings,
                  const FrontendMetrics& metrics, std::function<boost::json::object()> status, Memo memo)
     : context_(context),
@@ -39,15 +92,8 @@ Watcher::Watcher(const NodeContext& context, cluster::HealthMonitor& monitor, co
       settings_(settings),
       metrics_(metrics),
       status_(std::move(status)),
-      memo_(std::move(memo)),
-      alarm_open_(context.metrics.gauge("bookstored_alarm_open",
-                                        "1 if this frontend's last mail to the owner had findings.")),
-      alarm_failing_(context.metrics.gauge("bookstored_alarm_failing",
-                                           "1 while this frontend cannot send a mail about findings.")) {
+      mailer_(context, std::move(memo)) {
     facts_.of_frontend = true;
-    alarm_open_.Set(alarm_.is_open() ? 1 : 0);
-    context.metrics.gauge("bookstored_alarm_enabled", "1 if this frontend can mail findings to the owner.")
-        .Set(can_mail_ ? 1 : 0);
 }
 
 void Watcher::start() {
@@ -89,6 +135,7 @@ awaitable<void> Watcher::ask(std::string name, net::Endpoint endpoint) {
                                               context_.scheduler.now() + call_time);
     // The heartbeats speak for an earlier release.
     const auto known = std::ranges::find(facts_.processes, name, &findings::Process::name);
+    if (known != facts_.processes.end() && lacks_method(report)) known->failure.clear();
     if (known != facts_.processes.end() && !lacks_method(report)) {
         *known = {std::move(name), std::move(endpoint), report ? "" : report.error().message()};
         if (report) {
@@ -137,7 +184,7 @@ std::vector<findings::Finding> Watcher::examine(boost::json::object status) {
 boost::json::array Watcher::shown_findings(boost::json::object status) {
     boost::json::array shown;
     for (findings::Finding& finding : examine(std::move(status))) {
-        finding.since = alarm_.since(finding).value_or(context_.scheduler.wall_now());
+        finding.since = mailer_.alarm.since(finding).value_or(context_.scheduler.wall_now());
         shown.push_back(findings::to_json(finding));
     }
     return shown;
@@ -188,14 +235,10 @@ awaitable<void> Watcher::round() {
     count_recent_events();
     co_await wait_for_answers();
     if (is_stopped_) co_return;
-    alarm_.observe(examine(status_()), context_.scheduler.now(), context_.scheduler.wall_now());
+    mailer_.alarm.observe(examine(status_()), context_.scheduler.now(), context_.scheduler.wall_now());
     show_lasting();
-    if (!can_mail_ || is_mailing_) co_return;
-    auto due = is_responsible() ? alarm_.due(context_.scheduler.now()) : std::nullopt;
-    if (due) co_await mail(std::move(*due));
-    alarm_open_.Set(alarm_.is_open() ? 1 : 0);
-    if (std::string text = alarm_.memo(); text != memo_.at_start && memo_.keep)
-        memo_.keep(memo_.at_start = std::move(text));
+    if (is_responsible()) co_await mailer_.send_due(settings_.last()->settings);
+    mailer_.remember();
 }
 
 /// The rules see one moment, so these events become metrics.
@@ -225,7 +268,7 @@ void Watcher::count_recent_events() {
 
 void Watcher::show_lasting() {
     const std::vector<prometheus::Gauge*> before = std::exchange(raised_, {});
-    for (const findings::Finding& finding : alarm_.lasting()) {
+    for (const findings::Finding& finding : mailer_.alarm.lasting()) {
         prometheus::Gauge& gauge = context_.metrics.gauge(
             "bookstored_finding", "1 while a finding with this code has outlasted its patience.",
             {{"code", finding.code}, {"severity", std::string(to_string(finding.severity))}});
@@ -247,37 +290,13 @@ bool Watcher::is_responsible() {
     for (const findings::Process& process : facts_.processes) {
         if (process.name == context_.config.name()) break;
         if (findings::total(process, "bookstored_alarm_enabled") == 0 ||
-            findings::total(process, "bookstored_alarm_failing") > 0)
+            findings::total(process, "bookstored_alarm_failing") > 0 ||
+            starts_[process.name].seen_at.size() >= restarts_of_crash_loop)
             continue;
         relieved_until_ = now + findings::Kind::usual_patience;
-        if (findings::total(process, "bookstored_alarm_open") > 0) alarm_.hand_over();
+        if (findings::total(process, "bookstored_alarm_open") > 0) mailer_.alarm.hand_over();
     }
-    return now >= relieved_until_ || alarm_.is_open() || alarm_failing_.Value() > 0;
-}
-
-awaitable<void> Watcher::mail(std::vector<findings::Finding> found) {
-    const cluster::Config& config = context_.config;
-    papers::Shop seller = papers::Shop::of(config, settings_.last()->settings);
-    if (!config.public_office && !config.public_addresses.empty())
-        seller.url.clear(); // it has no back office
-    outside::Mail message =
-        findings::alarm_mail(config.mail, seller, found, config.name() + " (" + config.self().host + ")",
-                             context_.scheduler.wall_now());
-    is_mailing_ = true;
-    const outside::Reply reply = co_await context_.outside->send(
-        config.mail, std::move(message), context_.scheduler.now() + std::chrono::minutes(1));
-    is_mailing_ = false;
-    if (outside::result_of_mail(reply) == outside::MailResult::sent) {
-        base::log::info("mailed the findings to the owner", {{"findings", found.size()}});
-        alarm_.mailed(found, context_.scheduler.now());
-        alarm_failing_.Set(0);
-        co_return;
-    }
-    if (alarm_failing_.Value() == 0)
-        base::log::error("cannot mail the findings to the owner, will keep trying",
-                         {{"reason", outside::describe_mail_failure(reply)}});
-    alarm_.mail_failed(context_.scheduler.now());
-    alarm_failing_.Set(1);
+    return now >= relieved_until_ || mailer_.alarm.is_open() || mailer_.is_failing();
 }
 
 } // namespace bookstore::roles::frontend

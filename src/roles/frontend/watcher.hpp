@@ -10,6 +10,28 @@
 
 namespace bookstore::roles::frontend {
 
+/// Sends the mails of an Alarm. Thread: the loop. Outlives its loop's tasks.
+class AlarmMailer {
+public:
+    AlarmMailer(const NodeContext& context, Memo memo);
+
+    const bool can_mail;
+    findings::Alarm alarm;
+
+    /// Does nothing if no mail is due, or while another one is on its way. Reads `settings` before it waits.
+    boost::asio::awaitable<void> send_due(const shop::Settings& settings);
+    /// Stores what `alarm` has mailed, if that has changed.
+    void remember();
+    bool is_failing() const;
+
+private:
+    NodeContext context_;
+    Memo memo_; ///< `at_start` is the text that was kept last
+    bool is_sending_ = false;
+    prometheus::Gauge& open_;
+    prometheus::Gauge& failing_;
+};
+
 /// Needs neither a lease nor a majority. Thread: the loop. References outlive this, and this its loop's
 /// tasks.
 class Watcher {
@@ -45,20 +67,17 @@ private:
     void count_recent_events();
     void show_lasting();
     bool is_responsible();
-    boost::asio::awaitable<void> mail(std::vector<findings::Finding> found);
 
     NodeContext context_;
     cluster::HealthMonitor& monitor_;
     const SettingsCache& settings_;
     const FrontendMetrics& metrics_;
     const std::function<boost::json::object()> status_;
-    const bool can_mail_ = context_.outside != nullptr && !context_.config.mail.alerts.empty();
-    Memo memo_; ///< `at_start` is the text that was kept last
-    findings::Alarm alarm_{memo_.at_start};
+    AlarmMailer mailer_;
     findings::Facts facts_;
 
     std::unique_ptr<base::Timer> timer_;
-    bool is_stopped_ = false, is_mailing_ = false;
+    bool is_stopped_ = false;
     std::size_t calls_ = 0;                   ///< that are pending
     std::vector<net::Promise<bool>> waiters_; ///< for their end
     base::TimePoint ask_again_at_{};
@@ -72,8 +91,6 @@ private:
     };
     std::map<std::string, Starts> starts_; ///< by process
     std::vector<prometheus::Gauge*> raised_;
-    prometheus::Gauge& alarm_open_;
-    prometheus::Gauge& alarm_failing_;
 };
 
 } // namespace bookstore::roles::frontend

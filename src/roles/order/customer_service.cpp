@@ -233,16 +233,17 @@ awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t
 }
 
 LeaderTask::Options CustomerService::task_options() {
-    return {.name = "erasure",
-            .pause =
-                [this] {
-                    return std::min(settings_.erase_within / 4,
-                                    leads_ ? erasure_interval_max : leader_check_interval);
-                },
-            .observe = [this] { limits_.measure("checkout_keys", customers().key_count(), Customers::keys_max); },
-            .is_due = [this] { return is_erasure_due(); },
-            .run = [this] { return erase(); },
-            .report = [this](const std::string& cause) { report(cause); }};
+    return {
+        .name = "erasure",
+        .pause =
+            [this] {
+                return std::min(settings_.erase_within / 4,
+                                leads_ ? erasure_interval_max : leader_check_interval);
+            },
+        .observe = [this] { limits_.measure("checkout_keys", customers().key_count(), Customers::keys_max); },
+        .is_due = [this] { return is_erasure_due(); },
+        .run = [this] { return erase(); },
+        .report = [this](const std::string& cause) { report(cause); }};
 }
 
 bool CustomerService::is_erasure_due() {

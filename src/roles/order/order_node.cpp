@@ -64,6 +64,7 @@ public:
     Readiness readiness() const override { return keeper_.readiness(); }
     awaitable<void> stop(base::TimePoint deadline) override;
     replication::Status status() const override { return replica_.status(); }
+    const shop::Settings* saved_settings() const override { return state_.settings(); }
     GroupDisk release() override {
         replica_.discard();
         return std::move(disk_);

@@ -113,6 +113,16 @@ TEST_CASE("without a majority the owner gets findings, and a mail in the shop's 
                    Catch::Contains(group == "order" ? "stöbern, aber nicht bestellen" : "nicht nutzen"));
 }
 
+TEST_CASE("a replica mails the owner when the only frontend is dead", "[api][findings]") {
+    Shop shop({.settings = mailing});
+    shop.staff.patch("/v1/settings", R"({"locale": "fr"})").expect(200);
+    shop.kill("frontend-0");
+    if (GENERATE(false, true)) shop.kill("catalog-0");
+    shop.run_for(base::seconds(100));
+    REQUIRE(shop.outside.mails.size() == 1);
+    CHECK_THAT(shop.outside.mails[0].subject, Catch::EndsWith("La boutique n’affiche aucune page"));
+}
+
 TEST_CASE("a cut link is mailed, although the shop works around it", "[api][findings]") {
     Shop shop({.catalogs = 3, .settings = mailing});
     shop.cut(shop.leader("catalog"), "order-0");

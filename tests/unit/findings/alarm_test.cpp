@@ -52,10 +52,13 @@ TEST_CASE("short faults of one process after another cause no mail", "[findings]
 
 TEST_CASE("a fault that comes and goes is mailed, but seldom", "[findings][alarm]") {
     const auto [on, off] = GENERATE(table<int, int>({{15, 15}, {75, 135}, {75, 900}}));
+    const std::vector standing(GENERATE(0u, 1u), found("disk-low", "shop", Severity::warning));
+    std::vector both = standing;
+    both.push_back(found("replica-down"));
     Owner owner;
     while (owner.time < base::TimePoint(hours(24))) {
-        owner.pass(base::seconds(on), {found("replica-down")});
-        owner.pass(base::seconds(off));
+        owner.pass(base::seconds(on), both);
+        owner.pass(base::seconds(off), standing);
     }
     CHECK(!owner.mails.empty());
     CHECK(owner.mails.size() <= 8);

@@ -117,13 +117,15 @@ struct Disks {
     std::function<bool(const std::string& group)> exists;
     /// Closes `disk` and removes all its data, or after a crash none. `done` runs on the loop.
     std::function<void(const std::string& group, GroupDisk disk, base::Worker::Done done)> erase;
-    Memo alarm = {}; ///< what a frontend has mailed to the owner
+    Memo alarm = {}; ///< what this process has mailed to the owner
 };
 
 /// A member of a replicated group.
 class GroupNode : public Node {
 public:
     virtual replication::Status status() const = 0;
+    /// Null until the first save. Valid until the next command.
+    virtual const shop::Settings* saved_settings() const { return nullptr; }
     /// After stop(): frees the memory of its data, and gives up its disk.
     virtual GroupDisk release() = 0;
 };
