@@ -82,7 +82,7 @@ constexpr Kind kinds[] = {
     {"memory-at-limit", Effect::some},
     {"backlog-near-limit"},
     {"backlog-at-limit", Effect::no_orders},
-    {"overloaded", Effect::some},
+    {"overloaded", Effect::some, base::seconds(200)}, // longer than one refusal keeps it
     {"unknown-tax-class"},
 
     // entrance.cpp

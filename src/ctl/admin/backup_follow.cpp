@@ -271,6 +271,7 @@ awaitable<base::Duration> BackupFollower::learn() {
                     const cluster::Description told = cluster::parse_description(text);
                     if (way != &context_) calls_ = way;
                     replicas_ = list;
+                    if (!log_ && !refused_lineage_) answered_at_ = context_.scheduler.now(); // follow() rests
                     if (text.empty()) co_return learn_pause;
                     members_ = replicas_in(told);
                     if (log_ && is_complete() && told.values != shop_.values) { // not that of another shop
@@ -446,11 +447,11 @@ awaitable<void> BackupFollower::begin_set(std::uint64_t lineage) {
     set_ = std::move(added);
     has_gap_ = said_complete_ = false;
     say(set_, "written and verified");
-    adopt(offline::description_of(set_.folder));
     if (const std::string ahead = set_ahead(); !ahead.empty())
         context_.warn(ahead + ": has changes that the shop has lost; it stays until you move it away");
     for (const auto& removed : folder_.remove_old(kept_days_))
         say(removed, "removed");
+    adopt(offline::description_of(set_.folder));
 }
 
 void BackupFollower::say(const offline::BackupSet& set, std::string_view event) {

@@ -19,6 +19,7 @@
 #include <bookstore/protocol/directory.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 
+#include "ctl/admin/backup.hpp"
 #include "ctl/admin/entrance_check.hpp"
 #include "ctl/admin/host_plans.hpp"
 #include "ctl/admin/init.hpp"
@@ -533,9 +534,10 @@ std::string add_upgrade(const Options& options, const cluster::Config& config, H
         plan.checks.push_back({this_machine, "finds neither bookstored nor bookstorectl in " + file,
                                "dpkg-deb -f " + packages.back() + " Package | grep -qxE 'bookstore(d|ctl)'"});
     }
-    // A repetition keeps the backup that the former release has made.
-    const std::string backup =
-        std::string(top_folder) + "/before-" + fs::path(options.arguments[1]).stem().string() + ".shop";
+    // A repetition on the same day keeps the backup that the former release has made.
+    const std::string backup = std::string(top_folder) + "/before-" +
+                               fs::path(options.arguments[1]).stem().string() + "-" +
+                               local_day(static_cast<double>(std::time(nullptr))) + ".shop";
     std::string command = "test -e " + shell_word(backup) +
                           " || bookstorectl --config=" + shell_word(config.file.string()) + " backup " +
                           shell_word(backup);
@@ -602,6 +604,10 @@ awaitable<int> change_hosts(Context& context, const std::string& action) {
     const cluster::Config config = read_cluster_config(context.options);
     const HostChange change = choose_change(context.options, config);
     const MemberComparison shop = co_await require_current_file(context, config, change);
+    // These two give every host this file, which may have missed a removal.
+    if (change.is_run && (action == "tls" || action == "entrance") && shop.known && !shop.difference.empty())
+        throw CommandFailed("the shop differs from " + config.file.string() + ": " +
+                            printable(shop.difference));
     std::string text = text_with(config, change.after), advice;
     HostPlan plan;
     add_host_checks(config, change, text, shop.release, plan);

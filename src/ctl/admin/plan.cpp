@@ -49,11 +49,16 @@ std::string line_to_run(const std::string& host, const std::string& command) {
 std::string line_to_run(const HostStep& step) {
     if (step.files.empty()) return line_to_run(step.host, step.command);
     const std::string& folder = step.command;
+    const std::string present = folder + "\"${file##*/}\"";
+    const std::string keep_secrets = "for file in \"$new\"/*; do if head -c 16 \"$file\" | grep -q " +
+                                     missing_secret_mark + " && test -s " + present +
+                                     "; then rm \"$file\"; fi; done";
     return "ls " + step.files + " >/dev/null && tar -chPf - --transform='s,.*/,,' " + step.files + " | " +
            line_to_run(step.host, "mkdir -p " + folder + " && new=$(mktemp -d " + folder +
                                       ".new-XXXXXX) && trap 'rm -rf \"$new\"' EXIT && tar -xmpf - "
-                                      "--no-same-owner -C \"$new\" && sync -f \"$new\" && mv \"$new\"/* " +
-                                      folder + " && sync -f \"$new\"");
+                                      "--no-same-owner -C \"$new\" && " +
+                                      keep_secrets + " && sync -f \"$new\" && mv \"$new\"/* " + folder +
+                                      " && sync -f \"$new\"");
 }
 
 std::string check_line(const HostCheck& check, const std::string& on_failure) {

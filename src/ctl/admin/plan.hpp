@@ -36,6 +36,8 @@ struct HostPlan {
 };
 
 inline const std::string this_machine = "localhost";
+/// In the first bytes of a file that stands in for a missing secret. run_plan() lets it replace no file.
+inline const std::string missing_secret_mark = "_missing0";
 inline constexpr CommandOption run_option{"run", "", "Checks all hosts over ssh, and runs the commands."};
 
 /// `text` as one word of shell.

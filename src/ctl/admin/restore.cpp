@@ -241,10 +241,11 @@ boost::asio::awaitable<int> restore(Context& context) {
         throw UsageError("--hosts: allowed without --host and DIR; --run and --shared-address need it");
     if (host && !options.config.empty()) co_return co_await restore_host(context, *host);
     if (host && arguments.size() > 1) co_return co_await restore_into_bare_folder(context, *host);
-    if (host || hosts) {
+    if (host) throw UsageError("--config is missing; on a bare host, use --hosts=localhost --run");
+    if (hosts) {
         std::vector<std::string> names;
-        boost::split(names, hosts.value_or(host.value_or("")), [](char c) { return c == ','; });
-        co_await restore_on_bare_hosts(context, parse_hosts(names), !hosts);
+        boost::split(names, *hosts, [](char c) { return c == ','; });
+        co_await restore_on_bare_hosts(context, parse_hosts(names));
         co_return 0;
     }
     if (arguments.size() < 2)

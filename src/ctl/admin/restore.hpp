@@ -8,10 +8,8 @@ namespace bookstore::ctl {
 /// The value of --until. Throws UsageError.
 std::optional<base::WallTime> restored_until(const Options& options);
 
-/// Prints the steps from the backup in the first argument to a shop on `hosts`, or takes them. With
-/// `is_local`, the only host is this machine.
-boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts,
-                                                   bool is_local);
+/// Prints the steps from the backup in the first argument to a shop on `hosts`, or takes them.
+boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts);
 
 /// Writes the configuration and the secrets of a shop on `host` alone to `folder`, unless it has them.
 void configure_from_backup(Context& context, const std::filesystem::path& backup, const std::string& host,

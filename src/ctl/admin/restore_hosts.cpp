@@ -1,6 +1,7 @@
 #include <ranges>
 
 #include <boost/algorithm/string/join.hpp>
+#include <boost/asio/this_coro.hpp>
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/cluster/description.hpp>
@@ -14,6 +15,7 @@
 #include "ctl/admin/host_plans.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/admin/restore.hpp"
+#include "net/connect.hpp"
 
 namespace bookstore::ctl {
 namespace {
@@ -121,12 +123,15 @@ void RestoredFiles::add_files() {
                 key == "webhook.endpoint" ? line.find_first_not_of(" \t", line.find_first_of(" \t")) : 0;
             if (start != 0 ||
                 (key.ends_with("-file") && !key.starts_with("cluster.") && !key.starts_with("tls.")))
-                line = line.substr(0, start) + add_file(key, line.substr(start));
+                line = line.substr(0, start) + add_file(key, cluster::unquoted(line.substr(start)));
         }
     std::erase_if(values, [](const auto& key) { return key.second.front().empty(); });
-    if (shop_.one("mail.user") == cluster::Description::same_as_password)
+    if (shop_.one("mail.user") == cluster::Description::same_as_password) {
         values["mail.user"] = {
             std::string(cluster::trimmed(texts.at(fs::path(shop_.one("mail.password-file")).filename())))};
+        if (shop_.one("mail.user").find(missing_secret_mark) != std::string::npos)
+            context_.warn("mail.user equals the password: write it into bookstored.conf on each host, too");
+    }
 }
 
 /// Copies a file from this machine's configuration, if that is the shop's. A missing secret gets a value that
@@ -144,8 +149,8 @@ std::string RestoredFiles::add_file(const std::string& key, const fs::path& form
         !own.has("rehearsal")) {
         texts[name] = contents_of_file(copy);
     } else if (is_secret) {
-        texts[name] =
-            (key == "stripe.secret-key-file" ? "sk_live_missing0" : "whsec_missing0") + token(name) + "\n";
+        texts[name] = (key == "stripe.secret-key-file" ? "sk_live" : "whsec") + missing_secret_mark +
+                      token(name) + "\n";
         if (!own.has("rehearsal"))
             context_.warn(key + " is missing: write the secret into " + path.string() +
                           " on each host, and restart its processes");
@@ -176,9 +181,19 @@ void RestoredFiles::write() const {
 boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::Description& shop,
                                                const std::vector<std::string>& hosts) {
     const std::vector<net::Endpoint> lines = shop.lines(Role::order);
+    const auto executor = co_await boost::asio::this_coro::executor;
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-static-cast-downcast): run() has made it
+    auto& loop = static_cast<boost::asio::io_context&>(executor.context());
     for (const net::Endpoint& line : lines) {
         if (cluster::is_retired(line) || net::is_loopback(line) || std::ranges::count(hosts, line.host) > 0)
             continue;
+        if (shop.values.contains("tls.cert-file")) { // this machine may lack its authority
+            const auto stream = co_await net::connect(loop, context.scheduler, net::plain_tcp, line,
+                                                      context.scheduler.now() + base::seconds(2));
+            if (stream)
+                throw CommandFailed("a shop still listens at " + to_string(line) +
+                                    "; stop it, or add --rehearsal");
+        }
         auto request = request_to(http::Verb::get, "/readyz");
         const auto answer =
             co_await context.http.send(line, std::move(request), context.scheduler.now() + base::seconds(2));
@@ -190,17 +205,19 @@ boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::
 
 /// The first host has the first replica of both groups. The others start empty, and join.
 HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, const fs::path& backup,
-                         const std::string& options, bool is_local) {
+                         const std::string& options) {
     const std::string spool = "/var/backups/bookstored/restore/";
     const bool is_set = fs::is_directory(backup);
     const std::vector<std::string> hosts = hosts_in(files.replicas);
-    const std::string first = is_local ? this_machine : hosts.front();
+    const std::string& first = hosts.front();
     HostPlan plan;
-    plan.steps.push_back({first, "makes room for the backup", "install -d -m 700 " + spool});
+    plan.steps.push_back(
+        {first, "makes room for the backup",
+         "install -d -m 700 " + spool + " && rm -f " + spool + "description " + spool + "ahead"});
     plan.steps.push_back(
         {first, "gets the backup", spool, shell_word(fs::absolute(backup)) + (is_set ? "/*" : "")});
     for (std::size_t id = 0; id < hosts.size(); ++id) {
-        const std::string host = is_local ? this_machine : hosts[id];
+        const std::string& host = hosts[id];
         plan.checks.push_back(
             {host, "lacks the packages bookstored and bookstorectl of release 0.3.0 or later",
              "command -v bookstored && command bookstorectl restore --help | grep -e --hosts"});
@@ -226,26 +243,20 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
     plan.steps.push_back(
         {first, "waits until all processes serve", "bookstorectl host wait --ready && rm -rf " + spool});
     for (const std::string& host : files.entrance ? hosts : std::vector<std::string>())
-        plan.steps.push_back(
-            {is_local ? this_machine : host, "opens the entrance", std::string(entrance_script) + " on"});
+        plan.steps.push_back({host, "opens the entrance", std::string(entrance_script) + " on"});
     return plan;
 }
 
 } // namespace
 
-boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts,
-                                                   bool is_local) {
+boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector<std::string> hosts) {
     const Options& options = context.options;
-    const bool runs = is_local || options.has("run"), rehearses = options.has("rehearsal");
+    const bool runs = options.has("run"), rehearses = options.has("rehearsal");
     if (!runs && options.arguments.front() == "-")
         throw UsageError("-: allowed with --hosts only together with --run");
     const offline::BackupInput input(options.arguments.front());
     const fs::path backup = offline::choose_backup(input.file(), restored_until(options));
     const cluster::Description shop = described_shop(options, backup);
-    if (is_local && !net::is_loopback({hosts.front(), 1}) &&
-        std::ranges::count_if(shop.lines(Role::order), std::not_fn(cluster::is_retired)) > 1)
-        throw UsageError("--host=" + hosts.front() +
-                         ": the shop had several hosts; name all new ones with --hosts=A,B,C --run");
     const auto contents = offline::verify_source(backup, options.has("until-damage"));
     if (!rehearses) co_await require_shop_gone(context, shop, hosts);
 
@@ -259,7 +270,7 @@ boost::asio::awaitable<void> restore_on_bare_hosts(Context& context, std::vector
     const fs::path folder = fs::path(top_folder) / ("restore-" + base::sha256_hex(identity).substr(0, 8));
     const RestoredFiles files(context, shop, hosts, folder, "/etc/bookstored");
     files.write();
-    const HostPlan plan = plan_of_restore(files, folder, backup, passed, is_local);
+    const HostPlan plan = plan_of_restore(files, folder, backup, passed);
     if (!runs)
         co_return print_plan(context, plan,
                              "The folder " + folder.string() +

@@ -32,12 +32,23 @@ OwnerAnswer::Fits has_staff_entry(const Observations& seen, const std::string& n
 
 } // namespace
 
+awaitable<void> Owner::note_follower(HostId replica) {
+    http::Request sent;
+    sent.verb = sim::one_in(context_.random, 2) ? http::Verb::post : http::Verb::delete_;
+    sent.path = "/v1/backup-followed";
+    // POST gets 503 after its change, because simulated hosts have no file for the time of the report.
+    const auto answer = co_await request(replica, std::move(sent));
+    if (answer && answer->status != 204 && answer->status != 503)
+        context_.fail("a note about the follower got " + std::to_string(answer->status));
+}
+
 awaitable<void> Owner::run(const bool& stopped) {
     while (!stopped) {
         co_await pause(owner_pause);
         // A checkout starts again after each change of the settings, and is slow on a narrow link.
         if (context_.scenario.lasting_fault == LastingFault::narrow_link)
             co_await pause({base::seconds(1), base::seconds(2)});
+        if (const auto replica = maybe_replica(cluster::Role::order)) co_await note_follower(*replica);
         if (sim::one_in(context_.random, 3))
             co_await employ();
         else

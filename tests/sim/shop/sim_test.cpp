@@ -36,7 +36,7 @@ std::map<std::string, std::string> exempt_routes() {
         {"frontend POST /v1/book-files", "only converts a file; /v1/book-batches stores its books"},
     };
     for (const char* route : {"order POST /v1/backup-followed", "order DELETE /v1/backup-followed"})
-        routes[route] = "changes a mark that only the metrics show";
+        routes[route] = "owners send it, but only the metrics could show its mark";
     for (const std::string role : {"catalog", "order"}) {
         for (const char* route : {" POST /v1/backup", " DELETE /v1/backup/{backup}", " POST /v1/backup-begun",
                                   " POST /v1/backup-stored"})
