@@ -108,6 +108,7 @@ ACCESS = {
                  'POST /v1/sign-ins': 'internal',       # with a code
                  'GET /v1/status': 'internal',
                  'GET /v1/events': 'internal',
+                 'GET /v1/findings': 'internal',        # and for owners, where the back office is public
                  'GET /': 'public',
                  'GET /robots.txt': 'public',
                  'GET /sitemap.xml': 'public',

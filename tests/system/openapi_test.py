@@ -161,8 +161,9 @@ REFUSALS = [
 ]
 # Documented, and not tried here: they need a replica that joins (member_test.py), one whose disk is full or damaged, or more than
 # 25,000 books (tests/unit/roles/catalog/query_service_test.cpp), or uploads that wait, or a report of millions of orders (tests/unit/roles/frontend).
+# The findings need a token only on the public listener (tests/unit/api/staff_test.cpp).
 UNTRIED = {('readCatalog', 422), ('addMember', 200), ('removeMember', 200), ('removeMember', 409), ('readCatalog', 503), ('getBackup', 503), ('readBackup', 503),
-           ('readBackupLog', 503), ('reportBackupFollowed', 503),
+           ('readBackupLog', 503), ('reportBackupFollowed', 503), ('listFindings', 401), ('listFindings', 403),
            ('reportBackupBegun', 503), ('reportBackupStored', 503), ('readBookFile', 503), ('reportSales', 422)}
 
 
