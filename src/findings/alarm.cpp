@@ -123,7 +123,9 @@ std::optional<std::vector<Finding>> Alarm::due(base::TimePoint now) const {
         if (one.is_told || one.has_lasted() || kind.patience <= base::seconds(180))
             mail.push_back(one.finding);
     }
-    if (has_news) return mail;
+    for (const Finding& finding : owed_)
+        if (std::ranges::count(mail, key_of(finding), key_of) == 0) mail.push_back(finding);
+    if (has_news || !owed_.empty()) return mail;
     if (!is_open_) return std::nullopt;
     if (!any_told) return mail.empty() ? std::optional(mail) : std::nullopt;
     const bool is_due = (told_error_ && !any_error) || now - mailed_at_ >= reminder_interval;
@@ -136,12 +138,18 @@ void Alarm::mailed(const std::vector<Finding>& mail, base::TimePoint now) {
     told_error_ = std::ranges::any_of(
         tracked_, [](const auto& one) { return one.second.is_told && is_error(one.first); });
     is_open_ = !mail.empty();
+    owed_.clear();
     if (std::exchange(has_ended_, false)) {
         calm_ = std::min(2 * calm_, calm_max);
         calm_grew_at_ = now;
     }
     mailed_at_ = now;
     not_before_ = now + mail_gap_min;
+}
+
+void Alarm::mail_failed(base::TimePoint now) {
+    owed_ = due(now).value_or(owed_);
+    not_before_ = now + retry_pause;
 }
 
 void Alarm::hand_over() {

@@ -379,7 +379,7 @@ void check_alarm(const Facts& facts, Check& check) {
                                       "check [mail] and the server; on its host, journalctl -u " +
                                           unit_of(process) + " has the reason"});
     check.summary = highest(facts, "bookstored_alarm_enabled") > 0
-                        ? "the owner gets a mail about findings"
+                        ? "findings go to the owner's mail address; the back office can send a test mail"
                         : "nobody gets a mail about findings; see docs/operate/monitor.md";
 }
 

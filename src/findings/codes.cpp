@@ -70,7 +70,8 @@ constexpr Kind kinds[] = {
     {"follower-behind"},
     {"follower-ahead"},
     {"follower-cannot-mail"},
-    {"shop-silent", Effect::closed}, // only the follower raises it
+    {"shop-silent", Effect::closed}, // only the follower raises these two
+    {"shop-replaced", Effect::some},
     {"rehearsal"},
 
     // limits.cpp

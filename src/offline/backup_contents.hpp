@@ -39,8 +39,9 @@ public:
     struct Replayed {
         LogEnd end;
         std::uint64_t digest = 0;
-        std::string damage{};  ///< that `until_damage` has accepted
-        shop::Cursor cursor{}; ///< the journal's last entry
+        std::string damage{};               ///< that `until_damage` has accepted
+        shop::Cursor cursor{};              ///< the journal's last entry
+        std::uint64_t customer_changes = 0; ///< corrections and erasures, which have no entries
     };
     using StoreRows = std::function<void(const base::RowChanges& rows, std::uint64_t digest)>;
     /// In place of read_orders(): gives `store`, if any, the order group's whole part, and then the changes

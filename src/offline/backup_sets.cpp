@@ -63,25 +63,33 @@ void write_whole_file(const std::filesystem::path& path, const std::string& text
 }
 
 /// A set whose backup is damaged has nothing to lose.
-shop::Cursor last_entry_of(const BackupSet& set) {
+BackupReader::Replayed end_of_set(const BackupSet& set) {
     try {
-        return BackupReader(set.backup()).replay_orders(set.log(), true, {}).cursor;
+        return BackupReader(set.backup()).replay_orders(set.log(), true, {});
     } catch (const std::runtime_error&) {
         return {};
     }
 }
 
 void mark_sets_ahead_of(const BackupSet& newer, const std::vector<BackupSet>& sets) {
+    const BackupReader::Replayed now = end_of_set(newer), last = end_of_set(sets.back());
+    // A restore begins a new lineage, and counts the customers' changes anew.
+    const auto has_all = [&](shop::Cursor cursor, std::uint64_t lineage, std::uint64_t customer_changes) {
+        return (now.cursor == cursor || has_entry(newer.backup(), cursor)) &&
+               (now.end.point.lineage != lineage || now.customer_changes >= customer_changes);
+    };
     for (const BackupSet& set : sets) { // the shop may have been restored from one that is marked
-        std::uint64_t entry = 0, hash = 0;
-        if (std::ifstream(set.ahead_mark()) >> entry >> hash &&
-            has_entry(newer.backup(), {shop::EntryNumber{entry}, hash}))
+        std::uint64_t entry = 0, hash = 0, lineage = 0, changes = 0;
+        if (std::ifstream(set.ahead_mark()) >> entry >> hash >> lineage >> changes &&
+            has_all({shop::EntryNumber{entry}, hash}, lineage, changes))
             std::filesystem::remove(set.ahead_mark());
     }
-    const shop::Cursor last = last_entry_of(sets.back());
-    if (!has_entry(newer.backup(), last) && last_entry_of(newer) != last)
-        write_whole_file(sets.back().ahead_mark(),
-                         std::to_string(number(last.number)) + " " + std::to_string(last.hash) + "\n");
+    if (has_all(last.cursor, last.end.point.lineage, last.customer_changes)) return;
+    std::string mark;
+    for (const std::uint64_t part :
+         {number(last.cursor.number), last.cursor.hash, last.end.point.lineage, last.customer_changes})
+        mark += std::to_string(part) + "\n";
+    write_whole_file(sets.back().ahead_mark(), mark);
 }
 
 void replay_page(const replication::LogPage& page, shop::OrderState& orders, const std::string& file) {
@@ -254,6 +262,7 @@ BackupReader::Replayed BackupReader::replay_orders(const std::filesystem::path& 
     complete_orders(orders, flush);
     replayed.digest = orders.digest();
     replayed.cursor = orders.cursor();
+    replayed.customer_changes = orders.customers().changes();
     return replayed;
 }
 

@@ -152,7 +152,7 @@ class Files(HostTest):
                                           (('add', 'b.test', '--roles=cashier'), 2, 'allowed are catalog'),
                                           (('add',), 2, 'allowed is add NAME'),
                                           (('tls', '--roles=order'), 2, 'not allowed with host tls'),
-                                          (('upgrade', 'missing.deb'), 2, 'file of a package'),
+                                          (('upgrade', 'missing.deb'), 2, 'no such file'),
                                           (('replace', 'b.test'), 1, 'not a host of the shop'),
                                           (('remove', 'b.test'), 1, 'not a host of the shop'),
                                           (('remove', 'a.test'), 1, 'would be left')):

@@ -15,6 +15,15 @@ from support.releases import RELEASES
 from support.shop import BIN, QUICK_ELECTIONS, TIMEOUT_S, Shop, free_ports, long_test, wait_until
 
 
+def copy_all(shop, source, target):
+    for process in shop.processes.values():
+        process.kill()
+    for process in shop.processes.values():
+        shutil.rmtree(f'{process.data}{target}', ignore_errors=True)
+        shutil.copytree(f'{process.data}{source}', f'{process.data}{target}')
+    shop.start()
+
+
 class ShopTest(unittest.TestCase):
     def make_shop(self, orders=1, **more):
         self.shop = self.enterContext(Shop(1, orders, 1, CHECKOUT + QUICK_ELECTIONS, books=BOOKS,
@@ -184,6 +193,24 @@ class Following(ShopTest):
         ctl(shop, 'backup', '--unfollow')
         self.wait_finding('following backup', present=False)
 
+    def test_an_erasure_that_a_snapshot_undoes_is_a_lost_change(self):
+        shop = self.make_shop()
+        shop.start()
+        order = f"/v1/orders/{check_out(shop, 'first').json()['order']}"
+        self.assertEqual(200, shop.post(f'{order}/cancellation', {}, headers=shop.administrator).status)
+        copy_all(shop, '', '.snapshot')
+        self.assertLess(shop.frontend().request('DELETE', f'{order}/customer', headers=shop.administrator).status, 300)
+        follower = self.follow()
+        copy_all(shop, '.snapshot', '')
+        follower.wait_for('has changes that the shop has lost')
+
+    def test_a_set_that_has_lost_its_backup_is_replaced(self):
+        self.make_shop().start()
+        follower = self.follow()
+        (follower.sets()[0] / 'backup.shop').unlink()
+        follower.wait_for('backup.shop: is missing')
+        wait_until(lambda: list(follower.folder.glob('0*/backup.shop')), what='a new set')
+
     def test_a_longer_history_stays_when_the_host_is_put_back_to_its_snapshot(self):
         shop = self.make_shop()
         shop.start()
@@ -191,18 +218,10 @@ class Following(ShopTest):
         follower = self.follow()
         zone = datetime.timezone(datetime.timedelta(hours=2))
         before = datetime.datetime.now(zone).isoformat(timespec='milliseconds')
-
-        def copy_all(source, target):
-            for process in shop.processes.values():
-                process.kill()
-            for process in shop.processes.values():
-                shutil.rmtree(f'{process.data}{target}', ignore_errors=True)
-                shutil.copytree(f'{process.data}{source}', f'{process.data}{target}')
-            shop.start()
-        copy_all('', '.snapshot')
+        copy_all(shop, '', '.snapshot')
         lost = check_out(shop, 'lost').json()['order']
         self.wait_orders(1, 2)
-        copy_all('.snapshot', '')
+        copy_all(shop, '.snapshot', '')
         follower.wait_for('has changes that the shop has lost')
         self.wait_finding('has changes that the shop has lost')
         destroy(shop)

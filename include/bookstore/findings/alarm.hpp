@@ -33,7 +33,8 @@ public:
     /// The findings for a mail that is due. An empty list says that all is well.
     std::optional<std::vector<Finding>> due(base::TimePoint now) const;
     void mailed(const std::vector<Finding>& mail, base::TimePoint now);
-    void mail_failed(base::TimePoint now) { not_before_ = now + retry_pause; }
+    /// The next mail has the findings of this one, even if they end meanwhile.
+    void mail_failed(base::TimePoint now);
     /// Whether the last mail had findings.
     bool is_open() const { return is_open_; }
     /// Forgets what was mailed, because another process reports to the owner now. An error stays until its
@@ -52,6 +53,7 @@ private:
     };
 
     std::map<std::string, Tracked> tracked_; ///< by severity, code and place
+    std::vector<Finding> owed_;              ///< of the mail that has failed
     std::optional<base::TimePoint> observed_at_;
     base::TimePoint mailed_at_{}, not_before_{}, calm_grew_at_{};
     base::Duration calm_ = calm_min;

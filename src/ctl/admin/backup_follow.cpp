@@ -17,6 +17,7 @@
 
 #include "ctl/admin/backup.hpp"
 #include "ctl/admin/init.hpp"
+#include "ctl/admin/plan.hpp"
 #include "ctl/replicas.hpp"
 #include "ctl/shop_api.hpp"
 #include "net/connect.hpp"
@@ -131,6 +132,7 @@ private:
     bool said_complete_ = false;
     std::optional<base::TimePoint> complete_at_;
     base::TimePoint answered_at_ = context_.scheduler.now();
+    base::TimePoint refused_at_{}; ///< the last answer of another shop
     findings::Alarm alarm_{exists(memo_file()) ? contents_of_file(memo_file()) : ""};
     const std::unique_ptr<outside::Network> network_ = outside::make_curl_network(context_.scheduler);
     base::TimePoint next_probe_{};
@@ -186,10 +188,11 @@ awaitable<void> BackupFollower::repeat(awaitable<base::Duration> (BackupFollower
 
 awaitable<base::Duration> BackupFollower::follow() {
     // The open file would take commands for a folder that somebody has removed.
-    if (log_ && !std::filesystem::exists(set_.log())) {
-        log_.reset();
-        throw CommandFailed(set_.log().string() + ": is missing");
-    }
+    for (const std::filesystem::path& file : {set_.log(), set_.backup()})
+        if (log_ && !exists(file)) {
+            log_.reset();
+            throw CommandFailed(file.string() + ": is missing");
+        }
     const std::shared_ptr<CommandLog> log = log_;
     if (!log) co_return poll_pause;
     const bool said = std::exchange(said_complete_, false); // a failure leaves it false
@@ -284,7 +287,7 @@ awaitable<base::Duration> BackupFollower::learn() {
     co_return retry_pause;
 }
 
-/// Files come from beside this machine's configuration: the shop must not choose which ones are read.
+/// The password comes from beside this machine's configuration: the shop must not choose that file.
 cluster::MailSettings BackupFollower::mail_settings() const {
     const auto own = [&](const std::string& key) {
         const std::filesystem::path name = std::filesystem::path(shop_.one(key)).filename();
@@ -293,6 +296,8 @@ cluster::MailSettings BackupFollower::mail_settings() const {
     cluster::MailSettings mail{
         shop_.one("mail.server"), shop_.one("mail.user"), "", own("mail.password-file"),
         own("mail.ca-file"),      shop_.one("mail.from"), "", shop_.one("about.alerts")};
+    if (!mail.ca_file.empty() && !exists(mail.ca_file))
+        mail.ca_file = shop_.one("mail.ca-file"); // it is no secret
     for (const auto& file : {mail.password_file, mail.ca_file})
         if (!file.empty() && ::access(file.c_str(), R_OK) != 0)
             throw CommandFailed("cannot mail the owner: copy " + file.string() + " from a host of the shop");
@@ -316,15 +321,21 @@ awaitable<void> BackupFollower::probe_mail_server(std::string url) {
 awaitable<base::Duration> BackupFollower::watch() {
     const base::TimePoint now = context_.scheduler.now();
     std::vector<findings::Finding> found;
-    if (now > answered_at_ + silence_max)
+    const std::string restore = "on this machine, bookstorectl restore " +
+                                shell_word(folder_.path().string()) + " --hosts=NAME --run";
+    if (now > answered_at_ + silence_max && refused_at_ > answered_at_)
+        found.push_back({"shop-replaced", findings::Severity::error, "shop",
+                         "has other data than its following backup, and may have opened empty",
+                         "stop the shop, and see docs/operate/restore.md#on-the-shops-own-hosts"});
+    else if (now > answered_at_ + silence_max)
         found.push_back({"shop-silent", findings::Severity::error, "shop",
                          "does not answer its following backup",
-                         "check its hosts; if they are lost, run bookstorectl restore " +
-                             folder_.path().string() + " --hosts=NAME --run here"});
+                         "check its hosts; if they are lost: " + restore});
     if (const std::string set = set_ahead(); !set.empty())
         found.push_back({"follower-ahead", findings::Severity::error, set,
                          "has changes that the shop has lost",
-                         "see docs/operate/restore.md#if-the-shop-has-gone-back-in-time"});
+                         "bookstorectl verify on its folder counts the orders of each set; see "
+                         "docs/operate/restore.md#if-the-shop-has-gone-back-in-time"});
     alarm_.observe(std::move(found), now, context_.scheduler.wall_now());
     if (!shop_.values.empty() && shop_.one("about.alerts").empty()) {
         cannot_mail_ = false; // the owner's choice
@@ -375,7 +386,8 @@ awaitable<LogPage> BackupFollower::read_page(ReplicaAddress replica, std::string
     if (answer->status != 200) throw CommandFailed(name + problem_text(*answer));
     auto page = replication::decode_log_page(answer->body);
     if (!page) throw CommandFailed(name + "its answer is not a page of commands");
-    if (page->current && page->to.lineage != refused_lineage_) answered_at_ = context_.scheduler.now();
+    if (page->current)
+        (page->to.lineage == refused_lineage_ ? refused_at_ : answered_at_) = context_.scheduler.now();
     co_return std::move(*page);
 }
 

@@ -528,7 +528,9 @@ void add_tls(const cluster::Config& config, std::string& text, HostPlan& plan) {
 std::string add_upgrade(const Options& options, const cluster::Config& config, HostPlan& plan) {
     std::vector<std::string> packages;
     for (const std::string& file : std::span(options.arguments).subspan(1)) {
-        if (!file.ends_with(".deb") || !fs::is_regular_file(file))
+        if (file.ends_with(".deb") && !fs::is_regular_file(file))
+            throw UsageError("'" + file + "': there is no such file");
+        if (!file.ends_with(".deb"))
             throw UsageError("'" + file + "': allowed is the file of a package, which ends with .deb");
         packages.push_back(shell_word(fs::absolute(file).string()));
         plan.checks.push_back({this_machine, "finds neither bookstored nor bookstorectl in " + file,

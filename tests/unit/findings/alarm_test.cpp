@@ -20,13 +20,15 @@ struct Owner {
     Alarm alarm{};
     base::TimePoint time{};
     Texts mails{};
+    bool has_mail_server = true;
 
     void pass(base::Duration how_long, const std::vector<Finding>& all = {}) {
         for (const base::TimePoint end = time + how_long; time < end; time += base::seconds(15)) {
             const auto seconds = time.time_since_epoch() / base::seconds(1);
             alarm.observe(all, time, base::WallTime{1'800'000'000'000 + seconds * 1'000});
             const auto mail = alarm.due(time);
-            if (!mail) continue;
+            if (mail && !has_mail_server) alarm.mail_failed(time);
+            if (!mail || !has_mail_server) continue;
             std::string& note = mails.emplace_back(std::to_string(seconds) + ":");
             for (const Finding& finding : *mail)
                 note += " " + finding.code;
@@ -90,6 +92,16 @@ TEST_CASE("a restart neither repeats a mail nor loses the last one", "[findings]
     owner.pass(minutes(5));
     CHECK(owner.mails == Texts{"60: shop-closed", "720:"});
     CHECK(owner.alarm.memo().empty());
+}
+
+TEST_CASE("a fault that ends while no mail can be sent is mailed afterwards", "[findings][alarm]") {
+    Owner owner;
+    owner.has_mail_server = false;
+    owner.pass(minutes(2), {found("catalog-no-leader")});
+    owner.pass(minutes(8));
+    owner.has_mail_server = true;
+    owner.pass(minutes(10));
+    CHECK(owner.mails == Texts{"600: catalog-no-leader", "720:"});
 }
 
 TEST_CASE("what a stranger can cause is shown, but not mailed", "[findings][alarm]") {

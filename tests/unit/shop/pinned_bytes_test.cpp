@@ -13,7 +13,7 @@ using bookstore::test::check_pinned;
 using bookstore::test::hex_of;
 
 static_assert(std::variant_size_v<CatalogCommand> == 33 && std::variant_size_v<CatalogOutcome> == 33 &&
-                  std::variant_size_v<OrderCommand> == 11 && std::variant_size_v<OrderOutcome> == 7,
+                  std::variant_size_v<OrderCommand> == 12 && std::variant_size_v<OrderOutcome> == 7,
               "pin the bytes of the new command or outcome here");
 
 constexpr base::WallTime pinned_time{1'800'000'000'123};
@@ -75,6 +75,7 @@ TEST_CASE("outcomes of the catalog keep their bytes", "[shop][pinned]") {
 }
 
 TEST_CASE("commands and outcomes of the order group keep their bytes", "[shop][pinned]") {
+    check_pinned(OrderCommand{NoteFollowing{true}}, decode_order_command, "0c01");
     const OrderCommand record = RecordOrder{{OrderNumber{200}, "key", pinned_time, pinned_lines(), 2500}};
     check_pinned(record, decode_order_command,
                  "01c801036b6579f6c1e285e36802ac02074772c3b6c39f6504c41301015206008827");
