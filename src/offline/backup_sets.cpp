@@ -12,6 +12,8 @@
 #include <bookstore/offline/backup_file.hpp>
 #include <bookstore/offline/verify.hpp>
 
+#include <bookstore/shop/customers.hpp>
+
 #include "offline/backup_contents.hpp"
 
 namespace bookstore::offline {
