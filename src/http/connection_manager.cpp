@@ -30,7 +30,8 @@ base::Duration check_period(const Limits& limits) {
 } // namespace
 
 ServerMetrics::ServerMetrics(base::Metrics& metrics, const base::Scheduler& scheduler)
-    : limits_(metrics, scheduler), closed_idle_(
+    : limits_(metrics, scheduler),
+      closed_idle_(
           metrics.counter("bookstored_http_closed_idle_total",
                           "Connections closed because the client sent no request for http.idle-ms.")),
       connections_(metrics.gauge("bookstored_http_connections",
