@@ -29,13 +29,14 @@ HostStep reload_or_restart(const std::string& host, const cluster::Replicas& rep
                 units + " 2>/dev/null || systemctl restart" + units + "; }"};
 }
 
-/// With two hosts, a change needs the files of both, unless one has no vote.
+/// With two hosts, a change needs the files of both, unless one has no vote. The leader may remove a
+/// node between the two commands.
 HostStep drop_silent_nodes(const std::string& host) {
     const std::string member = "bookstorectl --config=" + planned_config + " member ";
     return {this_machine, "takes the votes of " + host + " away, if it does not answer",
             member + "list | awk '$(NF-1) == \"no\" { print $1, $3, $4 }' | grep -F " +
                 shell_word(" " + address_start(host)) + " | while read -r group node _; do " + member +
-                "remove $group $node; done"};
+                "remove $group $node || ! " + member + "list | grep -qF $node; done"};
 }
 
 } // namespace
