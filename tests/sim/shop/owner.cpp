@@ -34,9 +34,8 @@ OwnerAnswer::Fits has_staff_entry(const Observations& seen, const std::string& n
 
 awaitable<void> Owner::note_follower(HostId replica) {
     http::Request sent;
-    sent.verb = sim::one_in(context_.random, 2) ? http::Verb::post : http::Verb::delete_;
+    sent.verb = http::Verb::delete_; // POST has the same command, but also writes a file on a real thread
     sent.path = "/v1/backup-followed";
-    // POST gets 503 after its change, because simulated hosts have no file for the time of the report.
     const auto answer = co_await request(replica, std::move(sent));
     if (answer && answer->status != 204 && answer->status != 503)
         context_.fail("a note about the follower got " + std::to_string(answer->status));

@@ -20,7 +20,7 @@ public:
 
 private:
     boost::asio::awaitable<void> save_settings();
-    /// Starts or ends the following backup. The replicas must agree on its mark, as on all their data.
+    /// Ends the following backup. The replicas must agree on its mark, as on all their data.
     boost::asio::awaitable<void> note_follower(HostId replica);
     boost::asio::awaitable<void> read_postage(HostId frontend);
     /// Hires somebody, who then signs out or is removed.

@@ -35,8 +35,8 @@ std::map<std::string, std::string> exempt_routes() {
         {"frontend POST /v1/page-previews", "only converts Markdown"},
         {"frontend POST /v1/book-files", "only converts a file; /v1/book-batches stores its books"},
     };
-    for (const char* route : {"order POST /v1/backup-followed", "order DELETE /v1/backup-followed"})
-        routes[route] = "owners send it, but only the metrics could show its mark";
+    routes["order DELETE /v1/backup-followed"] = "owners send it, but only the metrics could show its mark";
+    routes["order POST /v1/backup-followed"] = "has the command of DELETE, and writes a real file";
     for (const std::string role : {"catalog", "order"}) {
         for (const char* route : {" POST /v1/backup", " DELETE /v1/backup/{backup}", " POST /v1/backup-begun",
                                   " POST /v1/backup-stored"})
