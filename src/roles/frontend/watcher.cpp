@@ -289,6 +289,7 @@ bool Watcher::is_responsible() {
     const base::TimePoint now = context_.scheduler.now();
     for (const findings::Process& process : facts_.processes) {
         if (process.name == context_.config.name()) break;
+        if (!process.name.starts_with("frontend")) continue; // a replica mails only that no frontend runs
         if (findings::total(process, "bookstored_alarm_enabled") == 0 ||
             findings::total(process, "bookstored_alarm_failing") > 0 ||
             starts_[process.name].seen_at.size() >= restarts_of_crash_loop)
