@@ -234,7 +234,7 @@ void check_configuration(const Facts& facts, Check& check) {
                 std::strtoull(value.c_str(), nullptr, 10) < shop::feature_level)
                 check.findings.push_back(
                     {"level-limited", Severity::warning, place_of(process),
-                     key + " = " + value + " keeps new features off",
+                     std::string(key).append(" = ").append(value).append(" keeps new features off"),
                      "if you will not undo the upgrade, remove this key and restart the process"});
         });
     for (const std::string& key : ignored_file_keys(facts))
@@ -293,7 +293,7 @@ void check_versions(const Facts& facts, Check& check) {
     if (processes.size() < 2) return;
     std::string all;
     for (const auto& [version, names] : processes)
-        all += (all.empty() ? "" : "; ") + version + " at " + names;
+        all.append(all.empty() ? "" : "; ").append(version).append(" at ").append(names);
     check.findings.push_back({"versions-differ", Severity::warning, "shop",
                               "processes run different versions: " + all,
                               "finish the upgrade: install the newest package on every host"});

@@ -47,7 +47,8 @@ private:
             const double started = findings::total(frontend, "process_start_time_seconds");
             if (std::exchange(started_[id], started) == started) co_return true;
         }
-        co_return frontends.empty();
+        const bool has_none = frontends.empty();
+        co_return has_none;
     }
 
     /// Catalog servers come before order servers.

@@ -81,7 +81,7 @@ enum class Effect : std::uint8_t { none, slow, no_mail, some, no_orders, closed 
 std::string_view to_string(Effect effect);
 
 /// What all findings with one code have in common.
-struct Kind {
+struct Kind { // NOLINT(clang-analyzer-optin.performance.Padding): the table reads best in this order
     static constexpr base::Duration usual_patience = std::chrono::minutes(1);
 
     std::string_view code; ///< never changes

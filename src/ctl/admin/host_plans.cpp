@@ -141,20 +141,23 @@ std::vector<HostStep> steps_to_upgrade(const cluster::Replicas& replicas, const 
     // Hosts that have only a frontend come first, as feature levels below 9 need it.
     std::vector<std::string> hosts = hosts_in(replicas);
     std::ranges::reverse(hosts);
+    const std::string complete =
+        lock + "{ dpkg --configure -a; rm -rf " + folder + "; } && mkdir " + folder + " && systemctl start";
+    const auto install_on = [&](const std::string& host) {
+        return lock + install + " && sync && systemctl start" + units_on(host, replicas) + " && rm -r " +
+               folder;
+    };
     std::vector<HostStep> steps;
     for (const std::string& host : hosts) {
         steps.push_back({host, "completes an interrupted installation, if it has one",
-                         lock + "{ dpkg --configure -a; rm -rf " + folder + "; } && mkdir " + folder +
-                             " && systemctl start" + units_on(host, replicas)});
+                         complete + units_on(host, replicas)});
         steps.push_back({host, "gets the packages", folder, packages});
         steps.push_back({host, "tests whether it can install them", install + " --simulate"});
     }
     steps.push_back(wait_step(true));
     steps.push_back({this_machine, "takes a backup", backup});
     for (const std::string& host : hosts) {
-        steps.push_back({host, "installs the packages, and restarts",
-                         lock + install + " && sync && systemctl start" + units_on(host, replicas) +
-                             " && rm -r " + folder});
+        steps.push_back({host, "installs the packages, and restarts", install_on(host)});
         steps.push_back(wait_step(true));
     }
     return steps;

@@ -210,6 +210,13 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
     const bool is_set = fs::is_directory(backup);
     const std::vector<std::string> hosts = hosts_in(files.replicas);
     const std::string& first = hosts.front();
+    // A host that has started may have new orders. A killed command may have left its step running.
+    const auto restore_and = [&](std::size_t id, const std::string& start) {
+        return "exec 9</var/backups/bookstored && flock 9 && { test -e /var/lib/bookstored/frontend-" +
+               std::to_string(id) + "/lock || bookstorectl restore " +
+               shell_word(spool + (is_set ? "" : backup.filename().string())) + " --host=" + hosts[id] +
+               options + "; } && " + start;
+    };
     HostPlan plan;
     plan.steps.push_back(
         {first, "makes room for the backup",
@@ -232,13 +239,7 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
         std::string start = "systemctl enable --now --quiet bookstored-backup.timer";
         for (const auto& [process, its_host] : hosts_by_process(files.replicas))
             if (its_host == hosts[id]) start += " bookstored@" + process;
-        // A host that has started may have new orders. A killed command may have left its step running.
-        plan.steps.push_back(
-            {host, id == 0 ? "restores the backup" : "joins",
-             "exec 9</var/backups/bookstored && flock 9 && { test -e /var/lib/bookstored/frontend-" +
-                 std::to_string(id) + "/lock || bookstorectl restore " +
-                 shell_word(spool + (is_set ? "" : backup.filename().string())) + " --host=" + hosts[id] +
-                 options + "; } && " + start});
+        plan.steps.push_back({host, id == 0 ? "restores the backup" : "joins", restore_and(id, start)});
     }
     plan.steps.push_back(
         {first, "waits until all processes serve", "bookstorectl host wait --ready && rm -rf " + spool});

@@ -207,7 +207,8 @@ TEST_CASE("a healthy week causes no mail", "[.][week]") {
         if (hour % 5 > 0)
             shop.staff.post("/v1/orders/" + std::to_string(hour + 1) + "/payment", "{}").expect(200);
         shop.run_for(minutes(60));
-        REQUIRE(subjects(shop) == Texts{});
+        CAPTURE(subjects(shop));
+        REQUIRE(subjects(shop).empty());
     }
     std::filesystem::remove_all(folder);
     CHECK(codes_at(shop).empty());
