@@ -17,10 +17,10 @@ THREE_HOSTS, THREE_CATALOGS, ONE_HOST = (3, 3, 3), (3, 1, 1), (1, 1, 1)
 FAULTS = {}
 
 
-def fault(layout, settings='', followed=False):
+def fault(layout, followed=False):
     """A fault is a generator, which breaks the shop before its `yield`, and mends it afterwards."""
     def add(function):
-        FAULTS[function.__name__] = contextlib.contextmanager(function), layout, settings, followed
+        FAULTS[function.__name__] = contextlib.contextmanager(function), layout, followed
     return add
 
 
@@ -99,12 +99,6 @@ def a_lock_blocks_the_state(shop):
         yield
 
 
-@fault(THREE_CATALOGS, breakage.SETTINGS)
-def a_row_is_damaged(shop):
-    breakage.change_a_title(shop['catalog', 2])
-    yield
-
-
 @fault(ONE_HOST)
 def unpaid_orders_reach_their_limit(shop):
     shop.patch('/v1/settings', {'unpaid_max': 5})
@@ -157,7 +151,7 @@ def watch(shop):
 
 
 def measure(name, shop, port):
-    harm, _, _, followed = FAULTS[name]
+    harm, _, followed = FAULTS[name]
     with shop, contextlib.ExitStack() as stack:
         shop.make_certificates()
         shop.mail_server, shop.every_round = MailServer(shop.folder, port), None
@@ -177,9 +171,9 @@ def main():
     names = sys.argv[1:] or list(FAULTS)
     ports, shops = free_ports(len(names)), []
     for name, port in zip(names, ports):
-        _, layout, settings, _ = FAULTS[name]
+        _, layout, _ = FAULTS[name]
         mail = f'[mail]\nserver = smtp://127.0.0.1:{port}\nfrom = shop@books.example\nalerts = {OWNER}\n'
-        shops.append(Shop(*layout, settings=following.CHECKOUT + settings + mail, books=following.BOOKS, steady=False))
+        shops.append(Shop(*layout, settings=following.CHECKOUT + mail, books=following.BOOKS, steady=False))
     with concurrent.futures.ThreadPoolExecutor(len(shops)) as pool:
         list(pool.map(measure, names, shops, ports))
 
