@@ -132,7 +132,7 @@ std::string most_common(const std::map<std::string, std::string>& value_by_proce
     return std::ranges::max_element(counts, {}, [](const auto& entry) { return entry.second; })->first;
 }
 
-/// What the processes themselves say about their configuration.
+/// The processes report these faults of their configuration themselves.
 void check_reloads_and_warnings(const Facts& facts, Check& check) {
     for (const Process& process : facts.processes)
         for_each(process, "bookstored_config_last_reload_successful", [&](const Sample& sample) {

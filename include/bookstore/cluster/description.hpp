@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// What a backup needs to become a shop again: the configuration without secrets, the domain, and the hosts.
+/// A shop's description in a backup: the configuration without secrets, the domain, and the hosts.
 #include <map>
 
 #include <bookstore/cluster/config.hpp>

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// Which findings the owner is mailed, when, and in which words. Pure.
+/// The schedule and the text of the owner's mails about findings. Pure.
 #include <bookstore/findings/findings.hpp>
 #include <bookstore/outside/network.hpp>
 #include <bookstore/papers/papers.hpp>
@@ -40,7 +40,7 @@ public:
     /// Forgets what was mailed, because another process reports to the owner now. An error stays until its
     /// end is mailed.
     void hand_over();
-    /// What was mailed, as a short text.
+    /// The mailed findings, as a short text.
     std::string memo() const;
 
 private:

@@ -1,6 +1,6 @@
 #pragma once
 /// \file
-/// What is wrong with a shop, concluded from what its processes say about themselves. Frontends and
+/// The faults of a shop, concluded from the reports of its processes. Frontends and
 /// `bookstorectl doctor` gather the facts, and everything else only shows the findings. Pure.
 #include <chrono>
 #include <map>
@@ -76,11 +76,11 @@ enum class Severity : std::uint8_t {
 };
 std::string_view to_string(Severity severity);
 
-/// What customers notice, from the least to the worst.
+/// The effect on customers, from the least to the worst.
 enum class Effect : std::uint8_t { none, slow, no_mail, some, no_orders, closed };
 std::string_view to_string(Effect effect);
 
-/// What all findings with one code have in common.
+/// The properties that all findings with one code share.
 struct Kind { // NOLINT(clang-analyzer-optin.performance.Padding): the table reads best in this order
     static constexpr base::Duration usual_patience = std::chrono::minutes(1);
 

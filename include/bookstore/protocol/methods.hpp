@@ -85,7 +85,7 @@ struct ClockReading {
     }
 };
 
-/// What a process says about itself, as its answers to GET /readyz, /metrics and /v1/status do.
+/// The contents of a process's answers to GET /readyz, /metrics and /v1/status.
 struct ProcessReport {
     std::string unready; ///< why it cannot serve; empty: it can
     std::string metrics;

@@ -8,7 +8,7 @@
 
 namespace bookstore::ctl {
 
-/// What must hold on a host before any host is changed. Its command changes nothing, and fails if not.
+/// A condition that is checked before any host is changed. The command changes nothing, and fails if unmet.
 struct HostCheck {
     std::string host;
     std::string problem; ///< follows the host's name, and says what to do: "has another shop; ..."
