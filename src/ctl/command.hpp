@@ -53,6 +53,9 @@ private:
     std::optional<net::Promise<bool>> sleeper_;
 };
 
+/// The loop that run() has made.
+boost::asio::awaitable<boost::asio::io_context*> running_loop();
+
 /// Coroutines that run at the same time. Loop thread only. Everything they refer to outlives wait(), which
 /// must be called once.
 class TaskGroup {

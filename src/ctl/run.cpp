@@ -122,6 +122,12 @@ int run(const Commands& commands, int argc, const char* const* argv,
     }
 }
 
+boost::asio::awaitable<boost::asio::io_context*> running_loop() {
+    const auto executor = co_await boost::asio::this_coro::executor;
+    co_return &static_cast<boost::asio::io_context&>(
+        boost::asio::query(executor, boost::asio::execution::context));
+}
+
 Interruption::Interruption(boost::asio::io_context& loop, base::Scheduler& scheduler)
     : scheduler_(scheduler), signals_(loop) {
     wait_for_signal();

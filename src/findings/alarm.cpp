@@ -12,6 +12,8 @@ namespace {
 
 /// Limits the size of a mail.
 constexpr std::size_t details_max = 40;
+/// A finding with more patience may be part of a planned task, so it joins no mail early.
+constexpr base::Duration joining_patience_max = std::chrono::minutes(3);
 
 std::string key_of(const Finding& finding) {
     return std::string(to_string(finding.severity)) + " " + finding.code + " " +
@@ -120,7 +122,7 @@ std::optional<std::vector<Finding>> Alarm::due(base::TimePoint now) const {
         if (!one.is_present || !kind.is_mailed) continue;
         has_news = has_news || (one.has_lasted() && !one.is_told);
         // One fault often has several findings. They go into one mail, although some are younger.
-        if (one.is_told || one.has_lasted() || kind.patience <= base::seconds(180))
+        if (one.is_told || one.has_lasted() || kind.patience <= joining_patience_max)
             mail.push_back(one.finding);
     }
     for (const Finding& finding : owed_)

@@ -27,7 +27,7 @@ class Following(GuideTest):
 
         on(3, INSTALL)
         on(3, f'scp -r root@shop-2:{FOLDER} .')
-        on(3, 'bookstorectl verify follow && bookstorectl restore follow --host=localhost')
+        on(3, 'bookstorectl verify follow && bookstorectl restore follow --hosts=localhost --run')
         on(3, 'bookstorectl audit --wait=60')
         self.assertIn('completed, paid', order)
         self.assertEqual(order, on(3, f'{AS_STAFF} order 1'))

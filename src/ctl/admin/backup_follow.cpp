@@ -479,10 +479,8 @@ void BackupFollower::say(const offline::BackupSet& set, std::string_view event) 
 awaitable<int> following_backup(Context& context) {
     if (context.options.arguments.front() == "-") throw UsageError("-: allowed with --follow is a folder");
     auto replicas = co_await find_replicas(context);
-    const auto executor = co_await boost::asio::this_coro::executor;
-    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-static-cast-downcast): run() has made it
-    auto& loop = static_cast<boost::asio::io_context&>(executor.context());
-    BackupFollower follower(context, loop, std::move(replicas));
+    auto* loop = co_await running_loop();
+    BackupFollower follower(context, *loop, std::move(replicas));
     co_await follower.run();
     co_return 0;
 }

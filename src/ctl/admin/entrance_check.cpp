@@ -18,12 +18,6 @@ using boost::asio::awaitable;
 constexpr const char* public_authorities = "/etc/ssl/certs/ca-certificates.crt";
 constexpr base::Duration probe_time = base::seconds(5); ///< for a look-up, and for a handshake
 
-awaitable<boost::asio::io_context*> running_loop() {
-    const auto executor = co_await boost::asio::this_coro::executor;
-    co_return &static_cast<boost::asio::io_context&>(
-        boost::asio::query(executor, boost::asio::execution::context));
-}
-
 /// Only the first IPv4 address of an interface counts, because a further one may be shared.
 HostAddresses addresses_of_this_machine() {
     HostAddresses addresses;

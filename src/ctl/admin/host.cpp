@@ -384,7 +384,6 @@ void add_entrance(const cluster::Config& config, const HostChange& change, const
                 "move the file away. Your own directives belong in /etc/caddy/bookstored/*.caddy");
 
     const std::string script(entrance_script);
-    const std::string programs = entrance.shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
     const std::vector<std::string> hosts = frontend_hosts(change.after);
     std::vector<HostStep> first;
     for (const std::string& host : frontend_hosts(change.before))
@@ -400,7 +399,7 @@ void add_entrance(const cluster::Config& config, const HostChange& change, const
         for (const auto& [name, text] : files)
             paths.push_back((folder / name).string());
         const std::string& where = net::is_loopback({host, 1}) ? this_machine : host;
-        plan.checks.push_back({where, "needs: apt-get install " + programs, "hash " + programs});
+        plan.checks.push_back(entrance_check(where, entrance));
         auto& steps = change.joining.empty() ? first : plan.steps;
         steps.push_back(copy_step(where, "gets the files of the entrance", boost::join(paths, " ")));
         steps.push_back({where, "opens its entrance", script + " on"});

@@ -29,14 +29,16 @@ HostStep reload_or_restart(const std::string& host, const cluster::Replicas& rep
                 units + " 2>/dev/null || systemctl restart" + units + "; }"};
 }
 
-/// With two hosts, a change needs the files of both, unless one has no vote. The leader may remove a
-/// node between the two commands.
+/// With two hosts, a change needs the files of both, unless one has no vote. The leader may remove a node
+/// between the two commands, and lists it as joining for a while.
 HostStep drop_silent_nodes(const std::string& host) {
     const std::string member = "bookstorectl --config=" + planned_config + " member ";
+    const std::string silent =
+        member + "list | awk '$(NF-1) == \"no\" && !/ joining[ ,]/ { print $1, $3, $4 }'";
     return {this_machine, "takes the votes of " + host + " away, if it does not answer",
-            member + "list | awk '$(NF-1) == \"no\" { print $1, $3, $4 }' | grep -F " +
-                shell_word(" " + address_start(host)) + " | while read -r group node _; do " + member +
-                "remove $group $node || ! " + member + "list | grep -qF $node; done"};
+            silent + " | grep -F " + shell_word(" " + address_start(host)) +
+                " | while read -r group node _; do " + member + "remove $group $node || ! " + silent +
+                " | grep -qF \"$group $node\"; done"};
 }
 
 } // namespace
@@ -79,6 +81,11 @@ HostCheck free_host_check(const std::string& host, const std::string& config, co
                 " && ! systemctl is-active -q \"bookstored@*\"; } || { test ! -e " + file +
                 " && ! find /var/lib/bookstored -type f | grep -q .; }",
             true};
+}
+
+HostCheck entrance_check(const std::string& host, const Entrance& entrance) {
+    const std::string programs = entrance.shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
+    return {host, "needs: apt-get install " + programs, "hash " + programs};
 }
 
 HostStep wait_step(bool ready) {

@@ -2,6 +2,7 @@
 /// \file
 /// The plans of `bookstorectl host`. Their steps take the files from top_folder: bookstored.conf, and a
 /// folder for each host. Pure.
+#include "ctl/admin/entrance.hpp"
 #include "ctl/admin/init.hpp"
 #include "ctl/admin/plan.hpp"
 
@@ -21,6 +22,8 @@ HostCheck member_check(const std::string& host, const std::string& secret, const
 /// The host has no shop, or `config`, or `secret` and no running process. `config`: the text that it gets.
 HostCheck free_host_check(const std::string& host, const std::string& config, const std::string& secret,
                           const std::string& secret_file = "/etc/bookstored/secret");
+/// The host has the programs of the entrance.
+HostCheck entrance_check(const std::string& host, const Entrance& entrance);
 /// Until the shop has the members of bookstored.conf; with `ready`, until all serve and vote, too.
 HostStep wait_step(bool ready);
 

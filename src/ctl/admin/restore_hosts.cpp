@@ -1,7 +1,6 @@
 #include <ranges>
 
 #include <boost/algorithm/string/join.hpp>
-#include <boost/asio/this_coro.hpp>
 
 #include <bookstore/base/hash.hpp>
 #include <bookstore/cluster/description.hpp>
@@ -181,14 +180,12 @@ void RestoredFiles::write() const {
 boost::asio::awaitable<void> require_shop_gone(Context& context, const cluster::Description& shop,
                                                const std::vector<std::string>& hosts) {
     const std::vector<net::Endpoint> lines = shop.lines(Role::order);
-    const auto executor = co_await boost::asio::this_coro::executor;
-    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-static-cast-downcast): run() has made it
-    auto& loop = static_cast<boost::asio::io_context&>(executor.context());
+    auto* loop = co_await running_loop();
     for (const net::Endpoint& line : lines) {
         if (cluster::is_retired(line) || net::is_loopback(line) || std::ranges::count(hosts, line.host) > 0)
             continue;
         if (shop.values.contains("tls.cert-file")) { // this machine may lack its authority
-            const auto stream = co_await net::connect(loop, context.scheduler, net::plain_tcp, line,
+            const auto stream = co_await net::connect(*loop, context.scheduler, net::plain_tcp, line,
                                                       context.scheduler.now() + base::seconds(2));
             if (stream)
                 throw CommandFailed("a shop still listens at " + to_string(line) +
@@ -230,11 +227,7 @@ HostPlan plan_of_restore(const RestoredFiles& files, const fs::path& folder, con
              "command -v bookstored && command bookstorectl restore --help | grep -e --hosts"});
         plan.checks.push_back(
             free_host_check(host, files.texts.at("bookstored.conf"), files.texts.at("secret")));
-        if (files.entrance) {
-            const std::string needed =
-                files.entrance->shared_address.empty() ? "caddy curl" : "caddy curl keepalived";
-            plan.checks.push_back({host, "needs: apt-get install " + needed, "hash " + needed});
-        }
+        if (files.entrance) plan.checks.push_back(entrance_check(host, *files.entrance));
         plan.steps.push_back(copy_step(host, "gets its files", shell_word(folder / hosts[id]) + "/*"));
         std::string start = "systemctl enable --now --quiet bookstored-backup.timer";
         for (const auto& [process, its_host] : hosts_by_process(files.replicas))
