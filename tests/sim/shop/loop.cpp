@@ -31,6 +31,10 @@ void Loop::post(std::function<void()> task) {
 }
 
 std::unique_ptr<base::Timer> Loop::at(base::TimePoint when, std::function<void()> task) {
+    if (const base::Duration slack = clock_.timer_slack; slack > base::Duration{} &&
+                                                         when >= now() + base::milliseconds(20) &&
+                                                         when < base::TimePoint::max() - slack)
+        when += (slack - when.time_since_epoch() % slack) % slack;
     const Key key{when, next_timer_++};
     timers_->emplace(key, std::move(task));
     arm();

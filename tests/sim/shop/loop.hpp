@@ -42,6 +42,9 @@ public:
     /// The wall clock is right again.
     void set_right() { error_ = lost_; }
 
+    /// Timers of 20 ms or more fire at the next multiple of this, as with a kernel's timer slack. 0: exactly.
+    base::Duration timer_slack{};
+
 private:
     sim::Clock monotonic_;
     base::Duration error_{}, leaps_{}, lost_{};

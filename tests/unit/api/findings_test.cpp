@@ -200,6 +200,7 @@ TEST_CASE("a healthy week causes no mail", "[.][week]") {
                .settings = mailing.substr(0, mailing.find("[health]")) + slow_timers +
                            "[process]\ndata-dir = " + folder.string()});
     shop.staff.post("/v1/stock-changes", R"({"changes": [{"item": 1, "delta": 1000}]})").expect(200);
+    shop.set_timer_slack(base::seconds(5));
     for (int hour = 0; hour < 7 * 24; ++hour) {
         for (const char* replica : {"catalog-0", "order-0"})
             if (hour % 24 == 14) shop.peer.at(replica).post("/v1/backup-stored").expect(204); // at night
@@ -212,6 +213,9 @@ TEST_CASE("a healthy week causes no mail", "[.][week]") {
     }
     std::filesystem::remove_all(folder);
     CHECK(codes_at(shop).empty());
+    shop.kill("order-2"); // the alarm still works
+    shop.run_for(minutes(5));
+    CHECK(subjects(shop) == Texts{one_is_down});
 }
 
 } // namespace bookstore::api::findings_test

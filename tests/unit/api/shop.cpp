@@ -294,6 +294,12 @@ void Shop::skip(base::Duration time) {
     settle();
 }
 
+void Shop::set_timer_slack(base::Duration slack) {
+    impl_->world.clock.timer_slack = slack;
+    for (auto& [name, host] : impl_->hosts)
+        host.clock.timer_slack = slack;
+}
+
 void Shop::set_clock(const std::string& process, base::Duration error) {
     impl_->hosts.at(process).clock.set_wall_error(error);
 }
@@ -426,7 +432,8 @@ void Shop::deliver_stripe_events() {
             .repeating()
             .with("Stripe-Signature", outside.stripe.signature(event, now()))
             .begin("POST", "/v1/stripe/events", event);
-    impl_->world.schedule.after(poll_interval, [this] { deliver_stripe_events(); });
+    impl_->world.schedule.after(std::max(poll_interval, impl_->world.clock.timer_slack),
+                                [this] { deliver_stripe_events(); });
 }
 
 void Shop::lose_stripe_events() {

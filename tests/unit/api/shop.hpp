@@ -51,6 +51,9 @@ public:
     void settle();
     /// Moves all wall clocks, and settles. Unlike run_for(), it costs the same for a year as for a second.
     void skip(base::Duration time);
+    /// From now on, timers fire only at multiples of `slack`, so that days become affordable. Messages are as
+    /// fast as before. The settings need time-outs that are longer.
+    void set_timer_slack(base::Duration slack);
     /// From now on, also after restarts, the wall clock of the process is ahead by `error`.
     void set_clock(const std::string& process, base::Duration error);
 
