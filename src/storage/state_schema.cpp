@@ -196,7 +196,8 @@ std::string put_sql(const base::Table& table, std::size_t rows) {
     std::string values = row;
     for (std::size_t i = 1; i < rows; ++i)
         values += ", " + row;
-    return "INSERT OR REPLACE INTO " + quoted(table.name) + "(" + column_list(table) + ") VALUES" + values;
+    return (rows > 1 ? "INSERT OR FAIL INTO " : "INSERT OR REPLACE INTO ") + quoted(table.name) + "(" +
+           column_list(table) + ") VALUES" + values;
 }
 
 std::string erase_sql(const base::Table& table) {

@@ -37,9 +37,8 @@ struct StateFiles {
     std::filesystem::path next;     ///< complete and durable
 };
 
-/// The first statement in a new file. A transaction changes rows here and there and writes their pages, so
-/// half of SQLite's usual page size costs a quarter less at a million books.
-inline constexpr const char* state_page_size_sql = "PRAGMA page_size = 2048";
+/// The first statement in a new file. Files of earlier releases keep their pages of 2 KiB.
+inline constexpr const char* state_page_size_sql = "PRAGMA page_size = 4096";
 
 /// Creates the tables in an empty file. Throws when the file has a newer schema, was made by another program,
 /// or has other columns.
@@ -58,7 +57,8 @@ base::Table as_stored(sqlite::Database& database, const base::Table& table, std:
 void extend_table(sqlite::Database& database, const base::Table& table, std::size_t columns);
 
 std::string create_table_sql(const base::Table& table);
-/// `rows`: how many rows one statement puts.
+/// `rows`: how many rows one statement puts. Several must all be new: SQLite then keeps no journal for the
+/// statement, so a failure leaves some of them in the transaction.
 std::string put_sql(const base::Table& table, std::size_t rows = 1);
 std::string erase_sql(const base::Table& table);
 /// Selects all columns, for read_row(); a condition may follow.

@@ -24,24 +24,23 @@ using Position = StateStore::Position;
 
 constexpr std::size_t rows_per_statement = 16;
 /// 64 MiB. A start after a crash reads the whole write-ahead log, and its index is in memory.
-constexpr std::int64_t wal_pages_max = 32'768;
+constexpr std::int64_t wal_pages_max = 16'384;
 
-/// Whether the next rows have consecutive integer keys. They go into the same pages then, and one statement
-/// for all of them is half the work.
-bool is_run(const base::RowChanges& changes, std::size_t at) {
+/// Whether the next rows are new: their integer keys rise, and are above the table's, which `last_key`
+/// selects. One statement for all of them is half the work.
+bool is_run(const base::RowChanges& changes, std::size_t at, sqlite::Statement& last_key) {
     if (changes.size() - at < rows_per_statement) return false;
     const auto first = changes[at];
-    const auto key = first[0];
-    const auto* number = std::get_if<std::int64_t>(&key);
-    if (number == nullptr ||
-        *number > std::numeric_limits<std::int64_t>::max() - std::int64_t{rows_per_statement})
-        return false;
-    for (std::size_t i = 0; i < rows_per_statement; ++i) {
-        const auto change = changes[at + i];
+    if (!std::holds_alternative<std::int64_t>(first[0])) return false;
+    for (std::size_t i = at; i < at + rows_per_statement; ++i) {
+        const auto change = changes[i];
         if (change.kind() != base::RowChanges::Kind::put || change.table() != first.table()) return false;
-        if (change[0] != base::RowChanges::ValueView{*number + static_cast<std::int64_t>(i)}) return false;
+        if (i > at && change[0] <= changes[i - 1][0]) return false;
     }
-    return true;
+    bool is_new = true;
+    last_key.each(
+        [&](const sqlite::Statement& row) { is_new = row.integer(0) < std::get<std::int64_t>(first[0]); });
+    return is_new;
 }
 
 /// `exclusive`: SQLite keeps the index of its write-ahead log in memory, and nobody else can open the file.
@@ -198,6 +197,7 @@ private:
         sqlite::Statement put;
         sqlite::Statement put_run;
         sqlite::Statement erase;
+        sqlite::Statement last_key;
         std::optional<sqlite::Statement> read; ///< of an archived table
     };
 
@@ -243,6 +243,9 @@ auto StateFile::prepare(const base::Table& known) -> std::optional<TableStatemen
                                {*database_, "put into " + name, put_sql(table)},
                                {*database_, "put into " + name, put_sql(table, rows_per_statement)},
                                {*database_, "erase from " + name, erase_sql(table)},
+                               {*database_, "read " + name,
+                                "SELECT " + sqlite::quoted(table.columns.front().name) + " FROM " +
+                                    sqlite::quoted(table.name) + " ORDER BY 1 DESC LIMIT 1"},
                                std::nullopt};
     if (table.archived)
         statements.read.emplace(*database_, "read " + name,
@@ -357,7 +360,7 @@ std::size_t StateFile::put_or_erase(const base::RowChanges& changes, std::size_t
         return 1;
     }
     const bool erase = first.kind() == base::RowChanges::Kind::erase;
-    const std::size_t rows = is_run(changes, at) ? rows_per_statement : 1;
+    const std::size_t rows = is_run(changes, at, statements->last_key) ? rows_per_statement : 1;
     auto& statement = erase ? statements->erase : rows > 1 ? statements->put_run : statements->put;
     int parameter = 0;
     for (std::size_t i = at; i < at + rows; ++i) {

@@ -11,7 +11,7 @@
 
 namespace bookstore::storage::test {
 
-inline constexpr std::size_t page = 2'048; ///< SQLite's page size, as in state_schema.hpp
+inline constexpr std::size_t page = 4'096; ///< SQLite's page size, as in state_schema.hpp
 
 inline constexpr std::array book_columns{base::Column{"id", base::ColumnType::integer},
                                          base::Column{"title", base::ColumnType::text},

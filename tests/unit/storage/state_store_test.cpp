@@ -91,7 +91,7 @@ TEST_CASE("changes of one batch take effect in order", "[storage][state]") {
     CHECK(load(*store).machine.sales().empty());
 }
 
-TEST_CASE("runs of consecutive keys are stored like single rows", "[storage][state]") {
+TEST_CASE("runs of rising keys are stored like single rows", "[storage][state]") {
     const TemporaryFolder folder;
     const auto store = open(folder.path());
     std::map<std::int64_t, base::Row> expected;
@@ -107,6 +107,9 @@ TEST_CASE("runs of consecutive keys are stored like single rows", "[storage][sta
     put_range(100, 15, 1);
     put_range(200, 16, 1);
     put_range(217, 33, 1);
+    for (std::int64_t key = 1'000; key < 1'300; key += 7)
+        put_range(key, 1, 1);
+    put_range(1'294, 20, 3); // begins with the last key
     put_range(last - 39, 40, 1);
     for (int order = 1; order <= 40; ++order)
         changes.push_back(put_sale("key " + std::to_string(100 + order), order));
@@ -236,7 +239,8 @@ TEST_CASE("a scrub finds a wrong key in an inner page of an archived table", "[s
     store->checkpoint();
     // A cell of an inner page has a page number and the highest key in that page.
     std::string file = read_file(folder.path() / "state.db");
-    const std::size_t key = cell_at(file, table_root + 12) + 4;
+    const std::size_t key = cell_at(file, table_root + 12) + 5; // the second of its two bytes
+    REQUIRE(static_cast<unsigned char>(file[key - 1]) >= 128);
     REQUIRE(static_cast<unsigned char>(file[key]) < 120);
     file[key] = static_cast<char>(file[key] + 5);
     write_file(folder.path() / "state.db", file);
