@@ -18,18 +18,18 @@ RequestScheduler::~RequestScheduler() {
     abandon();
 }
 
-bool RequestScheduler::take(base::TimePoint now) {
+bool RequestScheduler::take(base::TimePoint now, base::Duration slice) {
     if (anybody_waits()) return false;
     if (!in_slice_) begin_slice(now);
-    return now < slice_end_;
+    return now < slice_began_ + slice;
 }
 
 bool RequestScheduler::take_briefly(base::TimePoint now) {
-    return (!in_slice_ && now < unsliced_until_) || take(now);
+    return (!in_slice_ && now < unsliced_until_) || take(now, long_slice_time);
 }
 
 void RequestScheduler::wait(Urgency urgency, Waiter waiter) {
-    queues_[static_cast<std::size_t>(urgency)].push_back(std::move(waiter));
+    queues_[static_cast<std::size_t>(urgency)].emplace_back(std::move(waiter), scheduler_.now());
 }
 
 asio::awaitable<bool> RequestScheduler::admit(Urgency urgency, base::TimePoint deadline) {
@@ -40,6 +40,11 @@ asio::awaitable<bool> RequestScheduler::admit(Urgency urgency, base::TimePoint d
     co_return scheduler_.now() < deadline;
 }
 
+base::Duration RequestScheduler::longest_wait(Urgency urgency) const {
+    const Queue& queue = queues_[static_cast<std::size_t>(urgency)];
+    return queue.empty() ? base::Duration{} : scheduler_.now() - queue.front().second;
+}
+
 bool RequestScheduler::anybody_waits() const {
     return std::any_of(queues_.begin(), queues_.end(), [](const Queue& queue) { return !queue.empty(); });
 }
@@ -48,7 +53,7 @@ bool RequestScheduler::anybody_waits() const {
 /// it.
 void RequestScheduler::begin_slice(base::TimePoint now) {
     in_slice_ = true;
-    slice_end_ = now + slice_time;
+    slice_began_ = now;
     asio::post(executor_, [weak = std::weak_ptr(self_)] {
         if (const auto self = weak.lock()) (*self)->end_slice();
     });
@@ -60,16 +65,21 @@ void RequestScheduler::end_slice() {
     unsliced_until_ = now + unsliced_time;
     if (!anybody_waits()) return;
     begin_slice(now);
-    while (anybody_waits() && scheduler_.now() < slice_end_)
-        resume_one();
+    Queue& buyers = queues_[static_cast<std::size_t>(Urgency::buyer)];
+    while (!buyers.empty() && scheduler_.now() < now + long_slice_time)
+        resume_first(buyers);
+    const base::TimePoint end = scheduler_.now() + slice_time;
+    while (!queues_[0].empty() || !queues_[1].empty()) {
+        if (queues_[next_queue_].empty()) next_queue_ = 1 - next_queue_;
+        resume_first(queues_[std::exchange(next_queue_, 1 - next_queue_)]);
+        if (scheduler_.now() >= end) break;
+    }
 }
 
 /// Runs the waiter until it suspends again, so that its time counts for the slice.
-void RequestScheduler::resume_one() {
-    if (queues_[next_queue_].empty()) next_queue_ = 1 - next_queue_;
-    Waiter waiter = std::move(queues_[next_queue_].front());
-    queues_[next_queue_].pop_front();
-    next_queue_ = 1 - next_queue_;
+void RequestScheduler::resume_first(Queue& queue) {
+    Waiter waiter = std::move(queue.front().first);
+    queue.pop_front();
     std::move(waiter)();
 }
 

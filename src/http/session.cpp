@@ -30,6 +30,14 @@ bool is_limited_by_client(Verb verb, std::string_view path) {
     return verb == Verb::post && (path.starts_with("/v1/checkouts") || path.starts_with("/v1/sign-ins"));
 }
 
+/// Quotes, checkouts and purchases. A reader can repeat a request, but a buyer who waits may leave.
+bool is_from_buyer(const Request& request) {
+    const std::string_view path = request.path;
+    return path == "/buy" || path.starts_with("/v1/checkouts") || path.starts_with("/v1/stripe/") ||
+           (request.verb == Verb::post &&
+            (path == "/v1/quotes" || path == "/v1/orders" || path == "/v1/reservations"));
+}
+
 /// A browser asks whether a script of another origin may send a request (Fetch, section 3.3).
 bool is_preflight(const Request& request) {
     return request.verb == Verb::options && request.header("Origin") &&
@@ -259,7 +267,9 @@ bool Session::dispatch() {
     }
     if (in_reserve_ && !manager_->router.serves_in_reserve(request_))
         return reject(full_response(), Rejection::connections);
-    if (!has_turn_ && !manager_->request_scheduler.take(since_)) return wait_for_turn();
+    const auto slice =
+        is_from_buyer(request_) ? RequestScheduler::long_slice_time : RequestScheduler::slice_time;
+    if (!has_turn_ && !manager_->request_scheduler.take(since_, slice)) return wait_for_turn();
     has_turn_ = has_request_ = false;
     if (std::exchange(overdue_, false)) {
         manager_->metrics.rejected(Rejection::queue_time);
@@ -284,8 +294,10 @@ bool Session::wait_for_turn() {
         self->serve();
     };
     using Urgency = RequestScheduler::Urgency;
-    const bool urgent = manager_->router.serves_in_reserve(request_);
-    manager_->request_scheduler.wait(urgent ? Urgency::urgent : Urgency::normal, run);
+    const Urgency urgency = is_from_buyer(request_)                        ? Urgency::buyer
+                            : manager_->router.serves_in_reserve(request_) ? Urgency::urgent
+                                                                           : Urgency::normal;
+    manager_->request_scheduler.wait(urgency, run);
     return false;
 }
 

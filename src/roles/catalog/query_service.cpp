@@ -22,8 +22,8 @@ namespace limits = base::limits;
 
 /// How long a query waits for its version; then the frontend asks another replica.
 constexpr base::Duration catch_up_time = base::milliseconds(100);
-/// A step takes about as long as a slice of requests. The pause lets a purchase take several turns of the
-/// loop.
+/// A step takes about as long as a long slice of requests. The pause lets a purchase take several turns of
+/// the loop.
 constexpr std::size_t index_step_books = 64;
 constexpr base::Duration index_step_pause = std::chrono::microseconds(100);
 constexpr base::Duration index_check_interval = base::milliseconds(250);

@@ -68,7 +68,7 @@ TEST_CASE("brief requests are sliced, too", "[http][scheduler]") {
         };
         // The clock stands still for everybody else, so the end of a slice is when the loop has had its
         // round.
-        CHECK(busy_until_refused() == RequestScheduler::slice_time);
+        CHECK(busy_until_refused() == RequestScheduler::long_slice_time);
         co_await boost::asio::post(fixture.loop, boost::asio::use_awaitable);
         co_await boost::asio::post(fixture.loop, boost::asio::use_awaitable);
         const auto now = fixture.scheduler->now();
@@ -76,7 +76,7 @@ TEST_CASE("brief requests are sliced, too", "[http][scheduler]") {
         CHECK(fixture.requests.take_briefly(now +
                                             RequestScheduler::unsliced_time)); // begins a slice, which ends
         CHECK_FALSE(fixture.requests.take_briefly(now + RequestScheduler::unsliced_time +
-                                                  RequestScheduler::slice_time));
+                                                  RequestScheduler::long_slice_time));
     };
     fixture.run(scenario);
 }
@@ -90,6 +90,31 @@ TEST_CASE("urgent and normal requests take turns", "[http][scheduler]") {
             fixture.start(name, RequestScheduler::Urgency::urgent);
         CHECK_AWAITED(co_await fixture.eventually([&] { return fixture.order.size() == 7; }));
         CHECK(fixture.order == "aUbVcWd");
+    };
+    fixture.run(scenario);
+}
+
+TEST_CASE("a buyer overtakes all readers that wait", "[http][scheduler]") {
+    SchedulerFixture fixture;
+    const auto scenario = [&]() -> awaitable<void> {
+        for (const char name : {'a', 'b', 'c', 'd'})
+            fixture.start(name);
+        fixture.start('B', RequestScheduler::Urgency::buyer);
+        CHECK_AWAITED(co_await fixture.eventually([&] { return fixture.order.size() == 5; }));
+        CHECK(fixture.order == "aBbcd");
+    };
+    fixture.run(scenario);
+}
+
+TEST_CASE("buyers do not starve readers", "[http][scheduler]") {
+    SchedulerFixture fixture;
+    const auto scenario = [&]() -> awaitable<void> {
+        fixture.start('a');
+        fixture.start('b');
+        for (int buyer = 0; buyer < 30; ++buyer)
+            fixture.start('B', RequestScheduler::Urgency::buyer);
+        CHECK_AWAITED(co_await fixture.eventually([&] { return fixture.order.size() == 32; }));
+        CHECK(fixture.order.back() == 'B');
     };
     fixture.run(scenario);
 }
@@ -134,6 +159,25 @@ TEST_CASE("requests beyond the queue's limit are refused, and so are those whose
         CHECK(refused == beyond + late);
     };
     fixture.run(scenario);
+}
+
+TEST_CASE("the longest wait is that of the first request in the queue", "[http][scheduler]") {
+    SchedulerFixture fixture;
+    std::vector<base::Duration> waits;
+    const auto scenario = [&]() -> awaitable<void> {
+        CHECK(fixture.requests.take(fixture.scheduler->now()));
+        for (int request = 0; request < 3; ++request)
+            fixture.requests.wait(RequestScheduler::Urgency::normal, [&] {
+                work(*fixture.scheduler, RequestScheduler::slice_time);
+                waits.push_back(fixture.requests.longest_wait(RequestScheduler::Urgency::normal));
+                CHECK(fixture.requests.longest_wait(RequestScheduler::Urgency::urgent) == base::Duration{});
+            });
+        CHECK_AWAITED(co_await fixture.eventually([&] { return waits.size() == 3; }));
+    };
+    fixture.run(scenario);
+    CHECK(waits.at(0) >= RequestScheduler::slice_time);
+    CHECK(waits.at(1) >= 2 * RequestScheduler::slice_time);
+    CHECK(waits.at(2) == base::Duration{});
 }
 
 TEST_CASE("a request that has queued for too long is refused, and its connection kept", "[http][scheduler]") {
