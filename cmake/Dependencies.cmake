@@ -16,7 +16,6 @@ pkg_check_modules(systemd REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(zip REQUIRED IMPORTED_TARGET libzip)
 pkg_check_modules(cmark REQUIRED IMPORTED_TARGET libcmark)
-find_file(MUSTACHE_HEADER kainjow/mustache.hpp REQUIRED)
 
 # Asio and Beast are compiled once, in src/net/asio_impl.cpp, not into every file that includes them.
 add_library(asio_settings INTERFACE)

@@ -174,10 +174,10 @@ void Printer::add_invoice(const Shop& settings, const roles::ShownOrder& order, 
 }
 
 void Printer::add(const Shop& settings, const std::string& kind, Values values) {
-    if (!renderer_) renderer_.emplace(settings.locale, settings.time_zone);
+    if (first_.empty()) std::tie(locale_, time_zone_) = std::tie(settings.locale, settings.time_zone);
     values["paper"].emplace_object()[kind] = true;
     if (format_ == Format::text && !sheets_.empty()) sheets_ += '\f';
-    sheets_ += renderer_->render(kind + (format_ == Format::html ? ".html" : ".txt"), values);
+    sheets_ += render(kind + (format_ == Format::html ? ".html" : ".txt"), values, locale_, time_zone_);
     if (first_.empty())
         first_ = std::move(values);
     else
@@ -186,15 +186,14 @@ void Printer::add(const Shop& settings, const std::string& kind, Values values) 
 
 std::string Printer::document() {
     if (format_ == Format::text) return sheets_;
-    if (!renderer_) renderer_.emplace("en", "UTC");
     first_["sheets"] = sheets_;
-    return renderer_->render("document.html", first_);
+    return render("document.html", first_, locale_, time_zone_);
 }
 
 // ---- Mails ----
 
 outside::Letter write_letter(const Shop& settings, const std::string& name, const Values& values) {
-    const std::string text = Renderer(settings.locale, settings.time_zone).render(name, values);
+    const std::string text = render(name, values, settings.locale, settings.time_zone);
     const std::size_t end = text.find("\n\n");
     return {outside::to_one_line(text.substr(0, end)), text.substr(end + 2)};
 }

@@ -47,8 +47,8 @@ private:
     void add(const Shop& settings, const std::string& kind, boost::json::object values);
 
     Format format_;
-    std::optional<Renderer> renderer_; ///< for the locale of the first sheet
-    boost::json::object first_;        ///< its values, for the page's title
+    std::string locale_ = "en", time_zone_ = "UTC"; ///< of the first sheet
+    boost::json::object first_;                     ///< its values, for the page's title
     std::string sheets_;
 };
 

@@ -5,7 +5,6 @@
 /// src/papers/languages. docs/design/web.md describes both formats.
 
 #include <map>
-#include <memory>
 
 #include <boost/json/value.hpp>
 
@@ -21,20 +20,10 @@ const std::map<std::string, Texts, std::less<>>& languages();
 /// In the order of the country's post, without empty lines. The last one names the country in `locale`.
 std::vector<std::string> address_lines(const shop::Address& address, const std::string& locale);
 
-/// Keeps ICU's formatters, which are costly to make. Not thread-safe.
-class Renderer {
-public:
-    /// `locale` is a BCP 47 tag. A text that its language lacks is English.
-    Renderer(const std::string& locale, std::string time_zone);
-    ~Renderer();
-
-    /// `name` is a template's file, such as "slip.html". No value can add markup to HTML, or a line to plain
-    /// text. Throws std::logic_error for an unknown template, text or format.
-    std::string render(std::string_view name, const boost::json::value& values);
-
-private:
-    class Context;
-    std::unique_ptr<Context> context_;
-};
+/// `name` is a template's file, such as "slip.html", and `locale` a BCP 47 tag. A text that its language
+/// lacks is English. No value can add markup to HTML, or a line to plain text. Throws std::logic_error for an
+/// unknown template, text or format.
+std::string render(std::string_view name, const boost::json::value& values, const std::string& locale,
+                   const std::string& time_zone);
 
 } // namespace bookstore::papers

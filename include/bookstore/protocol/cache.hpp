@@ -79,6 +79,7 @@ struct CachedResponse {
     std::string head{};                   ///< prepared HTTP headers; may be empty
     std::uint64_t change_number = 0;      ///< of the book, if the response is one book; else 0
     std::string gzip_head{}, gzip_body{}; ///< for clients that accept gzip; may be empty
+    std::uint64_t parts_hash = 0;         ///< of a page: a hash of the parts that it was rendered from
 };
 
 /// A response that another one is made from.

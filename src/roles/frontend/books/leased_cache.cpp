@@ -36,6 +36,7 @@ bool LeasedCache::granted(const LeaseAnswer& answer, base::TimePoint asked_at, b
     std::uint64_t fence = answer.fence;
     if (announced_term_ >= answer.term) fence = std::max(fence, announced_index_);
     cache_.reset(fence);
+    ++changes_;
     settings_ticket_ = {settings_ticket_.registration + 1, fence};
     settings_outdated_();
     return true;
@@ -51,6 +52,7 @@ base::result<InvalidationAnswer> LeasedCache::invalidate(const Invalidation& mes
         announced_index_ = 0;
     }
     if (message.term == announced_term_) announced_index_ = std::max(announced_index_, message.index);
+    ++changes_;
     for (const Tag& tag : message.tags)
         cache_.invalidate(tag, message.index);
     if (std::ranges::count(message.tags, settings_tag()) > 0 && message.index > settings_ticket_.fence) {

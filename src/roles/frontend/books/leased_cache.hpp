@@ -61,7 +61,13 @@ public:
     /// index. not_ready: the message is for another session.
     base::result<InvalidationAnswer> invalidate(const Invalidation& message);
     /// Drops answers without raising a fence (GET /invalidate).
-    void drop(const Tag& tag) { cache_.drop(tag); }
+    void drop(const Tag& tag) {
+        ++changes_;
+        cache_.drop(tag);
+    }
+    /// Rises with each registration, invalidation and drop. While it stays and the lease is live, a new
+    /// reader may get the result of reads that began earlier.
+    std::uint64_t changes() const { return changes_; }
 
     /// A http::CachedResponder. Checks the lease. `now` may have been read for several requests at once,
     /// after the last of them had come: a write that is announced later is not before any of them.
@@ -104,6 +110,7 @@ private:
     std::function<void()> settings_outdated_ = [] {};
     /// The newest invalidation that was acknowledged.
     std::uint64_t announced_term_ = 0, announced_index_ = 0;
+    std::uint64_t changes_ = 0;
 };
 
 /// Requests the lease at the start, every `lease_renewal`, and when there may be a new leader. Thread: the

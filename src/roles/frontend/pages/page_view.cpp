@@ -6,6 +6,7 @@
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/algorithm/string/split.hpp>
+#include <boost/json/monotonic_resource.hpp>
 #include <boost/json/serialize.hpp>
 
 #include <bookstore/base/money.hpp>
@@ -79,6 +80,7 @@ struct PageViewBuilder {
     const shop::Settings& settings;
     const PageAddress& address;
     const PageContents& contents;
+    boost::json::storage_ptr memory; ///< a value in other memory is copied when it joins the view
 
     /// Stays relative without a configured address: a cached page must not depend on a request's Host.
     std::string absolute(const std::string& href) const {
@@ -99,35 +101,38 @@ struct PageViewBuilder {
     ViewObject card(const shop::Book& book) const {
         constexpr std::int64_t few_max = 5;
         const std::uint64_t id = number(book.id);
-        ViewList authors;
+        ViewList authors(memory);
         for (const std::string& name : book.authors)
-            authors.push_back(ViewObject{{"name", name},
-                                         {"href", PageAddress{.author = name}.href()},
-                                         {"last", &name == &book.authors.back()}});
-        return {{"id", static_cast<std::int64_t>(id)},
-                {"href", "?book=" + std::to_string(id)},
-                {"title", book.title},
-                {"variant", book.variant},
-                {"full_title", book.variant.empty() ? book.title : book.title + " (" + book.variant + ")"},
-                {"topic", book.topic},
-                {"topic_href", PageAddress{.topic = book.topic}.href()},
-                {"authors", authors},
-                {"has_byline", !book.authors.empty() || !book.variant.empty()},
-                {"cost", book.cost},
-                {"stock", book.stock},
-                {"count", book.stock},
-                {"sold_out", book.stock == 0},
-                {"few", book.stock > 0 && book.stock <= few_max},
-                {"listed", book.listed},
-                {"cover", allowed_image(book.cover)},
-                {"scheme", std::to_string(id % 8)},
-                {"pattern", std::to_string((id % 8 + id / 8) % 6)},
-                {"size", cover_title_size(book.title)}};
+            authors.push_back(ViewObject({{"name", name},
+                                          {"href", PageAddress{.author = name}.href()},
+                                          {"last", &name == &book.authors.back()}},
+                                         memory));
+        return ViewObject(
+            {{"id", static_cast<std::int64_t>(id)},
+             {"href", "?book=" + std::to_string(id)},
+             {"title", book.title},
+             {"variant", book.variant},
+             {"full_title", book.variant.empty() ? book.title : book.title + " (" + book.variant + ")"},
+             {"topic", book.topic},
+             {"topic_href", PageAddress{.topic = book.topic}.href()},
+             {"authors", std::move(authors)},
+             {"has_byline", !book.authors.empty() || !book.variant.empty()},
+             {"cost", book.cost},
+             {"stock", book.stock},
+             {"count", book.stock},
+             {"sold_out", book.stock == 0},
+             {"few", book.stock > 0 && book.stock <= few_max},
+             {"listed", book.listed},
+             {"cover", allowed_image(book.cover)},
+             {"scheme", std::to_string(id % 8)},
+             {"pattern", std::to_string((id % 8 + id / 8) % 6)},
+             {"size", cover_title_size(book.title)}},
+            memory);
     }
 
     /// Leaves out unlisted books, and the book whose page this is.
     ViewList cards(const std::vector<shop::Book>& books, std::size_t count_max = SIZE_MAX) const {
-        ViewList all;
+        ViewList all(memory);
         for (const shop::Book& book : books)
             if (all.size() < count_max && book.listed && number(book.id) != address.number &&
                 (!address.in_stock || book.stock != 0))
@@ -183,21 +188,22 @@ struct PageViewBuilder {
         const bool is_indexed = contents.status == 200 && address.kind != PageAddress::Kind::app &&
                                 address.words.empty() && address.sort.empty() && !address.in_stock &&
                                 address.topics_after.empty();
-        return {{"locale", settings.locale},
-                {"currency", config.currency},
-                {"decimals", std::to_string(base::decimals_of(config.currency))},
-                {"retention_hours", std::to_string(config.sale_retention / std::chrono::hours(1))},
-                {"checkout", checkout_attribute(selling)},
-                {"closed", selling == Selling::closed || settings.paused},
-                {"may_withdraw", selling != Selling::without_payment},
-                {"files", files},
-                {"shop", seller()},
-                {"pages", pages},
-                {"words", address.words},
-                {"canonical", is_indexed ? absolute(address.href()) : ""},
-                {"noindex", !is_indexed},
-                {"image", absolute_image(settings.logo)},
-                {"theme", theme_css(settings.colour)}};
+        return ViewObject({{"locale", settings.locale},
+                           {"currency", config.currency},
+                           {"decimals", std::to_string(base::decimals_of(config.currency))},
+                           {"retention_hours", std::to_string(config.sale_retention / std::chrono::hours(1))},
+                           {"checkout", checkout_attribute(selling)},
+                           {"closed", selling == Selling::closed || settings.paused},
+                           {"may_withdraw", selling != Selling::without_payment},
+                           {"files", files},
+                           {"shop", seller()},
+                           {"pages", pages},
+                           {"words", address.words},
+                           {"canonical", is_indexed ? absolute(address.href()) : ""},
+                           {"noindex", !is_indexed},
+                           {"image", absolute_image(settings.logo)},
+                           {"theme", theme_css(settings.colour)}},
+                          memory);
     }
 
     void add_topics(ViewObject& view) const {
@@ -216,18 +222,18 @@ struct PageViewBuilder {
         PageAddress more = to;
         more.topics_after = contents.topics.next.value_or("");
         view["more_topics"] = more.topics_after.empty() ? "" : more.href();
-        ViewList topics;
+        ViewList topics(memory);
         for (const auto& name : names) {
             to.topic = name.second;
-            topics.push_back(
-                ViewObject{{"name", to.topic}, {"href", to.href()}, {"current", to.topic == address.topic}});
+            topics.push_back(ViewObject(
+                {{"name", to.topic}, {"href", to.href()}, {"current", to.topic == address.topic}}, memory));
         }
         view["has_topics"] = topics.size() > 1 || !address.topics_after.empty();
         view["topics"] = std::move(topics);
     }
 
     void add_home(ViewObject& view) const {
-        ViewObject home;
+        ViewObject home(memory);
         home["welcome"] = markdown_html(settings.welcome);
         set_list(home, "picks", cards(contents.picks.books));
         set_list(home, "arrivals", cards(contents.arrivals.books));
@@ -242,17 +248,18 @@ struct PageViewBuilder {
         next.after = contents.list.next.value_or("");
         next.topics_after.clear();
         const bool is_plain = address.query() == PageAddress{.after = address.after}.query();
-        ViewObject view{
-            {"topic", address.topic},
-            {"author", address.author},
-            {"q", address.words},
-            {"found", found.empty() ? address.words : found},
-            {"corrected", used.empty() && !found.empty()},
-            {"words_dropped", !used.empty()},
-            {"unsorted", contents.unsorted && !address.sort.empty()},
-            {"in_stock", address.in_stock},
-            {"next", next.after.empty() ? "" : next.href()},
-            {"all_pages", contents.has_index && is_plain && !next.after.empty() ? "?index=1" : ""}};
+        ViewObject view(
+            {{"topic", address.topic},
+             {"author", address.author},
+             {"q", address.words},
+             {"found", found.empty() ? address.words : found},
+             {"corrected", used.empty() && !found.empty()},
+             {"words_dropped", !used.empty()},
+             {"unsorted", contents.unsorted && !address.sort.empty()},
+             {"in_stock", address.in_stock},
+             {"next", next.after.empty() ? "" : next.href()},
+             {"all_pages", contents.has_index && is_plain && !next.after.empty() ? "?index=1" : ""}},
+            memory);
         view["sort"] = {{"title", address.sort == "title"},
                         {"price", address.sort == "price"},
                         {"newest", address.sort == "newest"}};
@@ -383,7 +390,10 @@ std::string PageAddress::href() const {
 boost::json::object page_view(const cluster::Config& config, const shop::Settings& settings, Selling selling,
                               const PageAddress& address, const PageContents& contents) {
     using Kind = PageAddress::Kind;
-    const PageViewBuilder builder{config, settings, address, contents};
+    constexpr std::size_t first_block_bytes = 32'768;
+    const PageViewBuilder builder{
+        config, settings, address, contents,
+        boost::json::make_shared_resource<boost::json::monotonic_resource>(first_block_bytes)};
     ViewObject view = builder.frame(selling);
     if (address.kind == Kind::app) return view;
     if (contents.status == 503) {

@@ -1,7 +1,10 @@
 #include "roles/frontend/pages/shop_pages.hpp"
 
+#include <bit>
+
 #include <zlib.h>
 
+#include <bookstore/base/mutant.hpp>
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/static_files.hpp>
 #include <bookstore/protocol/json.hpp>
@@ -103,6 +106,17 @@ std::string sitemap_xml(const std::string& shop, const std::string& part, const 
     return std::move(xml) + "</" + root + ">\n";
 }
 
+/// While a page has waited longer for its turn, new ones are refused. Their readers would otherwise hold the
+/// connections that buyers need, and keep the frontend busy after they have left.
+constexpr base::Duration render_wait_max = base::milliseconds(300);
+
+std::uint64_t hash_of_parts(const std::vector<CachedPart>& parts) {
+    std::uint64_t hash = 0;
+    for (const CachedPart& part : parts)
+        hash = std::rotl(hash, 1) + base::hash64(MUTANT("reuses-outdated-page") ? part.key : part.body);
+    return hash;
+}
+
 struct MarkdownPreview {
     std::string markdown;
     static constexpr auto fields() {
@@ -155,16 +169,12 @@ boost::asio::awaitable<SettingsCache::View> ShopPages::prepare(base::TimePoint d
 
 CachedResponse ShopPages::render(const shop::Settings& settings, const PageAddress& address,
                                  const PageContents& contents, bool is_complete) {
-    if (!renderer_ || locale_ != settings.locale) {
-        locale_ = settings.locale;
-        renderer_ = std::make_unique<papers::Renderer>(locale_, "UTC"); // pages show no times
-    }
     boost::json::value view = page_view(context_.config, settings, selling_, address, contents);
     view.get_object()["partial"] = !is_complete;
     http::Response response;
     response.status = address.kind == PageAddress::Kind::app ? 200 : contents.status;
     response.content_type = "text/html; charset=utf-8";
-    response.body = renderer_->render("shop.html", view);
+    response.body = papers::render("shop.html", view, settings.locale, "UTC"); // pages show no times
     response
         .with("Content-Security-Policy", http::content_security_policy(context_.config.cover_origins,
                                                                        view.at("theme").as_string(), true))
@@ -181,27 +191,64 @@ Handling ShopPages::page(const http::Request& request) {
         cache_.name_target(key, request.target);
         co_return response;
     }
-    const SettingsCache::View view = co_await prepare(request.deadline);
+    auto build = builds_[key].lock();
+    if (build && lease_.live() && (build->changes == cache_.changes() || MUTANT("joins-outdated-page"))) {
+        net::Promise<Document> built = build->waiters.emplace_back();
+        build.reset();
+        const Document shared = co_await std::move(built).wait();
+        if (shared->status != 503) co_return document_response(*shared, request); // else it has more time
+    }
+    builds_[key] = build = std::make_shared<Build>(Build{cache_.changes()});
+    const Document document = co_await build_page(address, key, request.deadline);
+    if (const auto latest = builds_.find(key); latest != builds_.end() && latest->second.lock() == build)
+        builds_.erase(latest);
+    for (const net::Promise<Document>& waiter : build->waiters)
+        waiter.set(document);
+    co_return document_response(*document, request);
+}
+
+CachedResponse ShopPages::refusal(const shop::Settings& settings) {
+    selector_.note_refusal(base::Errc::overloaded);
+    const std::string key = "refusal/";
+    if (const CachedResponse* cached = cache_.peek(key)) return *cached;
+    CachedResponse page = render(settings, {}, {.status = 503}, false);
+    cache_.fill_from(key, {}, page);
+    return page;
+}
+
+boost::asio::awaitable<ShopPages::Document>
+ShopPages::build_page(const PageAddress& address, const std::string& key, base::TimePoint deadline) {
+    const auto shared = [](CachedResponse page) {
+        return std::make_shared<const CachedResponse>(std::move(page));
+    };
+    const SettingsCache::View view = co_await prepare(deadline);
     if (!view) {
         const PageContents nothing{.status = 503};
-        co_return document_response(render(settings_.last()->settings, address, nothing, false), request);
+        co_return shared(render(settings_.last()->settings, address, nothing, false));
     }
+    // Buyers need the other pages, so lists and searches have a queue of their own.
+    using Urgency = http::RequestScheduler::Urgency;
+    const Urgency urgency = address.kind == PageAddress::Kind::list ? Urgency::normal : Urgency::urgent;
+    if (turns_.longest_wait(urgency) > render_wait_max) co_return shared(refusal(view->settings));
     const std::uint64_t level = level_;
-    PageReader reader(reads_, context_.scheduler, level, request.deadline);
+    PageReader reader(reads_, context_.scheduler, level, deadline);
     co_await reader.read_page(address, view->settings);
     // Without a deadline: a read that has timed out still gets the page for 503.
-    const bool admitted =
-        co_await turns_.admit(http::RequestScheduler::Urgency::normal, base::TimePoint::max());
-    if (!admitted) selector_.note_refusal(base::Errc::overloaded);
-    if (!admitted) co_return http::problem_from(base::Errc::overloaded);
-    // Of the requests that have waited for the same answers, only the first renders the page.
-    if (const CachedResponse* cached = lease_.live() ? cache_.peek(key) : nullptr)
-        co_return document_response(*cached, request);
-    CachedResponse document = render(view->settings, address, reader.contents(), reader.is_complete());
-    http::Response response = document_response(document, request);
-    if (reader.is_complete() && level == level_ && settings_.current() == view)
-        cache_.fill_from(key, reader.parts(), std::move(document));
-    co_return response;
+    const bool admitted = co_await turns_.admit(urgency, base::TimePoint::max());
+    if (!admitted) co_return shared(refusal(view->settings));
+    if (const CachedResponse* cached = lease_.live() ? cache_.peek(key) : nullptr) co_return shared(*cached);
+    if (!reader.is_complete() || level != level_ || settings_.current() != view)
+        co_return shared(render(view->settings, address, reader.contents(), reader.is_complete()));
+
+    // A page whose parts are not cached is kept under another key, and is used only for the same parts.
+    const std::string last_key = "last/" + key;
+    const std::uint64_t parts_hash = hash_of_parts(reader.parts());
+    const CachedResponse* last = cache_.peek(last_key);
+    const bool is_same = last != nullptr && last->parts_hash == parts_hash;
+    CachedResponse page = is_same ? *last : render(view->settings, address, reader.contents(), true);
+    page.parts_hash = parts_hash;
+    if (!cache_.fill_from(key, reader.parts(), page) && !is_same) cache_.fill_from(last_key, {}, page);
+    co_return shared(std::move(page));
 }
 
 Handling ShopPages::sitemap(const http::Request& request, SitemapPart wanted) {

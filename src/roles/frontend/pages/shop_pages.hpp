@@ -36,7 +36,18 @@ private:
         void read(http::Parameters& given) { name = given.text({"part"}).value_or(""); }
     };
 
+    using Document = std::shared_ptr<const CachedResponse>;
+    /// A page that is being read and rendered, and the later readers who wait for it.
+    struct Build {
+        std::uint64_t changes = 0; ///< of the cache, at its start
+        std::vector<net::Promise<Document>> waiters = {};
+    };
+
     Handling page(const http::Request& request);
+    /// The page for 503, when too many others wait to be rendered.
+    CachedResponse refusal(const shop::Settings& settings);
+    boost::asio::awaitable<Document> build_page(const PageAddress& address, const std::string& key,
+                                                base::TimePoint deadline);
     Handling sitemap(const http::Request& request, SitemapPart wanted);
     /// Waits for a lease, the feature level and the settings. Null if one of them does not come.
     boost::asio::awaitable<SettingsCache::View> prepare(base::TimePoint deadline);
@@ -52,8 +63,8 @@ private:
     /// Requests that wait for the same answer resume together. Invalidations must not wait for all their
     /// pages.
     http::RequestScheduler turns_{context_.executor, context_.scheduler};
-    std::unique_ptr<papers::Renderer> renderer_;
-    std::string locale_;                         ///< of `renderer_`
+    std::unordered_map<std::string, std::weak_ptr<Build>, base::TableHash>
+        builds_;                                 ///< the latest of each key
     std::uint64_t level_ = 0;                    ///< of the catalog group, as the cached pages assume it
     Selling selling_ = Selling::without_payment; ///< as the cached pages show it
 };
