@@ -3,10 +3,13 @@
 #include <list>
 #include <map>
 #include <mutex>
+#include <set>
 #include <thread>
 
 #include <boost/algorithm/string/trim.hpp>
 #include <curl/curl.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <bookstore/base/text.hpp>
 #include <bookstore/http/router.hpp>
@@ -21,6 +24,7 @@ template <auto Free>
 struct CurlDeleter {
     void operator()(auto* pointer) const { Free(pointer); }
 };
+using Sockets = std::set<curl_socket_t>;
 using CurlList = std::unique_ptr<curl_slist, CurlDeleter<curl_slist_free_all>>;
 
 /// Asks libcurl's own parser, so that the answer is about the host that it will connect to.
@@ -104,13 +108,35 @@ public:
         set(CURLOPT_READDATA, this);
         set(CURLOPT_HEADERFUNCTION, &CurlTransfer::on_smtp_line);
         set(CURLOPT_HEADERDATA, this);
-        set(CURLOPT_FORBID_REUSE, 1L); // closing a cached connection could not be interrupted
     }
 
     CURL* handle() const { return easy_.get(); }
     /// Why it must not be started; empty: it may.
     const std::string& problem() const { return problem_; }
     void abort_when(const std::atomic<bool>& stopping) { stopping_ = &stopping; }
+    /// `sockets` has those of a mail's connections while they are open, and outlives them.
+    void list_sockets_in(Sockets& sockets) {
+        if (!is_mail_) return;
+        set(CURLOPT_SOCKOPTFUNCTION, &CurlTransfer::on_open);
+        set(CURLOPT_SOCKOPTDATA, &sockets);
+        set(CURLOPT_CLOSESOCKETFUNCTION, &CurlTransfer::on_close);
+        set(CURLOPT_CLOSESOCKETDATA, &sockets);
+    }
+
+    /// Servers limit the mails of a connection. True if this mail has failed on a used one, and the server
+    /// surely has not taken it; it is then ready for a new one.
+    bool needs_new_connection(CURLcode code) {
+        if (code == CURLE_OK || !is_on_used_connection() || (uploaded_ > 0 && smtp_refusal_.empty()))
+            return false;
+        uploaded_ = 0;
+        set(CURLOPT_FORBID_REUSE, 0L);
+        may_reuse_ = false;
+        upload_end_ = std::chrono::steady_clock::now() + mail_upload_time;
+        smtp_refusal_.clear();
+        set(CURLOPT_FRESH_CONNECT, 1L);
+        return true;
+    }
+    void note_idle_connection(bool exists) { may_reuse_ = exists; }
 
     Reply finish(CURLcode code) {
         long status = 0;
@@ -128,6 +154,13 @@ public:
 private:
     static constexpr std::size_t smtp_refusal_bytes_max = 2'048;
     static constexpr base::Duration mail_upload_time = base::seconds(60);
+    static constexpr base::Duration used_connection_time = base::seconds(3); ///< until it takes the message
+
+    bool is_on_used_connection() const {
+        long connects = 0;
+        curl_easy_getinfo(easy_.get(), CURLINFO_NUM_CONNECTS, &connects);
+        return is_mail_ && may_reuse_ && connects == 0;
+    }
 
     /// The server's own words stay out of `problem`, because they may name the customer.
     Reply finish_mail(CURLcode code, int status, const std::string& error) {
@@ -151,6 +184,14 @@ private:
         if (!list_) list_.reset(longer);
     }
 
+    static int on_open(void* sockets, curl_socket_t socket, curlsocktype) {
+        static_cast<Sockets*>(sockets)->insert(socket);
+        return CURL_SOCKOPT_OK;
+    }
+    static int on_close(void* sockets, curl_socket_t socket) {
+        static_cast<Sockets*>(sockets)->erase(socket);
+        return ::close(socket);
+    }
     static std::size_t on_body(char* data, std::size_t /*one*/, std::size_t size, void* transfer) {
         auto& self = *static_cast<CurlTransfer*>(transfer);
         if (self.body_.size() + size > Network::body_bytes_max) {
@@ -173,7 +214,10 @@ private:
             self.smtp_refusal_ += line.substr(0, smtp_refusal_bytes_max - self.smtp_refusal_.size());
         else if (line.starts_with("250"))
             self.smtp_refusal_.clear();
-        // The mail is taken. Waiting for the answer to QUIT until the deadline would make it count as lost.
+        if (!self.smtp_refusal_.empty())
+            self.set(CURLOPT_FORBID_REUSE, 1L); // it may refuse all further mails
+        // The mail is taken. If libcurl now sends QUIT, a long wait for that answer would make it count as
+        // lost.
         if (line.starts_with("250 ") && self.uploaded_ == self.upload_.size())
             self.end_ = std::chrono::steady_clock::now() + base::seconds(1);
         return size;
@@ -183,12 +227,15 @@ private:
         const auto& self = *static_cast<CurlTransfer*>(transfer);
         const auto now = std::chrono::steady_clock::now();
         if (self.is_mail_ && self.uploaded_ < self.upload_.size() && now > self.upload_end_) return 1;
+        const auto start = self.upload_end_ - mail_upload_time;
+        if (self.uploaded_ == 0 && now > start + used_connection_time && self.is_on_used_connection())
+            return 1;
         return *self.stopping_ || now > self.end_ + base::seconds(1) ? 1 : 0;
     }
 
     std::chrono::steady_clock::time_point end_, upload_end_;
     const std::atomic<bool>* stopping_ = nullptr;
-    bool is_mail_ = false;
+    bool is_mail_ = false, may_reuse_ = false;
     std::string upload_, body_, smtp_refusal_, problem_;
     std::size_t uploaded_ = 0;
     std::array<char, CURL_ERROR_SIZE> error_{};
@@ -201,9 +248,8 @@ class TransferThread {
 public:
     explicit TransferThread(base::Scheduler& scheduler) : scheduler_(scheduler) {
         static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
-        if (initialised == CURLE_OK) multi_.reset(curl_multi_init());
+        if (initialised == CURLE_OK) multi_ = new_multi();
         if (!multi_) throw std::runtime_error("cannot initialise libcurl");
-        curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS, idle_connections_max);
         thread_ = std::thread([this] { work(); });
     }
     TransferThread(const TransferThread&) = delete;
@@ -216,6 +262,7 @@ public:
 
     void stop() {
         stopping_ = true;
+        const std::scoped_lock lock(mutex_);
         curl_multi_wakeup(multi_.get());
     }
     std::size_t pending() const { return callers_->size(); }
@@ -234,7 +281,17 @@ public:
     }
 
 private:
+    using Multi = std::unique_ptr<CURLM, CurlDeleter<curl_multi_cleanup>>;
+
     static constexpr long idle_connections_max = 32;
+    static constexpr base::Duration mail_idle_time =
+        base::milliseconds(900); ///< then its connection is closed
+
+    static Multi new_multi() {
+        Multi multi(curl_multi_init());
+        if (multi) curl_multi_setopt(multi.get(), CURLMOPT_MAXCONNECTS, idle_connections_max);
+        return multi;
+    }
 
     struct Job {
         std::uint64_t id = 0;
@@ -260,27 +317,53 @@ private:
 
     void work() {
         std::map<CURL*, Job> running;
+        std::chrono::steady_clock::time_point idle_at;
         while (!stopping_) {
             for (Job& job : take_submitted()) {
-                CURL* handle = job.transfer->handle();
-                if (const CURLMcode code = curl_multi_add_handle(multi_.get(), handle); code != CURLM_OK)
-                    answer(job.id, {.problem = curl_multi_strerror(code)});
-                else
-                    running.emplace(handle, std::move(job));
+                job.transfer->note_idle_connection(!sockets_.empty());
+                job.transfer->list_sockets_in(sockets_);
+                add(std::move(job), running);
             }
             int count = 0;
             curl_multi_perform(multi_.get(), &count);
             while (const CURLMsg* message = curl_multi_info_read(multi_.get(), &count)) {
                 const CURLcode code = message->data.result;
-                const auto done = running.extract(message->easy_handle);
+                auto done = running.extract(message->easy_handle);
                 curl_multi_remove_handle(multi_.get(), done.key());
-                answer(done.mapped().id, done.mapped().transfer->finish(code));
+                if (done.mapped().transfer->needs_new_connection(code))
+                    add(std::move(done.mapped()), running);
+                else
+                    answer(done.mapped().id, done.mapped().transfer->finish(code));
+                idle_at = std::chrono::steady_clock::now() + mail_idle_time;
             }
-            if (!stopping_)
-                curl_multi_poll(multi_.get(), nullptr, 0, running.empty() ? 60'000 : 1'000, nullptr);
+            if (running.empty() && !sockets_.empty() && std::chrono::steady_clock::now() >= idle_at) {
+                close_mail_connections();
+                continue; // the former handle may have got a wake-up
+            }
+            const bool waits = running.empty() && sockets_.empty();
+            if (!stopping_) curl_multi_poll(multi_.get(), nullptr, 0, waits ? 60'000 : 1'000, nullptr);
         }
         for (const auto& [handle, job] : running)
             curl_multi_remove_handle(multi_.get(), handle);
+        close_mail_connections();
+    }
+
+    void add(Job job, std::map<CURL*, Job>& running) {
+        CURL* handle = job.transfer->handle();
+        if (const CURLMcode code = curl_multi_add_handle(multi_.get(), handle); code != CURLM_OK)
+            answer(job.id, {.problem = curl_multi_strerror(code)});
+        else
+            running.emplace(handle, std::move(job));
+    }
+
+    /// Only a new handle closes them. libcurl sends QUIT, and its wait for the answer cannot be interrupted,
+    /// so the sockets stop receiving first.
+    void close_mail_connections() {
+        for (const curl_socket_t socket : sockets_)
+            ::shutdown(socket, SHUT_RD);
+        Multi former = new_multi();
+        const std::scoped_lock lock(mutex_);
+        if (former) multi_.swap(former);
     }
 
     std::vector<Job> take_submitted() {
@@ -297,8 +380,9 @@ private:
     base::Scheduler& scheduler_;
     const std::shared_ptr<Callers> callers_ = std::make_shared<Callers>(); ///< only the loop looks inside
     std::uint64_t last_id_ = 0;
-    std::unique_ptr<CURLM, CurlDeleter<curl_multi_cleanup>> multi_;
-    std::mutex mutex_; ///< for `submitted_`
+    Sockets sockets_;
+    Multi multi_;
+    std::mutex mutex_; ///< for `submitted_`, and to replace or wake `multi_`
     std::vector<Job> submitted_;
     std::atomic<bool> stopping_ = false;
     std::thread thread_;

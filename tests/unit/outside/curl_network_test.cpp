@@ -1,5 +1,12 @@
 #include <bookstore/outside/network.hpp>
 
+#include <numeric>
+
+#include <boost/asio/detached.hpp>
+#include <boost/asio/read_until.hpp>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/write.hpp>
+
 #include "unit/http/server_fixture.hpp"
 
 namespace bookstore::outside::curl_network_test {
@@ -103,6 +110,58 @@ TEST_CASE_METHOD(CurlFixture, "pending calls end with the network", "[outside][c
     loop.restart();
     loop.poll();
     CHECK(replies.empty());
+}
+
+/// Takes two mails on each connection. It refuses further ones at their start, or at their end without
+/// closing the connection. It answers QUIT only after such a refusal.
+awaitable<void> serve_mails(boost::asio::ip::tcp::acceptor& acceptor, std::vector<int>& mails, int& quits,
+                            bool refuses_at_end) {
+    namespace asio = boost::asio;
+    for (;;) {
+        auto socket = co_await acceptor.async_accept(asio::use_awaitable);
+        mails.push_back(0);
+        boost::system::error_code closed;
+        bool has_refused = false;
+        std::string in, answer = "220 ready\r\n";
+        while (!closed) {
+            auto token = asio::redirect_error(asio::use_awaitable, closed);
+            co_await asio::async_write(socket, asio::buffer(answer), token);
+            const bool is_message = answer.starts_with("354");
+            const std::string end = is_message ? "\r\n.\r\n" : "\r\n";
+            const std::size_t size =
+                co_await asio::async_read_until(socket, asio::dynamic_buffer(in), end, token);
+            const std::string word = in.substr(0, 4);
+            in.erase(0, size);
+            const bool refuses = is_message && mails.back() == 2;
+            mails.back() += is_message && !refuses ? 1 : 0;
+            quits += word == "QUIT" ? 1 : 0;
+            answer = word == "QUIT" ? "" : word == "DATA" ? "354 go on\r\n" : "250 ok\r\n";
+            if (refuses) answer = "451 too many mails\r\n";
+            if (word == "QUIT" && has_refused) answer = "221 bye\r\n";
+            has_refused = has_refused || refuses;
+            if (refuses_at_end || word != "MAIL" || mails.back() < 2) continue;
+            asio::write(socket, asio::buffer(std::string("421 too many mails\r\n")), closed);
+            break;
+        }
+    }
+}
+
+TEST_CASE_METHOD(CurlFixture, "mails share a connection for as long as the server allows it",
+                 "[outside][curl]") {
+    std::vector<int> mails;
+    int quits = 0;
+    boost::asio::co_spawn(loop, serve_mails(silent, mails, quits, GENERATE(false, true)),
+                          boost::asio::detached);
+    for (int mail = 0; mail < 5; ++mail)
+        CHECK(
+            wait(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(50)))).status ==
+            250);
+    CHECK(std::reduce(mails.begin(), mails.end()) == 5);
+    CHECK(mails.size() < 5); // three, unless this machine stood still for a second
+    const int before = quits;
+    run_until([&] { return quits > before; }); // the idle connection
+    CHECK(wait(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(50)))).status ==
+          250);
 }
 
 TEST_CASE("mail is plain text only on loopback", "[outside][curl]") {
