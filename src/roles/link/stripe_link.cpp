@@ -268,6 +268,11 @@ Call<void> StripeLink::refund(shop::Entry entry, base::TimePoint deadline) {
                                {{"entry", number(entry.number)}, {"reason", client_.problem()}});
         const auto noted = co_await note_refund(known.order, refund, deadline);
         if (!noted) co_return noted;
+        // A payment without an order is the staff's again. Money that has left it meanwhile was not noted.
+        if (!known.order && refund.failed && shop_.feature_level() >= shop::release_0_2_level) {
+            const auto left = co_await review_stray(entry.payment_id, deadline);
+            if (!left && left.error() != Errc::invalid_argument) co_return left;
+        }
     }
     // An earlier request for this refund may have succeeded meanwhile.
     const auto reviewed = co_await review_refunds(entry.payment_id, deadline);
