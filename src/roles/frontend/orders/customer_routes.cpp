@@ -64,7 +64,7 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
                                 "order-state");
     const std::string country =
         found->customer.value_or(shop::Customer()).address.value_or(shop::Address()).country;
-    found->customer = std::move(answer->customer);
+    found->customer = answer->customer;
     auto taxed = co_await follow_country(context, request, *found, country);
     // Somebody else may have changed the order since it was read.
     for (int tries = 1; !taxed && taxed.error().status == 503 && tries < tax_tries_max; ++tries) {
@@ -73,6 +73,7 @@ Handling edit_customer_of_order(const RouteContext& context, http::Request& requ
         taxed = co_await follow_country(context, request, *found, country);
     }
     if (!taxed) co_return taxed.error();
+    found->customer = std::move(answer->customer); // a repeated read may have a later correction
     co_return shown_order(context, std::move(*found), true);
 }
 
