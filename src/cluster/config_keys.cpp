@@ -369,7 +369,8 @@ const std::array keys{
         [](Config& c, uint64_t v) { c.sale_retention = hours(static_cast<int>(v)); }},
     // More would overflow a shop::KeyQueue.
     Key{"shop", "remembered-mb", "MB", "1024", "MiB", {16, 131'072}, "",
-        "Memory of each catalog server for remembered keys, 40 bytes for each purchase. When it is full, purchases get 503.",
+        "Memory of each catalog server for remembered keys, 40 bytes for each purchase. When it is full, purchases get 503. "
+        "A catalog server may use half as much again for open orders, and an order server for the keys of checkouts.",
         [](Config& c, uint64_t v) { c.remembered_bytes_max = v * mebibyte; }},
 
     Key{"shop", "name", "NAME", "Bookshop", "", {}, "a name of at most 200 bytes",

@@ -20,11 +20,11 @@ struct LimitRule {
 constexpr LimitRule limit_rules[] = {
     {"unpaid_orders", "unpaid-orders", "unpaid orders", "mark orders as paid or cancel them, or raise the setting unpaid_max in the back office"},
     {"open_checkouts", "checkouts", "checkouts that wait for Stripe", "raise the setting open_max in the back office"},
-    {"held_orders", "memory", "memory for open orders and recent checkouts", "complete or cancel open orders, or lower shop.sale-retention-hours"},
+    {"held_orders", "memory", "memory for open orders and reservations", "complete or cancel open orders, or raise shop.remembered-mb"},
     {"purchase_keys", "memory", "memory for the keys of purchases", "raise shop.remembered-mb"},
     {"refusal_keys", "memory", "memory for refused purchases", "raise shop.remembered-mb"},
     {"change_keys", "memory", "memory for the keys of changes", "raise shop.remembered-mb"},
-    {"checkout_keys", "memory", "keys of recent checkouts", "lower checkout.erase-within-seconds, or limit the rate of checkouts at the proxy"},
+    {"checkout_keys", "memory", "keys of recent checkouts", "raise shop.remembered-mb, or lower checkout.erase-within-seconds"},
     {"journal_backlog", "backlog", "entries that wait for the order servers", "start or repair the order servers", 0.5},
     {"connections", "", "connections", "raise http.connections"},
     {"queue_time", "", "time for which a request may wait", "add a frontend, or processors"},

@@ -5,6 +5,8 @@
 
 #include <boost/mp11/algorithm.hpp>
 
+#include <bookstore/shop/quoted_key.hpp>
+
 #include "shop/holdings.hpp"
 #include "shop/inventory.hpp"
 #include "shop/journal.hpp"
@@ -53,9 +55,18 @@ struct Catalog {
     bool may_be_outdated() const { return is_waiting() && (shop.journal || shop.orders != OrderNumber{}); }
 
     /// Limits of remembered outcomes: see CatalogState::memory_max().
-    std::uint64_t memory_max() const { return shop.memory == 0 ? 1u << 30 : shop.memory; }
+    std::uint64_t memory_max() const { return shop.memory_max(); }
     std::uint64_t refusals_bytes_max() const { return memory_max() / 16; }
     std::uint64_t changes_bytes_max() const { return memory_max() / 8; }
+
+    /// `sales` has a reservation's key in this form. No key has a blank, so it is not that of a purchase.
+    static std::string as_reserved(std::string_view key) { return "reservation " + unquoted_key(key); }
+    OrderNumber order_of_reservation(std::string_view key) const {
+        return sales.find(as_reserved(key)).value_or(OrderNumber{});
+    }
+    bool is_key_of_reservation(std::string_view key) const {
+        return holdings.reservation(key) != nullptr || order_of_reservation(key) != OrderNumber{};
+    }
 
     const Settings* settings() const {
         return settings_versions.empty() ? nullptr : &settings_versions.back().value;
@@ -116,6 +127,8 @@ using PricedLines = std::variant<std::vector<SoldLine>, CatalogOutcome>;
 PricedLines price_lines(const Catalog& catalog, const std::vector<Line>& lines);
 /// The same for a key that is no reservation's. Refusals are remembered, and repeated, as those of purchases.
 PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, std::optional<std::int64_t> total);
+/// Whether a purchase, a refusal or a change has this key, with or without quotes.
+bool is_remembered(const Catalog& catalog, const std::string& key);
 
 // ---- checkout_rules.cpp ----
 
@@ -126,6 +139,7 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
 bool decides_checkouts(const Catalog& catalog);
 /// Adds the delta to `entry`. A stock cannot grow beyond amount_max.
 void put_back(const Catalog& catalog, Entry& entry, ItemId item, std::int64_t copies);
+bool needs_only_customer(const Catalog& catalog, const Reserve& command);
 CatalogOutcome decide(Catalog& catalog, const Reserve& command);
 CatalogOutcome decide(Catalog& catalog, const ChangeReservation& command);
 CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment);

@@ -21,11 +21,11 @@ using ExpectedTotal = std::optional<std::int64_t>;
 /// The other form of `key`, if only that one is remembered.
 std::optional<std::string> remembered_form(const Catalog& catalog, const std::string& key) {
     if (!catalog.shop.quoted_keys) return std::nullopt;
-    const auto is_remembered = [&](std::string_view form) {
+    const auto is_known = [&](std::string_view form) {
         return catalog.sales.find(form) || catalog.outcomes.find(form);
     };
     auto other = other_form(key);
-    return other && is_remembered(*other) && !is_remembered(key) ? std::move(other) : std::nullopt;
+    return other && is_known(*other) && !is_known(key) ? std::move(other) : std::nullopt;
 }
 
 /// Gives each of `books`, which differ in their ids, the texts that it had at its version.
@@ -116,6 +116,12 @@ CatalogOutcome decide(Catalog& catalog, const MatchQuotedKeys&) {
 
 CatalogOutcome decide(Catalog& catalog, const CountInvoicesByYear&) {
     catalog.shop.invoices_by_year = true;
+    return Done{};
+}
+
+CatalogOutcome decide(Catalog& catalog, const PackOrders&) {
+    if (!catalog.holdings.packs_orders())
+        catalog.shop.packed_from = EntryNumber{number(catalog.journal.head().number) + 1};
     return Done{};
 }
 
@@ -228,7 +234,7 @@ CatalogOutcome sell_again(Catalog& catalog, const Sell& sell, ExpectedTotal tota
 CatalogOutcome decide(Catalog& catalog, const Sell& sell, ExpectedTotal total = {}) {
     if (!catalog.is_open() || catalog.is_waiting()) return NotReady{};
     if (!is_idempotency_key(sell.key) || problem_with(sell.lines)) return InvalidCommand{};
-    if (catalog.holdings.reservation(sell.key) != nullptr) return KeyReused{};
+    if (catalog.is_key_of_reservation(sell.key)) return KeyReused{};
     const auto other = remembered_form(catalog, sell.key);
     const std::string& key = other ? *other : sell.key;
     // Sold would let the caller record the order under its own form of the key.
@@ -311,7 +317,7 @@ CatalogOutcome decide(Catalog& catalog, const Command& command) {
     if (terms.key.empty()) return catalog.journal.is_full() ? MemoryFull{} : change(catalog, command, entry);
     if (!is_idempotency_key(terms.key)) return InvalidCommand{};
     const std::string key = remembered_form(catalog, terms.key).value_or(terms.key);
-    if (catalog.sales.find(key) || catalog.holdings.reservation(key) != nullptr) return KeyReused{};
+    if (catalog.sales.find(key) || catalog.is_key_of_reservation(key)) return KeyReused{};
     entry.key = terms.key;
     const std::uint64_t request = entry.request = request_hash(command);
     if (auto remembered = catalog.outcomes.find(key)) {
@@ -361,6 +367,10 @@ PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal 
     if (catalog.sales.find(key)) return CatalogOutcome(KeyReused{});
     if (auto refusal = refuse_again(catalog, key, sell, total)) return std::move(*refusal);
     return price_or_refuse(catalog, sell, total);
+}
+
+bool is_remembered(const Catalog& catalog, const std::string& key) {
+    return catalog.sales.find(key) || catalog.outcomes.find(key) || remembered_form(catalog, key);
 }
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command) {

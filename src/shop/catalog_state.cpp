@@ -173,6 +173,14 @@ const Reservation* CatalogState::find_reservation(std::string_view key) const {
     return impl_->holdings.reservation(key);
 }
 
+OrderNumber CatalogState::order_of_reservation(std::string_view key) const {
+    return impl_->order_of_reservation(key);
+}
+
+bool CatalogState::needs_only_customer(const Reserve& command) const {
+    return shop::needs_only_customer(*impl_, command);
+}
+
 std::vector<Reservation> CatalogState::payable(EntryNumber after, std::size_t limit) const {
     return impl_->holdings.payable(after, limit);
 }
@@ -282,6 +290,10 @@ bool CatalogState::counts_invoices_by_year() const {
     return impl_->shop.invoices_by_year;
 }
 
+bool CatalogState::packs_orders() const {
+    return impl_->holdings.packs_orders();
+}
+
 std::vector<LimitUse> CatalogState::limits(const Settings& in_force) const {
     using Kind = RememberedOutcomes::Kind;
     const Holdings& held = impl_->holdings;
@@ -292,7 +304,7 @@ std::vector<LimitUse> CatalogState::limits(const Settings& in_force) const {
     };
     return {quota("unpaid_orders", payment_method::later, held.unpaid_orders().all, in_force.unpaid_max),
             quota("open_checkouts", payment_method::stripe, held.open_checkouts().all, in_force.open_max),
-            {"held_orders", static_cast<std::uint64_t>(held.needed_bytes()), holdings_bytes_max},
+            {"held_orders", static_cast<std::uint64_t>(held.needed_bytes()), held.bytes_max()},
             {"purchase_keys", sales_bytes(), memory_max()},
             {"refusal_keys", impl_->outcomes.bytes(Kind::refusal), impl_->refusals_bytes_max()},
             {"change_keys", impl_->outcomes.bytes(Kind::change), impl_->changes_bytes_max()},

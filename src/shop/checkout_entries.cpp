@@ -17,24 +17,6 @@ void move_copies(Catalog& catalog, const Entry& entry, bool backwards = false) {
         move_stock(catalog, item, backwards ? -std::clamp(delta, -amount_max, amount_max) : delta, true);
 }
 
-Reservation reservation_of(const Entry& entry) {
-    Reservation made{entry.reservation, entry.key,
-                     entry.at,          entry.expires_at.value_or(entry.at),
-                     entry.lines,       entry.total.value_or(0),
-                     entry.checkout,    std::string(reservation_status::open)};
-    made.request = entry.request;
-    return made;
-}
-
-void close_reservation(Catalog& catalog, Reservation reservation, const Entry& entry) {
-    reservation.status =
-        entry.type == entry_type::order_placed ? reservation_status::ordered : reservation_status::expired;
-    reservation.order = entry.order;
-    reservation.closed = entry.number;
-    reservation.closed_at = entry.at;
-    catalog.holdings.put(std::move(reservation));
-}
-
 void enact_reservation(Catalog& catalog, const Entry& entry) {
     const Reservation* known = catalog.holdings.reservation(entry.reservation);
     if (entry.type == entry_type::checkout_opened) {
@@ -52,7 +34,11 @@ void enact_reservation(Catalog& catalog, const Entry& entry) {
         made.client = catalog.client;
         return catalog.holdings.put(std::move(made));
     }
-    close_reservation(catalog, known != nullptr ? *known : reservation_of(entry), entry);
+    // An undo reopens the reservation, so that stays until the entry is confirmed, unless the entry made it.
+    if (entry.reservation == entry.number && catalog.shop.packs(entry.number))
+        catalog.holdings.free_key(entry.key, {});
+    else
+        catalog.holdings.put(closed_by(known != nullptr ? *known : reservation_of(entry), entry));
     if (entry.type != entry_type::order_placed || !entry.checkout) return;
     OrderView order = OrderView::of(entry.placed());
     advance(order, entry);
@@ -84,17 +70,16 @@ void undo_reservation(Catalog& catalog, const Entry& entry) {
 }
 
 void change_held_order(Catalog& catalog, const Entry& entry, void (*step)(OrderView&, const Entry&)) {
-    const HeldOrder* held = catalog.holdings.order(entry.order);
-    if (held == nullptr) return catalog.holdings.note_dropped(entry.number);
-    HeldOrder changed = *held;
-    step(changed.state, entry);
-    changed.entry = entry.number;
-    catalog.holdings.put(std::move(changed));
+    std::optional<HeldOrder> held = catalog.holdings.order(entry.order);
+    if (!held) return catalog.holdings.note_dropped(entry.number);
+    step(held->state, entry);
+    held->entry = entry.number;
+    catalog.holdings.put(std::move(*held));
 }
 
 /// The catalog holds every open order. Booking::former of order.reopened is the closed order, as JSON.
 void recall_reopened_order(Catalog& catalog, const Entry& entry) {
-    if (!entry.booking || catalog.holdings.order(entry.order) != nullptr) return;
+    if (!entry.booking || catalog.holdings.has_order(entry.order)) return;
     auto closed = record::parse_json<OrderView>(entry.booking->former, record::Source::own);
     if (closed.value) catalog.holdings.put(HeldOrder{entry.order, entry.number, 0, std::move(*closed.value)});
 }
@@ -139,6 +124,24 @@ void undo_payment(Catalog& catalog, const Entry& entry) {
 
 } // namespace
 
+Reservation reservation_of(const Entry& made) {
+    Reservation open{made.reservation, made.key,
+                     made.at,          made.expires_at.value_or(made.at),
+                     made.lines,       made.total.value_or(0),
+                     made.checkout,    std::string(reservation_status::open)};
+    open.request = made.request;
+    return open;
+}
+
+Reservation closed_by(Reservation reservation, const Entry& entry) {
+    reservation.status =
+        entry.type == entry_type::order_placed ? reservation_status::ordered : reservation_status::expired;
+    reservation.order = entry.order;
+    reservation.closed = entry.number;
+    reservation.closed_at = entry.at;
+    return reservation;
+}
+
 void enact_holdings(Catalog& catalog, const Entry& entry) {
     if (entry.subject() == Subject::reservation) return enact_reservation(catalog, entry);
     if (entry.subject() == Subject::payment) return enact_payment(catalog, entry);
@@ -151,7 +154,7 @@ void undo_holdings(Catalog& catalog, const Entry& entry) {
     if (entry.subject() == Subject::reservation) return undo_reservation(catalog, entry);
     if (entry.subject() == Subject::payment) return undo_payment(catalog, entry);
     move_copies(catalog, entry, true);
-    if (catalog.holdings.order(entry.order) != nullptr) change_held_order(catalog, entry, &retreat);
+    if (catalog.holdings.has_order(entry.order)) change_held_order(catalog, entry, &retreat);
 }
 
 } // namespace bookstore::shop

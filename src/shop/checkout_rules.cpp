@@ -72,8 +72,26 @@ std::optional<Refused> exceeded_quota(const Catalog& catalog, const NewCheckout&
     return std::nullopt;
 }
 
-/// Publishes the entry that takes the copies, and returns the id of the reservation.
-EntryNumber reserve(Catalog& catalog, const Reserve& command, Quote quote, std::optional<SaleFacts> sale) {
+bool is_valid(const Reserve& command) {
+    const auto& checkout = command.checkout;
+    return is_idempotency_key(command.key) && !record::check(command) &&
+           (!checkout || std::ranges::count(payment_method::words, checkout->method, &Word::text) > 0);
+}
+
+/// The part of Reserve::expected_total that is not for shipping.
+std::optional<std::int64_t> expected_for_books(const Catalog& catalog, const Reserve& command,
+                                               const Tariff& tariff) {
+    if (!command.expected_total || MUTANT("ignores-expected-total")) return std::nullopt;
+    return *command.expected_total - shipping_of(catalog, command.lines, tariff);
+}
+
+bool lacks_room(const Catalog& catalog) {
+    return catalog.holdings.is_full() || catalog.journal.is_full() ||
+           catalog.sales.bytes() >= catalog.memory_max();
+}
+
+/// Publishes the entry that takes the copies.
+Reservation reserve(Catalog& catalog, const Reserve& command, Quote quote, std::optional<SaleFacts> sale) {
     Entry entry = entry_by(command.author, entry_type::reservation_created);
     entry.key = command.key;
     entry.request = request_hash(command);
@@ -96,7 +114,7 @@ EntryNumber reserve(Catalog& catalog, const Reserve& command, Quote quote, std::
     publish(catalog, entry, true);
     catalog.client = 0;
     invoice_new_order(catalog, entry);
-    return entry.reservation;
+    return entry.order == OrderNumber{} ? reservation_of(entry) : closed_by(reservation_of(entry), entry);
 }
 
 // ---- Payments ----
@@ -171,27 +189,37 @@ Quote quote_for(const Catalog& catalog, std::vector<SoldLine> lines, const Tarif
     return make_quote(std::move(lines), classes, tariff);
 }
 
+bool needs_only_customer(const Catalog& catalog, const Reserve& command) {
+    if (!decides_checkouts(catalog) || !is_valid(command) || !command.checkout) return false;
+    const NewCheckout& checkout = *command.checkout;
+    if (checkout.customer != 0 || checkout.anonymous || catalog.is_key_of_reservation(command.key) ||
+        is_remembered(catalog, command.key) || refuse_by_settings(catalog, checkout))
+        return false;
+    const PricedLines priced = price_lines(catalog, command.lines);
+    const auto* lines = std::get_if<std::vector<SoldLine>>(&priced);
+    if (lines == nullptr) return MUTANT("asks-without-stock");
+    const auto expected = expected_for_books(catalog, command, checkout.tariff);
+    return (!expected || expected == total_of(*lines)) && !lacks_room(catalog) &&
+           !exceeded_quota(catalog, checkout);
+}
+
 CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     if (!decides_checkouts(catalog)) return NotReady{};
     const NewCheckout* checkout = command.checkout ? &*command.checkout : nullptr;
-    if (!is_idempotency_key(command.key) || record::check(command)) return InvalidCommand{};
-    if (checkout != nullptr && std::ranges::count(payment_method::words, checkout->method, &Word::text) == 0)
-        return InvalidCommand{};
+    if (!is_valid(command)) return InvalidCommand{};
     if (const Reservation* made = catalog.holdings.reservation(command.key))
         return command.has_made(*made) ? CatalogOutcome(Reserved{*made}) : KeyReused{};
+    if (const OrderNumber order = catalog.order_of_reservation(command.key); order != OrderNumber{})
+        return MUTANT("forgets-ordered-checkout") ? CatalogOutcome(KeyReused{}) : AlreadySold{order};
 
     if (checkout != nullptr)
         if (auto refusal = refuse_by_settings(catalog, *checkout)) return std::move(*refusal);
     const Tariff tariff = checkout != nullptr ? checkout->tariff : Tariff();
-    std::optional<std::int64_t> books_total;
-    if (command.expected_total && !MUTANT("ignores-expected-total"))
-        books_total = *command.expected_total - shipping_of(catalog, command.lines, tariff);
-    auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at}, books_total);
+    auto lines = lines_for_new_key(catalog, {command.key, command.lines, command.author.at},
+                                   expected_for_books(catalog, command, tariff));
     if (auto* refusal = std::get_if<CatalogOutcome>(&lines)) return std::move(*refusal);
     catalog.holdings.make_room();
-    if (catalog.holdings.is_full() || catalog.journal.is_full() ||
-        catalog.sales.bytes() >= catalog.memory_max())
-        return MemoryFull{};
+    if (lacks_room(catalog)) return MemoryFull{};
     if (checkout != nullptr) {
         if (const auto refusal = exceeded_quota(catalog, *checkout)) return *refusal;
         if (checkout->customer == 0 && !checkout->anonymous) return CustomerNeeded{};
@@ -199,8 +227,7 @@ CatalogOutcome decide(Catalog& catalog, const Reserve& command) {
     std::optional<SaleFacts> sale = checkout != nullptr ? checkout->sale : std::nullopt;
     Quote quote = quote_for(catalog, std::get<std::vector<SoldLine>>(std::move(lines)), tariff,
                             sale ? &sale->lines : nullptr);
-    return Reserved{
-        *catalog.holdings.reservation(reserve(catalog, command, std::move(quote), std::move(sale)))};
+    return Reserved{reserve(catalog, command, std::move(quote), std::move(sale))};
 }
 
 // A full journal stops neither a release nor a payment: the number of reservations limits their entries.
@@ -257,6 +284,8 @@ CatalogOutcome decide(Catalog& catalog, const ConfirmPayment& payment) {
     if (const Reservation* found = catalog.holdings.reservation(payment.reservation))
         if (found->checkout && found->session == payment.session) own = *found;
     if (own && own->status == reservation_status::ordered) return Reserved{*own};
+    // The order group does not know the payment if it was restored from before a gap in the journal.
+    if (!own && catalog.holdings.has_order_paid_by(payment.payment_id)) return Done{};
     if (own && !names_books(payment.items, *own)) return Outdated{};
     const Author nobody{"", payment.at};
     if (const StrayPayment* known = catalog.holdings.payment(payment.payment_id)) {

@@ -95,7 +95,7 @@ OrderOutcome Customers::apply(const StoreCustomer& command) {
     }
     if (command.compare_only) return CustomerStored{};
     if (reaches_limit(command)) return Refused{Refused::Reason::address_limit};
-    if (keys_.size() >= keys_max) return MemoryFull{};
+    if (keys_.size() >= std::max<std::uint64_t>(keys_max, command.keys_max)) return MemoryFull{};
 
     // After a clock was ahead, plain counting would repeat the ids that a recovery has lost.
     if (counters_.last_row > first_row_at(command.at) + customer_id_step_max)

@@ -2,6 +2,8 @@
 
 #include <stdexcept>
 
+#include <bookstore/base/hash.hpp>
+#include <bookstore/record/codec.hpp>
 #include <bookstore/shop/quoted_key.hpp>
 
 namespace bookstore::shop {
@@ -9,6 +11,13 @@ namespace {
 
 constexpr std::size_t holding_bytes = 1'024; ///< the row, its indexes and its short texts
 constexpr std::size_t holding_line_bytes = 96;
+constexpr std::size_t packed_order_bytes = 176; ///< beside its state
+
+HeldOrder unpacked(const PackedOrder& row) {
+    HeldOrder order{row.number, row.entry, row.client, {}};
+    if (!record::Decoder().decode(row.state, order.state)) throw std::runtime_error("state is not an order");
+    return order;
+}
 
 std::int64_t bytes_with(const auto& lines, std::size_t text_bytes) {
     for (const SoldLine& line : lines)
@@ -50,6 +59,8 @@ Holdings::Holdings(record::Tables& tables, ShopRow& shop)
                     }),
       orders_(tables, {held_orders_table, "held_orders", checkout_level},
               [this](const HeldOrder& row) { index(row, 1); }),
+      packed_(tables, {packed_orders_table, "packed_orders", release_0_3_level},
+              [this](const PackedOrder& row) { index(unpacked(row), 1, &row); }),
       payments_(tables, {stray_payments_table, "stray_payments", checkout_level},
                 [this](const StrayPayment& row) {
                     if (payment(row.payment_id) != nullptr)
@@ -61,6 +72,12 @@ const Reservation* Holdings::reservation(std::string_view key) const {
     if (by_key_.empty()) return nullptr;
     const auto found = by_key_.find(unquoted_key(key));
     return found == by_key_.end() ? nullptr : reservations_.find(found->second);
+}
+
+std::optional<HeldOrder> Holdings::order(OrderNumber number) const {
+    if (const PackedOrder* packed = packed_.find(number)) return unpacked(*packed);
+    const HeldOrder* row = orders_.find(number);
+    return row == nullptr ? std::nullopt : std::optional(*row);
 }
 
 const StrayPayment* Holdings::payment(std::string_view payment_id) const {
@@ -77,11 +94,7 @@ std::int64_t Holdings::ordered_copies(ItemId item) const {
 void Holdings::put(Reservation row) {
     if (record::check(row)) return;
     if (!row.is_open()) row.client = 0;
-    // The catalog whose entries are taken over had forgotten the key.
-    if (const Reservation* other = reservation(row.key); other != nullptr && other->id != row.id) {
-        note_dropped(other->closed);
-        erase_reservation(other->id);
-    }
+    free_key(row.key, row.id);
     erase_reservation(row.id);
     index(reservations_.put(std::move(row)), 1);
 }
@@ -91,7 +104,15 @@ void Holdings::put(HeldOrder row) {
     if (record::check(row)) return;
     if (!row.state.is_open() || !row.state.is_unpaid()) row.client = 0;
     erase_order(row.number);
-    index(orders_.put(std::move(row)), 1);
+    if (packs_orders()) {
+        row.state.key.clear(); // no decision needs these two
+        row.state.settings = {};
+        std::string state = record::encode(row.state);
+        state.shrink_to_fit();
+        index(row, 1, &packed_.put({row.number, row.entry, row.client, std::move(state)}));
+    } else {
+        index(orders_.put(std::move(row)), 1);
+    }
     if (closed_orders_.size() <= closed_orders_max) return;
     note_dropped(closed_orders_.begin()->first);
     erase_order(closed_orders_.begin()->second);
@@ -115,17 +136,42 @@ void Holdings::erase_reservation(EntryNumber id) {
 
 void Holdings::erase_order(OrderNumber number) {
     if (orders_.find(number) != nullptr) index(orders_.erase(number), -1);
+    if (packed_.find(number) == nullptr) return;
+    const PackedOrder row = packed_.erase(number);
+    index(unpacked(row), -1, &row);
 }
 
 void Holdings::erase_payment(EntryNumber id) {
     if (payments_.find(id) != nullptr) index(payments_.erase(id), -1);
 }
 
-void Holdings::forget(EntryNumber last) {
-    while (!closed_reservations_.empty() && closed_reservations_.begin()->first <= last) {
-        note_dropped(closed_reservations_.begin()->first);
-        erase_reservation(closed_reservations_.begin()->second);
+bool Holdings::has_order_paid_by(std::string_view payment_id) const {
+    const std::uint64_t hash = base::hash64(payment_id);
+    for (auto one = paid_.lower_bound({hash, {}}); one != paid_.end() && one->first == hash; ++one)
+        if (order(one->second).value_or(HeldOrder()).state.payment_id == payment_id) return true;
+    return false;
+}
+
+void Holdings::free_key(std::string_view key, EntryNumber id) {
+    if (const Reservation* other = reservation(key); other != nullptr && other->id != id) {
+        note_dropped(other->closed);
+        erase_reservation(other->id);
     }
+}
+
+void Holdings::drop_reservations(const ByEntry& closed, EntryNumber last) {
+    while (!closed.empty() && closed.begin()->first <= last) {
+        note_dropped(closed.begin()->first);
+        erase_reservation(closed.begin()->second);
+    }
+}
+
+void Holdings::forget_ordered(EntryNumber last) {
+    drop_reservations(ordered_, last);
+}
+
+void Holdings::forget(EntryNumber last) {
+    drop_reservations(closed_reservations_, last);
     while (!closed_orders_.empty() && closed_orders_.begin()->first <= last) {
         note_dropped(closed_orders_.begin()->first);
         erase_order(closed_orders_.begin()->second);
@@ -149,6 +195,8 @@ void Holdings::index(const Reservation& row, std::int64_t sign) {
              : void(by_key_.erase(unquoted_key(row.key)));
     if (row.status == reservation_status::expired)
         enter_or_leave(released_, std::pair(row.closed, row.id), sign);
+    if (row.status == reservation_status::ordered && shop_.packs(row.closed))
+        enter_or_leave(ordered_, std::pair(row.closed, row.id), sign);
     if (!row.is_open()) return enter_or_leave(closed_reservations_, std::pair(row.closed, row.id), sign);
     if (row.checkout) open_checkouts_.add(row.client, sign);
     if (!row.session.empty()) enter_or_leave(payable_, row.id, sign);
@@ -156,13 +204,17 @@ void Holdings::index(const Reservation& row, std::int64_t sign) {
         enter_or_leave(expiring_, std::pair(row.expires_at, row.id), sign);
 }
 
-void Holdings::index(const HeldOrder& row, std::int64_t sign) {
+void Holdings::index(const HeldOrder& row, std::int64_t sign, const PackedOrder* packed) {
     const OrderView& order = row.state;
     std::size_t records =
         order.refunds.size() + order.payments.size() + order.disputes.size() + order.charges.size();
     for (const Invoice& invoice : order.issued())
         records += holding_bytes / holding_line_bytes + invoice.lines.size();
-    bytes_ += sign * bytes_with(order.lines, order.key.size() + records * holding_line_bytes);
+    bytes_ +=
+        sign * (packed != nullptr ? static_cast<std::int64_t>(packed_order_bytes + packed->state.size())
+                                  : bytes_with(order.lines, order.key.size() + records * holding_line_bytes));
+    if (packed != nullptr && !order.payment_id.empty())
+        enter_or_leave(paid_, std::pair(base::hash64(order.payment_id), row.number), sign);
     if (!order.is_open()) return enter_or_leave(closed_orders_, std::pair(row.entry, row.number), sign);
     for (const OrderLine& line : order.lines)
         add_to(ordered_copies_, line.item, sign * line.left());
@@ -203,10 +255,10 @@ std::vector<CatalogCommand> Holdings::expiries(base::WallTime now, std::size_t l
         due.emplace_back(
             ChangeReservation::of(ChangeReservation::Action::expire, *reservations_.find(id), {"", now}));
     }
-    for (const auto& [at, order] : unpaid_) {
+    for (const auto& [at, number] : unpaid_) {
         if (at > now || due.size() == limit) break;
-        ChangeOrder expire{ChangeOrder::Action::expire, order};
-        expire.known = orders_.find(order)->state;
+        ChangeOrder expire{ChangeOrder::Action::expire, number};
+        expire.known = order(number).value_or(HeldOrder()).state;
         expire.terms.author.at = now;
         due.emplace_back(std::move(expire));
     }

@@ -6,6 +6,8 @@
 #include <map>
 #include <set>
 
+#include <absl/container/btree_set.h>
+
 #include <bookstore/shop/catalog_state.hpp>
 
 #include "shop/rows.hpp"
@@ -24,6 +26,19 @@ struct HeldOrder {
     static constexpr auto fields() {
         return list(field("number", &HeldOrder::number, {.min = 1}), field("entry", &HeldOrder::entry),
                     field("client", &HeldOrder::client), field("state", &HeldOrder::state));
+    }
+};
+
+/// A HeldOrder in a fifth of its memory.
+struct PackedOrder {
+    OrderNumber number{};
+    EntryNumber entry{};
+    std::uint32_t client = 0;
+    std::string state; ///< encoded
+    static constexpr auto fields() {
+        using P = PackedOrder;
+        return list(field("number", &P::number, {.min = 1}), field("entry", &P::entry),
+                    field("client", &P::client), field("state", &P::state, {.binary = true}));
     }
 };
 
@@ -50,7 +65,12 @@ public:
     const Reservation* reservation(EntryNumber id) const { return reservations_.find(id); }
     /// With or without quotes.
     const Reservation* reservation(std::string_view key) const;
-    const HeldOrder* order(OrderNumber number) const { return orders_.find(number); }
+    std::optional<HeldOrder> order(OrderNumber number) const;
+    bool has_order(OrderNumber number) const {
+        return packed_.find(number) != nullptr || orders_.find(number) != nullptr;
+    }
+    bool has_order_paid_by(std::string_view payment_id) const; ///< among the packed ones
+    bool packs_orders() const { return shop_.packed_from != EntryNumber{}; }
     const StrayPayment* payment(std::string_view payment_id) const;
 
     // These add or replace a row. They ignore an invalid one, which only a damaged entry can make.
@@ -63,6 +83,11 @@ public:
     void erase_order(OrderNumber number);
     void erase_payment(EntryNumber id);
 
+    /// Drops another reservation with the key of `id`. The catalog whose entries are taken over had forgotten
+    /// it.
+    void free_key(std::string_view key, EntryNumber id);
+    /// Drops the reservations that have become orders up to this entry, and after PackOrders.
+    void forget_ordered(EntryNumber last);
     /// Drops the reservations and orders that were closed up to this entry.
     void forget(EntryNumber last);
     /// Drops the oldest released reservations while the memory is full, because no quota counts them.
@@ -71,7 +96,11 @@ public:
     void note_dropped(EntryNumber entry) { shop_.dropped = std::max(shop_.dropped, entry); }
 
     /// Approximate memory; the same on every replica.
-    bool is_full() const { return std::cmp_greater_equal(bytes_, CatalogState::holdings_bytes_max); }
+    bool is_full() const { return std::cmp_greater_equal(bytes_, bytes_max()); }
+    std::uint64_t bytes_max() const {
+        return std::max<std::uint64_t>(CatalogState::holdings_bytes_max,
+                                       packs_orders() ? shop_.memory_max() / 2 : 0);
+    }
     std::int64_t needed_bytes() const { return bytes_ - released_bytes_; } ///< make_room() frees the rest
     const Count& open_checkouts() const { return open_checkouts_; }
     const Count& unpaid_orders() const { return unpaid_orders_; }
@@ -86,21 +115,26 @@ public:
 private:
     // `sign` is 1 for a row that enters, and -1 for one that leaves.
     void index(const Reservation& row, std::int64_t sign);
-    void index(const HeldOrder& row, std::int64_t sign);
+    void index(const HeldOrder& row, std::int64_t sign, const PackedOrder* packed = nullptr);
     void index(const StrayPayment& row, std::int64_t sign);
+
+    using ByEntry = std::set<std::pair<EntryNumber, EntryNumber>>;
+    void drop_reservations(const ByEntry& closed, EntryNumber last);
 
     ShopRow& shop_;
     record::Table<Reservation> reservations_;
     record::Table<HeldOrder> orders_;
+    record::Table<PackedOrder> packed_;
     record::Table<StrayPayment> payments_;
     std::int64_t bytes_ = 0, released_bytes_ = 0;
 
     std::map<std::string, EntryNumber, std::less<>> by_key_, by_payment_;
     std::set<std::pair<base::WallTime, EntryNumber>> expiring_; ///< open reservations that nobody can pay
     std::set<EntryNumber> payable_;
-    std::set<std::pair<base::WallTime, OrderNumber>> unpaid_;
+    absl::btree_set<std::pair<base::WallTime, OrderNumber>> unpaid_;
+    absl::btree_set<std::pair<std::uint64_t, OrderNumber>> paid_; ///< by the hash of the payment's id
     // By their last entry.
-    std::set<std::pair<EntryNumber, EntryNumber>> closed_reservations_, released_, closed_payments_;
+    ByEntry closed_reservations_, ordered_, released_, closed_payments_;
     std::set<std::pair<EntryNumber, OrderNumber>> closed_orders_;
     Count open_checkouts_, unpaid_orders_;
     std::map<ItemId, std::int64_t> ordered_copies_;

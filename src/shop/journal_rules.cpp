@@ -30,6 +30,12 @@ bool is_held(Subject subject) {
     return subject == Subject::reservation || subject == Subject::order || subject == Subject::payment;
 }
 
+/// The key of an entry that places an order, as `sales` remembers it.
+std::string sold_key(const Catalog& catalog, const Entry& entry) {
+    const bool is_reserved = entry.reservation != EntryNumber{} && catalog.shop.packs(entry.number);
+    return is_reserved ? Catalog::as_reserved(entry.key) : entry.key;
+}
+
 void enact(Catalog& catalog, Entry& entry) {
     const Subject subject = entry.subject();
     const bool described =
@@ -41,7 +47,7 @@ void enact(Catalog& catalog, Entry& entry) {
     else
         for (const StockDelta& change : entry.stock)
             move_stock(catalog, change.item, change.delta, subject == Subject::sale);
-    if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, entry.key);
+    if (entry.type == entry_type::order_placed) catalog.sales.add(entry.order, sold_key(catalog, entry));
     enact_settings(catalog, entry);
     if (entry.book || entry.import) enact_import(catalog, entry);
 }
@@ -60,7 +66,7 @@ void undo(Catalog& catalog, const Entry& entry) {
             move_stock(catalog, change.item, -change.delta, entry.subject() == Subject::sale);
     }
     if (entry.type == entry_type::order_placed)
-        catalog.sales.erase(entry.key);
+        catalog.sales.erase(sold_key(catalog, entry));
     else
         catalog.outcomes.erase(entry.key);
 }
@@ -199,6 +205,7 @@ CatalogOutcome decide(Catalog& catalog, const OpenStock& open) {
 
 CatalogOutcome decide(Catalog& catalog, const ConfirmJournal& confirm) {
     catalog.journal.confirm(confirm.cursor);
+    catalog.holdings.forget_ordered(catalog.shop.confirmed);
     return Done{};
 }
 
@@ -216,6 +223,7 @@ CatalogOutcome decide(Catalog& catalog, const TakeOver& take) {
     }
     for (const StoredEntry& entry : take.entries)
         take_over(catalog, entry);
+    catalog.holdings.forget_ordered(catalog.shop.confirmed);
     return Done{};
 }
 

@@ -224,7 +224,7 @@ private:
     /// Publishes the entry, and the credit note that it needs.
     CatalogOutcome commit(Entry made, Booking booking = {}) {
         const OrderView before = order_;
-        if (catalog_.holdings.order(order_.number) == nullptr)
+        if (!catalog_.holdings.has_order(order_.number))
             catalog_.holdings.put(HeldOrder{order_.number, catalog_.journal.head().number, 0,
                                             without_account_.value_or(order_)});
         if (made.refund > 0 && booking.method.empty()) {
@@ -504,8 +504,8 @@ void invoice_new_order(Catalog& catalog, const Entry& placed) {
     if (!placed.checkout) return;
     const CheckoutTerms& checkout = *placed.checkout;
     const std::optional<SaleFacts>& sale = checkout.sale;
-    const HeldOrder* held = sale && sale->invoice ? catalog.holdings.order(placed.order) : nullptr;
-    if (!sale || held == nullptr) return;
+    const auto held = sale && sale->invoice ? catalog.holdings.order(placed.order) : std::nullopt;
+    if (!sale || !held) return;
     Entry terms;
     terms.at = placed.at;
     OrderDecision(catalog, held->state, std::move(terms), false)
@@ -518,10 +518,10 @@ CatalogOutcome change(Catalog& catalog, const ChangeOrder& command, Entry entry)
         for (const InvoiceCount& last : catalog.invoice_counts.rows())
             catalog.invoice_counts.put({last.year, std::max<std::int64_t>(last.count - 1, 1)});
     if (record::check(command) || command.known.number != command.order) return InvalidCommand{};
-    const HeldOrder* held = catalog.holdings.order(command.order);
-    if (held == nullptr && (command.seen < catalog.shop.dropped || command.action == OrderAction::expire))
+    const std::optional<HeldOrder> held = catalog.holdings.order(command.order);
+    if (!held && (command.seen < catalog.shop.dropped || command.action == OrderAction::expire))
         return Outdated{};
-    OrderView order = held != nullptr ? held->state : command.known;
+    OrderView order = held ? held->state : command.known;
     if (!std::ranges::equal(order.lines, command.known.lines, {}, &SoldLine::item, &SoldLine::item))
         return InvalidCommand{}; // the caches were told about other books
     const auto& expected = command.terms.expected;

@@ -57,6 +57,7 @@ struct ShopRow {
     EntryNumber invoice_restore{};
     std::int64_t invoice_year = 0, invoice_count = 0;
     bool invoices_by_year = false;
+    EntryNumber packed_from{};
 
     static constexpr std::int64_t age_seconds_max = 1ll << 32; ///< 136 years; fits into a base::Duration
 
@@ -82,8 +83,13 @@ struct ShopRow {
             field("invoice_restore", &S::invoice_restore, counter),
             field("invoice_year", &S::invoice_year, counter),
             field("invoice_count", &S::invoice_count, counter),
-            field("invoices_by_year", &S::invoices_by_year, flag));
+            field("invoices_by_year", &S::invoices_by_year, flag),
+            field("packed_from", &S::packed_from, counter));
     }
+
+    std::uint64_t memory_max() const { return memory == 0 ? 1u << 30 : memory; }
+    /// Whether PackOrders applies to this entry.
+    bool packs(EntryNumber entry) const { return packed_from != EntryNumber{} && entry >= packed_from; }
 };
 
 /// `book` with the stock, reserved copies, cost and version of `numbers`.

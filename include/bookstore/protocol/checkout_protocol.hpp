@@ -24,7 +24,20 @@ struct FindReservations {
 };
 struct FoundReservations {
     std::vector<shop::Reservation> reservations;
-    static constexpr auto fields() { return list(&FoundReservations::reservations); }
+    bool forgets_ordered = false; ///< a missing one may have become an order: see shop::PackOrders
+    shop::OrderNumber order{};    ///< that the missing one with the key has become
+    static constexpr auto fields() {
+        using F = FoundReservations;
+        constexpr record::Rules added{.since = shop::release_0_3_level};
+        return list(&F::reservations, field(&F::forgets_ordered, added), field(&F::order, added));
+    }
+};
+
+/// A reservation from the journal: as it was made by the entry `id`, or else as it became `order`.
+struct RecallReservation {
+    shop::EntryNumber id{};
+    shop::OrderNumber order{};
+    static constexpr auto fields() { return list(&RecallReservation::id, &RecallReservation::order); }
 };
 
 struct QuoteRequest {

@@ -97,6 +97,9 @@ struct ProcessReport {
     }
 };
 
+/// Encoded commands, or their answers in the same order.
+using Encoded = std::vector<std::string>;
+
 /// Every call can be repeated. The header of a request names the feature level that it needs.
 namespace method {
 inline constexpr Method<Query, QueryAnswer> query{0x1000, Callee::catalog};
@@ -112,6 +115,9 @@ inline constexpr Method<FindReservations, FoundReservations> find_reservations{0
 /// Answers shop::Quoted or a refusal.
 inline constexpr Method<QuoteRequest, shop::CatalogOutcome> quote{0x1008, Callee::catalog};
 inline constexpr Method<FindStrayPayments, FoundStrayPayments> find_stray_payments{0x1009, Callee::catalog};
+/// Takes checkouts without a customer (shop::Reserve), and commits nothing. An empty answer means that only
+/// the log can decide; any other is CustomerNeeded. Needs shop::release_0_3_level.
+inline constexpr Method<Encoded, Encoded> try_checkouts{0x100a, Callee::catalog};
 /// Release 0.1.0 lacks it.
 inline constexpr Method<ReadSettings, SavedSettings> read_settings{0x1010, Callee::catalog};
 /// Releases before 0.3.0 lack it.
@@ -128,6 +134,9 @@ inline constexpr Method<ReadJournal, ReadJournalAnswer> read_journal{0x2002, Cal
 inline constexpr Method<ReadOrder, ReadOrderAnswer> read_order{0x2003, Callee::orders};
 /// Takes shop::StoreCustomer.
 inline constexpr Method<shop::OrderCommand, shop::OrderOutcome> store_customer{0x2004, Callee::order_leader};
+/// The same for several. These two need shop::release_0_3_level.
+inline constexpr Method<Encoded, Encoded> store_customers{0x2005, Callee::order_leader};
+inline constexpr Method<RecallReservation, FoundReservations> recall_reservation{0x2006, Callee::orders};
 inline constexpr Method<ListOrders, OrderList> list_orders{0x2010, Callee::orders};
 inline constexpr Method<ReadSales, SalesPage> read_sales{0x2011, Callee::orders};
 inline constexpr Method<EditCustomer, EditCustomerAnswer> edit_customer{0x2020, Callee::orders};

@@ -46,7 +46,8 @@ struct NewCheckout {
     bool operator==(const NewCheckout&) const = default;
 };
 
-/// Holds all lines, or none. A checkout with the method `later` becomes an order at once. Outcome: Reserved.
+/// Holds all lines, or none. A checkout with the method `later` becomes an order at once. Outcome: Reserved,
+/// or AlreadySold for a repetition whose reservation is forgotten.
 struct Reserve {
     static constexpr std::uint64_t feature_level = checkout_level;
 

@@ -338,6 +338,15 @@ struct CountInvoicesByYear {
     bool operator==(const CountInvoicesByYear&) const = default;
 };
 
+/// From now on, the catalog forgets a reservation that has become an order, but for its key, and holds orders
+/// in packed rows.
+struct PackOrders {
+    static constexpr std::uint64_t feature_level = release_0_3_level;
+    static constexpr auto fields() { return list(); }
+
+    bool operator==(const PackOrders&) const = default;
+};
+
 /// Limits the memory for remembered outcomes. See CatalogState::memory_max().
 struct LimitMemory {
     std::uint64_t bytes = 0;
@@ -505,7 +514,7 @@ using CatalogCommand =
                  ContinueOrders, KeyAge, HashKeys, SellAtTotal, MatchQuotedKeys, StartJournal, OpenStock,
                  ConfirmJournal, TakeOver, ResumeJournal, EditBook, ChangeStock, ImportBooks, Reserve,
                  ChangeReservation, ConfirmPayment, ChangeStrayPayment, ChangeOrder, SetShopId, NoteTime,
-                 SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear>;
+                 SaveSettings, ChangeStaff, UndoImport, ChangePage, CountInvoicesByYear, PackOrders>;
 
 // ---- Commands of the order group ----
 

@@ -84,10 +84,12 @@ struct StoreCustomer {
     /// The order group's generation plus 1; 0 in earlier commands. Consecutive series share no id, so a
     /// recovered group does not repeat the ids that it has lost.
     std::uint64_t series = 0;
+    std::uint64_t keys_max = 0; ///< counts if it is above Customers::keys_max
     static constexpr auto fields() {
         using S = StoreCustomer;
         return list(field(&S::key_hash, {.fixed = true}), field("customer", &S::customer), &S::at,
-                    &S::per_address_max, &S::compare_only, field(&S::series, {.since = release_0_2_level}));
+                    &S::per_address_max, &S::compare_only, field(&S::series, {.since = release_0_2_level}),
+                    field(&S::keys_max, {.since = release_0_3_level}));
     }
     bool operator==(const StoreCustomer&) const = default;
 };

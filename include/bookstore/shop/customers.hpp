@@ -3,8 +3,10 @@
 /// \file
 /// The order group's tables for personal data (docs/design/personal-data.md).
 
-#include <set>
 #include <unordered_map>
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
 
 #include <bookstore/record/table.hpp>
 #include <bookstore/shop/order_state.hpp>
@@ -80,7 +82,8 @@ struct CustomerCounters {
 /// archived, and `customer_keys` and `customer_counters`. Thread: the event loop.
 class Customers {
 public:
-    static constexpr std::size_t keys_max = 500'000;
+    static constexpr std::size_t keys_max = 500'000;            ///< unless StoreCustomer allows more
+    static constexpr std::size_t key_bytes = 256;               ///< in memory, with the indexes
     static constexpr std::size_t forgotten_at_once_max = 1'000; ///< by one ForgetCustomers
 
     explicit Customers(record::Tables& tables);
@@ -137,12 +140,12 @@ private:
     record::Numbers<CustomerCounters> counter_rows_;
     Rows rows_;
     record::Archive<CustomerOrder> orders_;
-    record::Table<Key, std::unordered_map> keys_;
+    record::Table<Key> keys_; ///< not a hash table, whose growth would stop the loop
 
     // These lead to the ids in keys_. Not hash tables: clients choose the hashes.
-    std::map<std::uint64_t, std::uint64_t> by_key_;
-    std::set<std::tuple<std::uint64_t, base::WallTime, std::uint64_t>> by_email_; ///< and by Key::at
-    std::set<std::pair<base::WallTime, std::uint64_t>> by_need_;                  ///< Key::needed_until()
+    absl::btree_map<std::uint64_t, std::uint64_t> by_key_;
+    absl::btree_set<std::tuple<std::uint64_t, base::WallTime, std::uint64_t>> by_email_; ///< and by Key::at
+    absl::btree_set<std::pair<base::WallTime, std::uint64_t>> by_need_; ///< Key::needed_until()
 
     std::unordered_map<std::uint64_t, Use> restored_uses_; ///< by id; only restore() fills it
 };

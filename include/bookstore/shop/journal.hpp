@@ -211,6 +211,10 @@ struct Entry : EntryDetails {
 
 /// Applies an entry of `order`. An order is OrderView::of() its row, advanced by all its entries.
 void advance(OrderView& order, const Entry& entry);
+/// The open reservation that `made` describes, while that entry has its key and lines.
+Reservation reservation_of(const Entry& made);
+/// After the entry that orders or releases it.
+Reservation closed_by(Reservation reservation, const Entry& entry);
 
 /// A position in a journal. A recovered log may end with entries that were never committed, so two groups can
 /// have different entries with one number. The hash covers all entries up to here: equal cursors have equal

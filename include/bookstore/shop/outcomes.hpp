@@ -49,7 +49,7 @@ struct Sold {
     bool operator==(const Sold&) const = default;
 };
 /// The key was used for a sale whose order is recorded, or that has the key in its other form. The caller has
-/// to compare key, lines and total with the order.
+/// to compare key, lines and total with the order. For Reserve: the key's reservation has become this order.
 struct AlreadySold {
     OrderNumber number{};
     static constexpr auto fields() { return list(&AlreadySold::number); }

@@ -38,6 +38,7 @@ void ReservationService::start() {
     serve(transport, method::find_reservations, std::bind_front(&ReservationService::find, this));
     serve(transport, method::find_stray_payments, std::bind_front(&ReservationService::find_payments, this));
     serve(transport, method::quote, std::bind_front(&ReservationService::quote, this));
+    serve(transport, method::try_checkouts, std::bind_front(&ReservationService::try_checkouts, this));
     serve(transport, method::find_overdue, std::bind_front(&ReservationService::find_overdue, this));
     task_.start();
 }
@@ -66,6 +67,10 @@ awaitable<base::result<FoundReservations>> ReservationService::find(FindReservat
     else if (const auto* one =
                  wanted.key.empty() ? state.find_reservation(wanted.id) : state.find_reservation(wanted.key))
         found.reservations.push_back(*one);
+    else if (!wanted.key.empty())
+        found.order = state.order_of_reservation(wanted.key);
+    else
+        found.forgets_ordered = state.packs_orders();
     co_return found;
 }
 
@@ -83,6 +88,22 @@ awaitable<base::result<shop::CatalogOutcome>> ReservationService::quote(QuoteReq
     if (wanted.settings != (saved == nullptr ? shop::EntryNumber{} : saved->version))
         co_return shop::CatalogOutcome(shop::NotReady());
     co_return replica_.state().quote(wanted.lines, wanted.tariff);
+}
+
+/// Confirms no leadership. After a wrong answer the log refuses the checkout, as it does when another
+/// customer is quicker, and the unused personal data is erased.
+Call<Encoded> ReservationService::try_checkouts(Encoded commands, base::TimePoint) {
+    if (!replica_.leading()) co_return base::Errc::not_leader;
+    const bool is_current =
+        replica_.phase() == replication::Phase::serving && context_.scheduler.now() < replica_.lease_until();
+    for (std::string& bytes : commands) {
+        const auto command = shop::decode_catalog_command(bytes);
+        const auto* reserve = command ? std::get_if<shop::Reserve>(&*command) : nullptr;
+        const bool is_possible =
+            is_current && reserve != nullptr && replica_.state().needs_only_customer(*reserve);
+        bytes = is_possible ? shop::encode(shop::CatalogOutcome(shop::CustomerNeeded{})) : "";
+    }
+    co_return commands;
 }
 
 Call<Overdue> ReservationService::find_overdue(NoRequest, base::TimePoint deadline) {

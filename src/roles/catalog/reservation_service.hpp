@@ -31,6 +31,7 @@ private:
     boost::asio::awaitable<base::result<shop::CatalogOutcome>> quote(QuoteRequest wanted,
                                                                      base::TimePoint deadline);
 
+    Call<Encoded> try_checkouts(Encoded commands, base::TimePoint);
     Call<Overdue> find_overdue(NoRequest, base::TimePoint deadline);
 
     struct Due {

@@ -162,7 +162,8 @@ Call<std::string> OrderCaller::operator()(MethodId called, std::string request,
         if (!attempts.failed(*attempt, answer.error())) break;
         retries.Increment();
     }
-    if (finds_order || called.number == method::store_customer.number)
+    if (finds_order || called.number == method::store_customer.number ||
+        called.number == method::store_customers.number)
         selector.note_refusal(attempts.failure());
     co_return attempts.failure();
 }

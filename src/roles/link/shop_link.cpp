@@ -1,7 +1,6 @@
 #include "roles/link/shop_link.hpp"
 
 #include <bookstore/base/mutant.hpp>
-#include <bookstore/net/promise.hpp>
 #include <bookstore/record/json_reader.hpp>
 
 #include "roles/group/group_member.hpp"
@@ -41,77 +40,14 @@ ShopLink::PricedOutcome priced_outcome(shop::CatalogOutcome received) {
     return {std::move(received), other_settings};
 }
 
-/// Proposes commands to the catalog. The reservations and checkouts of one turn of the loop share a call.
-class Proposer {
-public:
-    Proposer(cluster::LeaderClient& catalog, base::Scheduler& scheduler)
-        : catalog_(catalog), scheduler_(scheduler) {}
-
-    Call<replication::CommandResult> operator()(std::string command, base::TimePoint deadline,
-                                                cluster::Repeat repeat) {
-        static const char reserve_kind = shop::encode(shop::CatalogCommand(shop::Reserve())).front();
-        if (command.starts_with(reserve_kind) && repeat == cluster::Repeat::always)
-            return propose_together(std::move(command), deadline);
-        return propose_to(catalog_, catalog_group_methods, std::move(command), deadline, repeat);
-    }
-
-private:
-    using Result = base::result<replication::CommandResult>;
-
-    static constexpr std::size_t bytes_max = 16u << 10;
-    static constexpr std::size_t commands_max = 32; ///< their outcomes fit into a frame
-    /// A batch has the earliest deadline of its commands.
-    static constexpr base::Duration deadline_difference_max = base::milliseconds(100);
-
-    struct Batch {
-        replication::PackedStrings commands;
-        base::TimePoint deadline;
-        std::vector<net::Promise<Result>> others; ///< for the commands after the first
-
-        bool takes(const std::string& command, base::TimePoint until) const {
-            return !commands.empty() && commands.size() < commands_max &&
-                   commands.bytes() + command.size() <= bytes_max &&
-                   std::chrono::abs(until - deadline) <= deadline_difference_max;
-        }
-    };
-
-    /// The caller with the first command of a batch sends it.
-    Call<replication::CommandResult> propose_together(std::string command, base::TimePoint deadline) {
-        std::shared_ptr<Batch> batch = latest_.lock();
-        if (batch && batch->takes(command, deadline)) {
-            batch->commands.add(command);
-            batch->deadline = std::min(batch->deadline, deadline);
-            net::Promise<Result> own = batch->others.emplace_back();
-            batch.reset();
-            co_return co_await std::move(own).wait();
-        }
-        latest_ = batch = std::make_shared<Batch>();
-        batch->commands.add(command);
-        batch->deadline = deadline;
-        net::Promise<bool> turn_ended;
-        scheduler_.post([turn_ended] { turn_ended.set(true); });
-        co_await std::move(turn_ended).wait();
-
-        replication::PackedStrings commands = std::exchange(batch->commands, {});
-        auto applied = co_await propose_all_to(catalog_, catalog_group_methods, std::move(commands),
-                                               batch->deadline, cluster::Repeat::always);
-        if (applied && applied->outcomes.size() != batch->others.size() + 1)
-            applied = base::Errc::protocol_error;
-        auto outcome = applied ? applied->outcomes.begin() : replication::PackedStrings::Iterator();
-        const auto next = [&]() -> Result {
-            if (!applied) return applied.error();
-            return replication::CommandResult{std::string(*outcome++), applied->version};
-        };
-        Result first = next();
-        for (const net::Promise<Result>& other : batch->others)
-            other.set(next());
-        co_return first;
-    }
-
-    cluster::LeaderClient& catalog_;
-    base::Scheduler& scheduler_;
-    std::weak_ptr<Batch> latest_;
-};
+Call<Encoded> propose_together(cluster::LeaderClient& catalog, Encoded commands, base::TimePoint deadline) {
+    replication::PackedStrings packed;
+    for (const std::string& command : commands)
+        packed.add(command);
+    CO_TRY(applied, co_await propose_all_to(catalog, catalog_group_methods, std::move(packed), deadline,
+                                            cluster::Repeat::always));
+    co_return Encoded(applied.outcomes.begin(), applied.outcomes.end());
+}
 
 } // namespace
 
@@ -122,7 +58,10 @@ ShopLink::ShopLink(const NodeContext& context, cluster::LeaderClient& catalog, A
           return catalog.call(method, std::move(request), deadline, cluster::Repeat::always);
       }),
       ask_orders_(std::move(orders)),
-      send_(Proposer(catalog, context.scheduler)) {}
+      send_([&catalog](std::string command, base::TimePoint deadline, cluster::Repeat repeat) {
+          return propose_to(catalog, catalog_group_methods, std::move(command), deadline, repeat);
+      }),
+      reserves_(context.scheduler, std::bind_front(&propose_together, std::ref(catalog))) {}
 
 std::optional<std::uint64_t> ShopLink::missing_level(std::string_view command) const {
     const std::uint64_t used = feature_level();
@@ -152,24 +91,66 @@ Call<ShopLink::PricedOutcome> ShopLink::quote(QuoteRequest wanted, base::TimePoi
     co_return priced_outcome(std::move(outcome));
 }
 
-Call<ShopLink::PricedOutcome> ShopLink::check_out(shop::CatalogCommand reserve, base::TimePoint deadline) {
-    CO_TRY(decided, co_await decide(shop::encode(reserve), deadline, cluster::Repeat::always));
-    PricedOutcome priced = priced_outcome(std::move(decided.outcome));
+Call<ShopLink::PricedOutcome> ShopLink::reserve(shop::Reserve command, base::TimePoint deadline) {
+    const std::string bytes = shop::encode(shop::CatalogCommand(command));
+    if (missing_level(bytes)) co_return base::Errc::not_ready;
+    base::result<std::string> answer = std::string();
+    const auto& checkout = command.checkout;
+    if (checkout && checkout->customer == 0 && !checkout->anonymous &&
+        feature_level() >= shop::release_0_3_level)
+        answer = co_await trials_.call(bytes, deadline);
+    if (answer && answer->empty()) answer = co_await reserves_.call(bytes, deadline);
+    if (!answer) co_return answer.error();
+    CO_TRY(outcome, shop::decode_catalog_outcome(*answer));
+    if (const auto* sold = std::get_if<shop::AlreadySold>(&outcome)) {
+        const RecallReservation ordered{{}, sold->number};
+        CO_TRY(found, co_await ask(method::recall_reservation, ordered, deadline));
+        // After a gap in the journal. A refusal would make the client order again.
+        if (found.reservations.empty()) co_return base::Errc::outcome_unknown;
+        outcome = shop::KeyReused{};
+        if (command.has_made(found.reservations.front()))
+            outcome = shop::Reserved{std::move(found.reservations.front())};
+    }
+    PricedOutcome priced = priced_outcome(std::move(outcome));
     if (!priced.other_settings) CO_CHECK(failure_in(priced.outcome));
     co_return priced;
 }
 
+Call<shop::OrderOutcome> ShopLink::store(const shop::StoreCustomer& command, base::TimePoint deadline) {
+    const shop::OrderCommand customer = command;
+    if (feature_level() < shop::release_0_3_level) return ask(method::store_customer, customer, deadline);
+    return method::store_customer.answer_to(customers_.call(shop::encode(customer), deadline));
+}
+
+/// The catalog has the key of a reservation that has become an order, and the journal has the rest.
 Call<std::vector<shop::Reservation>> ShopLink::find(FindReservations wanted, base::TimePoint deadline) {
     CO_TRY(found, co_await ask(method::find_reservations, wanted, deadline));
+    if (found.forgets_ordered) {
+        const RecallReservation by_id{wanted.id};
+        CO_TRY(made, co_await ask(method::recall_reservation, by_id, deadline));
+        if (made.reservations.empty()) co_return std::move(made.reservations);
+        const FindReservations by_key{{}, made.reservations.front().key};
+        CO_TRY(known, co_await ask(method::find_reservations, by_key, deadline));
+        found = std::move(known);
+    }
+    if (found.order != shop::OrderNumber{}) {
+        const RecallReservation by_order{{}, found.order};
+        CO_TRY(ordered, co_await ask(method::recall_reservation, by_order, deadline));
+        found = std::move(ordered);
+    }
+    if (wanted.id != shop::EntryNumber{}) // its key may have been used again
+        std::erase_if(found.reservations, [&](const shop::Reservation& one) { return one.id != wanted.id; });
     co_return std::move(found.reservations);
 }
 
 Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::TimePoint deadline) {
+    const FindReservations wanted{command.id};
     shop::CatalogCommand proposed = std::move(command);
     CO_TRY(outcome, co_await propose(std::move(proposed), deadline));
-    auto* reserved = std::get_if<shop::Reserved>(&outcome);
-    if (reserved == nullptr) co_return base::Errc::not_found;
-    co_return std::move(reserved->reservation);
+    if (auto* reserved = std::get_if<shop::Reserved>(&outcome)) co_return std::move(reserved->reservation);
+    CO_TRY(ordered, co_await find(wanted, deadline));
+    if (ordered.empty() || ordered.front().is_open()) co_return base::Errc::not_found;
+    co_return std::move(ordered.front());
 }
 
 Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {

@@ -10,6 +10,8 @@
 #include <bookstore/replication/replica.hpp>
 #include <bookstore/roles/group/node.hpp>
 
+#include "roles/link/call_batcher.hpp"
+
 namespace bookstore::roles {
 
 /// Thread: the loop. References outlive this, and this its calls. Calls are repeated until their deadline.
@@ -24,6 +26,9 @@ public:
     /// For a catalog replica, which only proposes.
     ShopLink(const NodeContext& context, Send send, Level level)
         : feature_level(std::move(level)), context_(context), send_(std::move(send)) {}
+
+    ShopLink(const ShopLink&) = delete;
+    ShopLink& operator=(const ShopLink&) = delete;
 
     const NodeContext& context() const { return context_; }
 
@@ -58,8 +63,9 @@ public:
         bool other_settings = false;
     };
     Call<PricedOutcome> quote(QuoteRequest wanted, base::TimePoint deadline);
-    /// Errors as propose(), except for NotReady.
-    Call<PricedOutcome> check_out(shop::CatalogCommand reserve, base::TimePoint deadline);
+    /// Errors as propose(), except for NotReady. The outcome is never AlreadySold.
+    Call<PricedOutcome> reserve(shop::Reserve command, base::TimePoint deadline);
+    Call<shop::OrderOutcome> store(const shop::StoreCustomer& command, base::TimePoint deadline);
 
     Call<std::vector<shop::Reservation>> find(FindReservations wanted, base::TimePoint deadline);
     /// Returns the reservation as it is afterwards; not_found when the catalog has forgotten it.
@@ -85,6 +91,14 @@ private:
     NodeContext context_;
     Ask ask_catalog_, ask_orders_;
     Send send_;
+    // The three steps of a checkout.
+    CallBatcher trials_{context_.scheduler, [this](const Encoded& commands, base::TimePoint deadline) {
+                            return ask(method::try_checkouts, commands, deadline);
+                        }};
+    CallBatcher customers_{context_.scheduler, [this](const Encoded& commands, base::TimePoint deadline) {
+                               return ask(method::store_customers, commands, deadline);
+                           }};
+    CallBatcher reserves_{context_.scheduler, {}};
 };
 
 } // namespace bookstore::roles

@@ -1,6 +1,7 @@
 #include <bookstore/protocol/checkout_protocol.hpp>
 
 #include <algorithm>
+#include <set>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
@@ -93,7 +94,15 @@ private:
     const Customers& customers() const { return replica_.state().customers(); }
     base::TimePoint step_deadline() const { return node_.scheduler.now() + erasure_step_time; }
 
-    awaitable<base::result<std::string>> store(std::string command, base::TimePoint deadline);
+    /// Customers::keys_max, or more if the memory allows it.
+    std::uint64_t keys_max() const {
+        const bool may_grow = replica_.feature_level() >= shop::release_0_3_level;
+        return std::max<std::uint64_t>(
+            Customers::keys_max, may_grow ? node_.config.remembered_bytes_max / 2 / Customers::key_bytes : 0);
+    }
+
+    Call<Encoded> store(Encoded commands, base::TimePoint deadline);
+    Call<std::string> store_one(std::string command, base::TimePoint deadline);
     awaitable<base::result<EditCustomerAnswer>> edit(EditCustomer request, base::TimePoint deadline);
     Call<std::optional<shop::Billing>> read_billing(std::uint64_t id, base::TimePoint deadline);
     /// As far as this replica has applied the journal.
@@ -142,27 +151,39 @@ private:
 };
 
 void CustomerService::start() {
-    serve(node_.transport, method::store_customer, std::bind_front(&CustomerService::store, this));
+    serve(node_.transport, method::store_customer, std::bind_front(&CustomerService::store_one, this));
+    serve(node_.transport, method::store_customers, std::bind_front(&CustomerService::store, this));
     for (const auto call : {method::edit_customer, method::edit_seen_customer})
         serve(node_.transport, call, std::bind_front(&CustomerService::edit, this));
     serve(node_.transport, method::read_billing, std::bind_front(&CustomerService::read_billing, this));
     task_.start({});
 }
 
-awaitable<base::result<std::string>> CustomerService::store(std::string command, base::TimePoint deadline) {
-    auto decoded = shop::decode_order_command(command);
-    if (!decoded || !std::holds_alternative<shop::StoreCustomer>(*decoded)) co_return Errc::protocol_error;
-    if (!is_timely(*node_.time, cluster::Role::order, command)) co_return Errc::not_ready;
+Call<Encoded> CustomerService::store(Encoded commands, base::TimePoint deadline) {
+    if (commands.empty()) co_return Errc::protocol_error;
+    // All have their time from one clock.
+    if (!is_timely(*node_.time, cluster::Role::order, commands.front())) co_return Errc::not_ready;
     if (series_ == 0) { // after a restore or a recovery, the missing entries name ids that are in use
         CO_CHECK(co_await journal_.catch_up(deadline));
         series_ = replica_.status().generation + 1;
     }
-    if (replica_.feature_level() >= shop::release_0_2_level) {
-        std::get<shop::StoreCustomer>(*decoded).series = series_;
-        command = shop::encode(*decoded);
+    replication::PackedStrings completed;
+    for (const std::string& bytes : commands) {
+        auto decoded = shop::decode_order_command(bytes);
+        auto* command = decoded ? std::get_if<shop::StoreCustomer>(&*decoded) : nullptr;
+        if (command == nullptr) co_return Errc::protocol_error;
+        if (replica_.feature_level() >= shop::release_0_2_level) command->series = series_;
+        if (keys_max() > Customers::keys_max) command->keys_max = keys_max();
+        completed.add(shop::encode(*decoded));
     }
-    CO_TRY(applied, co_await replica_.propose_anywhere(std::move(command), deadline));
-    co_return std::move(applied.outcome);
+    CO_TRY(applied, co_await replica_.propose_all_anywhere(std::move(completed), deadline));
+    co_return Encoded(applied.outcomes.begin(), applied.outcomes.end());
+}
+
+Call<std::string> CustomerService::store_one(std::string command, base::TimePoint deadline) {
+    Encoded commands(1, command);
+    CO_TRY(outcomes, co_await store(std::move(commands), deadline));
+    co_return std::move(outcomes.at(0));
 }
 
 awaitable<base::result<shop::OrderOutcome>> CustomerService::propose(shop::OrderCommand command,
@@ -233,17 +254,16 @@ awaitable<base::result<OrderOfCustomer>> CustomerService::order_of(std::uint64_t
 }
 
 LeaderTask::Options CustomerService::task_options() {
-    return {
-        .name = "erasure",
-        .pause =
-            [this] {
-                return std::min(settings_.erase_within / 4,
-                                leads_ ? erasure_interval_max : leader_check_interval);
-            },
-        .observe = [this] { limits_.measure("checkout_keys", customers().key_count(), Customers::keys_max); },
-        .is_due = [this] { return is_erasure_due(); },
-        .run = [this] { return erase(); },
-        .report = [this](const std::string& cause) { report(cause); }};
+    return {.name = "erasure",
+            .pause =
+                [this] {
+                    return std::min(settings_.erase_within / 4,
+                                    leads_ ? erasure_interval_max : leader_check_interval);
+                },
+            .observe = [this] { limits_.measure("checkout_keys", customers().key_count(), keys_max()); },
+            .is_due = [this] { return is_erasure_due(); },
+            .run = [this] { return erase(); },
+            .report = [this](const std::string& cause) { report(cause); }};
 }
 
 bool CustomerService::is_erasure_due() {

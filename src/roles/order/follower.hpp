@@ -63,7 +63,7 @@ private:
     bool is_behind_ = false; ///< and that has been reported
     base::LogLimit log_limit_{};
     std::uint64_t applied_term_ = 0; ///< this leader has applied all entries before this term
-    bool shares_shop_id_ = false;
+    bool shares_shop_id_ = false, packs_orders_ = false;
     shop::Cursor cursor_; ///< of the group, when the step began
     base::TimePoint next_reconciliation_{}, next_confirmation_{};
     LeaderTask task_;

@@ -105,31 +105,43 @@ struct FollowerService final : Service {
         const auto found = co_await read_entries(replica, page, deadline());
         if (!found) co_return unreadable(found.error());
         if (found->entries.empty()) co_return unreadable(base::Errc::storage_failed);
+        Failure failure;
+        base::TimePoint store_at = node.scheduler.now() + JournalFollower::unstored_time_max;
         for (const shop::StoredEntry& stored : found->entries) {
-            const shop::Entry& entry = stored.entry;
-            if (!task.active()) break;
-            // The cursor may be at any of the numbers that a shop.restored skips. Any other gap means that
-            // the disk has lost rows, which scrubbing will repair.
-            if (entry.kept ? *entry.kept > position : !is_next(entry, position))
-                co_return unreadable(base::Errc::storage_failed);
-            const bool wanted = options.wants(entry);
-            if (wanted) {
-                Failure failure =
-                    co_await options.handle(entry, node.scheduler.now() + JournalFollower::handle_time);
-                if (failure) co_return failure;
-            }
-            position = entry.number;
-            store_due = wanted || ++passed_entries >= JournalFollower::passed_entries_max;
-            if (!store_due) continue;
-            Failure failure = co_await store_if_due();
+            if (failure || !task.active()) break;
+            failure = co_await follow(stored.entry);
+            if (failure || node.scheduler.now() < store_at) continue;
+            failure = co_await store_if_due();
+            if (failure) co_return failure;
+            store_at = node.scheduler.now() + JournalFollower::unstored_time_max;
+        }
+        Failure unstored = co_await store_if_due();
+        co_await net::sleep_until(node.scheduler, node.scheduler.now()); // pages in memory never suspend
+        co_return failure ? failure : unstored;
+    }
+
+    awaitable<Failure> follow(const shop::Entry& entry) {
+        // The cursor may be at any of the numbers that a shop.restored skips. Any other gap means that the
+        // disk has lost rows, which scrubbing will repair.
+        if (entry.kept ? *entry.kept > position : !is_next(entry, position))
+            co_return unreadable(base::Errc::storage_failed);
+        const bool wanted = options.wants(entry);
+        if (wanted) {
+            Failure failure =
+                co_await options.handle(entry, node.scheduler.now() + JournalFollower::handle_time);
             if (failure) co_return failure;
         }
-        co_await net::sleep_until(node.scheduler, node.scheduler.now()); // pages in memory never suspend
+        position = entry.number;
+        store_due = store_due || wanted || ++passed_entries >= JournalFollower::passed_entries_max;
         co_return std::nullopt;
     }
 
     awaitable<Failure> store_if_due() {
         if (!store_due) co_return std::nullopt;
+        if (options.commit) {
+            Failure failure = co_await options.commit(deadline());
+            if (failure) co_return failure;
+        }
         std::string command = shop::encode(shop::OrderCommand{shop::AdvanceFollower{options.name, position}});
         const auto applied = co_await replica.propose(std::move(command), deadline());
         if (!applied) co_return "cannot store the cursor: " + applied.error().message();

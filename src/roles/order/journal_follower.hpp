@@ -10,7 +10,9 @@ namespace bookstore::roles::order {
 
 struct JournalFollower {
     static constexpr base::Duration handle_time = base::seconds(30); ///< for one attempt
-    /// The cursor is stored after each handled entry, and otherwise after this many.
+    /// The cursor is stored at the end of a page with a handled entry, and meanwhile after this time.
+    static constexpr base::Duration unstored_time_max = base::milliseconds(100);
+    /// It is also stored after this many entries that were not handled.
     static constexpr std::uint64_t passed_entries_max = 10'000;
 
     std::string name; ///< of its cursor, and in logs and metrics; it has no secret
@@ -23,6 +25,8 @@ struct JournalFollower {
     std::function<boost::asio::awaitable<std::optional<std::string>>(shop::Entry entry,
                                                                      base::TimePoint deadline)>
         handle;
+    /// Commits what handle() has gathered, before the cursor passes those entries. Returns like handle().
+    std::function<boost::asio::awaitable<std::optional<std::string>>(base::TimePoint deadline)> commit = {};
     /// Of the work that handle() has only queued, for stuck_gauge(). It outlives the follower.
     const Backoff* queued = nullptr;
 };

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
@@ -16,6 +17,7 @@
 #include <bookstore/shop/outbox.hpp>
 
 #include "roles/order/journal_follower.hpp"
+#include "roles/order/order_reader.hpp"
 
 namespace bookstore::roles::order {
 namespace {
@@ -97,8 +99,13 @@ private:
         if (entry.order != shop::OrderNumber{}) {
             const ReadOrder wanted{.number = entry.order,
                                    .until = is_second ? shop::EntryNumber{} : entry.number,
-                                   .with_customer = !mail.is_for_staff()};
-            CO_TRY(answer, co_await context_.link.read(wanted, deadline));
+                                   .with_customer = !mail.is_for_staff(),
+                                   .with_account = context_.link.feature_level() >= shop::release_0_2_level};
+            const base::TimePoint now = context_.node.scheduler.now();
+            auto read = co_await orders_.read(wanted, now + (deadline - now) / 2);
+            if (!read)
+                read = co_await context_.link.read(wanted, deadline); // it waits, and asks other replicas
+            CO_TRY(answer, std::move(read));
             if (!answer.order && outside::may_concern_customer(entry)) co_return base::Errc::not_found;
             found = std::move(answer);
         }
@@ -124,9 +131,16 @@ private:
         if (entry.type != shop::entry_type::order_placed ||
             context_.link.feature_level() < shop::release_0_2_level)
             co_return none;
+        if (entry.number <= enclosures_read_at_ && context_.node.scheduler.now() < enclosures_expire_at_)
+            co_return enclosures_;
         static const ReadPages wanted{std::vector<std::string>{"withdrawal", "terms"}};
+        const shop::EntryNumber cursor = context_.replica.state().cursor().number;
         auto answer = co_await context_.link.ask(method::read_pages, wanted, deadline);
         if (lacks_method(answer)) co_return none;
+        if (!answer) co_return answer;
+        enclosures_ = *answer;
+        enclosures_read_at_ = cursor;
+        enclosures_expire_at_ = context_.node.scheduler.now() + base::seconds(1);
         co_return answer;
     }
 
@@ -142,6 +156,11 @@ private:
     }
 
     ServiceContext context_;
+    OrderReader orders_{context_.replica, context_.journal};
+    /// They serve the orders that were placed before they were read.
+    FoundPages enclosures_;
+    shop::EntryNumber enclosures_read_at_{};
+    base::TimePoint enclosures_expire_at_{};
 };
 
 class Mailer final : public Service {
@@ -154,6 +173,7 @@ public:
               context, {.name = "mail",
                         .wants = [this](const shop::Entry& entry) { return !mails_of(entry).empty(); },
                         .handle = std::bind_front(&Mailer::take, this),
+                        .commit = std::bind_front(&Mailer::add_taken, this),
                         .queued = &server_})),
           task_(node_, replica_,
                 {.name = "outbox",
@@ -170,6 +190,7 @@ public:
     void stop() override {
         task_.stop();
         follower_->stop();
+        net::spawn(node_.executor, "sent mails", [this] { return remove_sent(); });
     }
 
     std::vector<std::string> stuck() const override {
@@ -190,6 +211,9 @@ private:
     /// A mail that the server singles out fails after this time. Below shop::release_0_2_level so does a
     /// deferred one, because it holds up all others.
     static constexpr std::int64_t blocking_seconds_max = 900;
+    /// Sent mails leave the outbox together. A crash repeats those that have not left yet.
+    static constexpr base::Duration removal_pause = base::milliseconds(50);
+    static constexpr std::size_t unremoved_max = 32; ///< the next leader may send these again
 
     struct Running {
         base::TimePoint since{};
@@ -230,16 +254,29 @@ private:
         return mails;
     }
 
-    awaitable<Failure> take(shop::Entry entry, base::TimePoint deadline) {
+    awaitable<Failure> take(shop::Entry entry, base::TimePoint) {
         shop::ChangeMails command{Action::add, mails_of(entry)};
         std::erase_if(command.mails, [this](const UnsentMail& mail) { return mail.id <= sent_directly_; });
         if (replica_.feature_level() < shop::release_0_2_level)
             co_return co_await send_directly(command.mails);
         if (outbox().is_full()) co_return "the outbox is full";
-        const auto applied = co_await replica_.propose(shop::encode(command), deadline);
+        taken_[entry.number] = shop::encode(command);
+        co_return std::nullopt;
+    }
+
+    awaitable<Failure> add_taken(base::TimePoint deadline) {
+        taken_.erase(taken_.begin(), taken_.upper_bound(cursor())); // another leader has added these
+        if (MUTANT("drops-taken-mails") && taken_.size() > 1) taken_.erase(taken_.begin());
+        if (taken_.empty()) co_return std::nullopt;
+        replication::PackedStrings commands;
+        for (const std::string& command : taken_ | std::views::values)
+            commands.add(command);
+        const auto applied = co_await replica_.propose_all(std::move(commands), deadline);
         if (!applied) co_return "cannot store the mail: " + applied.error().message();
-        if (applied->outcome != shop::encode(shop::OrderOutcome{shop::Done{}}))
-            co_return "the outbox refuses the mail";
+        const std::string done = shop::encode(shop::OrderOutcome{shop::Done{}});
+        for (const std::string_view outcome : applied->outcomes)
+            if (outcome != done) co_return "the outbox is full";
+        taken_.clear();
         co_return std::nullopt;
     }
 
@@ -288,7 +325,7 @@ private:
             if (++slow == lane_mails_max) return;
             staff_is_busy = staff_is_busy || one.is_for_staff;
         }
-        if (!sends_ || !leads() || !node_.time->is_known()) return;
+        if (!sends_ || !leads() || !node_.time->is_known() || sent_.size() >= unremoved_max) return;
         const UnsentMail* mail = next_mail(repeated, staff_is_busy);
         if (mail == nullptr) return;
         running_[mail->id] = {now(), repeated, mail->is_for_staff()};
@@ -305,7 +342,8 @@ private:
         for (const UnsentMail& mail : outbox().mails()) {
             if (mail.entry > last) break;
             if (mail.reason.empty() == repeated || !mail.is_waiting() || running_.contains(mail.id) ||
-                (staff_is_busy && mail.is_for_staff()) || outbox().follows_another(mail))
+                sent_.contains(mail.id) || (staff_is_busy && mail.is_for_staff()) ||
+                outbox().follows_another(mail))
                 continue;
             if (!repeated) return &mail;
             const Retry& retry = retries_[mail.id];
@@ -319,8 +357,11 @@ private:
     }
 
     awaitable<void> run(std::uint64_t id, bool repeated) {
-        const auto current =
-            co_await replica_.read_barrier(step_deadline()); // a new leader may still be applying
+        const std::uint64_t term = replica_.term();
+        base::result<std::uint64_t> current = 0;
+        if (applied_term_ != term || now() >= replica_.lease_until()) // a new leader may still be applying
+            current = co_await replica_.read_barrier(step_deadline());
+        if (current) applied_term_ = term;
         if (const UnsentMail* found = outbox().find(id);
             current && leads() && found != nullptr && found->is_waiting()) {
             const UnsentMail mail = *found;
@@ -374,7 +415,7 @@ private:
         if (now() >= server_.next_attempt) server_.fail(now(), node_.random);
     }
 
-    /// Tries for as long as this replica leads: a sent mail that stays in the outbox is sent again.
+    /// Tries for as long as this replica leads.
     awaitable<void> store(UnsentMail mail, Attempt attempt) {
         const bool refused = attempt.result == MailResult::refused;
         if (refused) mail.status = shop::mail_status::failed;
@@ -382,12 +423,41 @@ private:
         std::ranges::replace_if(mail.reason, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
         const bool leaves = attempt.result == MailResult::sent || (refused && MUTANT("drops-refused-mail"));
         shop::ChangeMails command{leaves ? Action::remove : Action::update};
-        command.mails.push_back(std::move(mail));
+        command.mails.push_back(mail);
+        if (leaves) {
+            sent_[mail.id] = shop::encode(command);
+            if (!std::exchange(removes_, true))
+                net::spawn(node_.executor, "sent mails", [this] { return keep_removing(); });
+            if (task_.stopped()) co_await remove_sent();
+            co_return;
+        }
         while (replica_.leading()) {
             const auto applied = co_await replica_.propose(shop::encode(command), step_deadline());
             if (applied || task_.stopped()) break;
             co_await net::sleep_until(node_.scheduler, now() + Backoff::pause_min);
         }
+    }
+
+    /// A sent mail that stays in the outbox is sent again, by the next leader.
+    awaitable<void> keep_removing() {
+        while (!sent_.empty() && leads()) {
+            co_await remove_sent();
+            co_await net::sleep_until(node_.scheduler, now() + removal_pause);
+        }
+        if (!task_.stopped()) sent_.clear();
+        removes_ = false;
+    }
+
+    awaitable<void> remove_sent() {
+        const std::map<std::uint64_t, std::string> removed = sent_;
+        replication::PackedStrings commands;
+        for (const std::string& command : removed | std::views::values)
+            commands.add(command);
+        if (commands.empty()) co_return;
+        const auto applied = co_await replica_.propose_all(std::move(commands), step_deadline());
+        if (!applied) co_return;
+        std::erase_if(sent_, [&](const auto& one) { return removed.contains(one.first); });
+        fill_lane(false);
     }
 
     // For the staff
@@ -441,6 +511,10 @@ private:
     Conditions conditions_; ///< at the last look
     base::TimePoint next_look_{};
     std::uint64_t sent_directly_ = 0; ///< the id of the last such mail
+    std::uint64_t applied_term_ = 0;  ///< in which this replica has applied all of earlier leaders
+    std::map<shop::EntryNumber, std::string> taken_; ///< the commands that add the mails of these entries
+    std::map<std::uint64_t, std::string> sent_;      ///< the commands that remove the mails with these ids
+    bool removes_ = false;
     std::map<std::uint64_t, Running> running_;
     std::map<std::uint64_t, Retry> retries_;
 };

@@ -8,6 +8,7 @@
 #include <bookstore/base/mutant.hpp>
 #include <bookstore/base/time_zone.hpp>
 #include <bookstore/http/problem.hpp>
+#include <bookstore/net/loop.hpp>
 #include <bookstore/protocol/heartbeat.hpp>
 #include <bookstore/protocol/http_api.hpp>
 #include <bookstore/protocol/json.hpp>
@@ -173,6 +174,7 @@ awaitable<void> OrderNode::stop(base::TimePoint deadline) {
     follower_.stop();
     for (const auto& service : services_)
         service->stop();
+    co_await net::sleep_until(context_.scheduler, context_.scheduler.now()); // for their last commands
     if (serving_) {
         // Pending purchases get their answers. Without a journal they also need this replica for their
         // orders.

@@ -34,6 +34,7 @@ public:
     void start() override {
         rpc::Transport& transport = context_.node.transport;
         serve(transport, method::read_order, std::bind_front(&OrderReader::read, &orders_));
+        serve(transport, method::recall_reservation, std::bind_front(&OrderReader::recall, &orders_));
         serve(transport, method::list_orders, std::bind_front(&OrderQueries::page, this));
         serve(transport, method::read_sales, std::bind_front(&LedgerCache::sales, &ledger_));
         serve(transport, method::read_ledger, std::bind_front(&LedgerCache::ledger, &ledger_));

@@ -87,12 +87,46 @@ Call<ReadOrderAnswer> OrderReader::read(ReadOrder wanted, base::TimePoint deadli
     co_return answer;
 }
 
+Call<Entry> OrderReader::whole_entry(base::Selection selection, base::TimePoint deadline) {
+    CO_TRY(found, co_await read_archive(replica_, replica_.state(), std::move(selection), deadline));
+    Entry entry = found.empty() ? Entry() : OrderState::entry_of(found.front()).entry;
+    if (!is_placement(entry)) co_return entry;
+    const std::vector<OrderNumber> one(1, entry.order);
+    CO_TRY(row, co_await rows(one, deadline));
+    entry.key = std::move(row.front().key);
+    entry.lines = std::move(row.front().lines);
+    co_return entry;
+}
+
+Call<FoundReservations> OrderReader::recall(RecallReservation wanted, base::TimePoint deadline) {
+    CO_CHECK(co_await journal_.catch_up(deadline));
+    FoundReservations found;
+    Entry placed;
+    if (wanted.order != OrderNumber{}) {
+        CO_TRY(first, co_await whole_entry(OrderState::select_entries({}, 1, wanted.order), deadline));
+        placed = std::move(first);
+        wanted.id = is_placement(placed) ? placed.reservation : EntryNumber{};
+    }
+    if (wanted.id == EntryNumber{} || wanted.id > replica_.state().cursor().number) co_return found;
+    CO_TRY(made,
+           co_await whole_entry(OrderState::select_entries(EntryNumber{number(wanted.id) - 1}, 1), deadline));
+    // Only a shop.restored skips numbers. Otherwise the disk has lost the row.
+    if (made.number != wanted.id && !made.kept) co_return Errc::storage_failed;
+    if (made.number != wanted.id || made.reservation != wanted.id) co_return found;
+    const shop::Reservation open = shop::reservation_of(made);
+    found.reservations.push_back(wanted.order == OrderNumber{} ? open : shop::closed_by(open, placed));
+    co_return found;
+}
+
 /// Below shop::checkout_level an order never changes, so one that is here can be read without the catalog.
 Call<void> OrderReader::catch_up(const ReadOrder& wanted, base::TimePoint deadline) {
     const auto never_changes = [this] { return replica_.feature_level() < shop::checkout_level; };
     base::result<std::uint64_t> reached = 0;
-    if (never_changes()) reached = co_await replica_.read_barrier(deadline);
-    if (reached && !(never_changes() && replica_.state().is_recorded(wanted.number))) {
+    const bool has_entries =
+        wanted.until != EntryNumber{} && wanted.until <= replica_.state().cursor().number;
+    if (never_changes() || (has_entries && wanted.with_customer))
+        reached = co_await replica_.read_barrier(deadline);
+    if (reached && !has_entries && !(never_changes() && replica_.state().is_recorded(wanted.number))) {
         auto wait =
             wanted.with_customer ? journal_.catch_up_with_customers(deadline) : journal_.catch_up(deadline);
         reached = co_await std::move(wait);

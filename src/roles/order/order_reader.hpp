@@ -18,6 +18,9 @@ public:
     /// Answers method::read_order. Linearizable.
     Call<ReadOrderAnswer> read(ReadOrder wanted, base::TimePoint deadline);
 
+    /// Answers method::recall_reservation. Finds none if a gap in the journal has taken its entries.
+    Call<FoundReservations> recall(RecallReservation wanted, base::TimePoint deadline);
+
     // These read as far as this replica has applied.
 
     /// At most `limit` numbers of orders: above `after` in rising order, or below it in falling order.
@@ -31,6 +34,9 @@ public:
 
 private:
     Call<void> catch_up(const ReadOrder& wanted, base::TimePoint deadline);
+    /// The first entry that `selection` finds, with the key and the lines of the order that it places. Its
+    /// number is 0 if there is none.
+    Call<shop::Entry> whole_entry(base::Selection selection, base::TimePoint deadline);
     /// The entries up to `last` that made the payment an order or a stray payment.
     Call<std::vector<shop::Entry>> entries_of_payment(std::string payment_id, shop::EntryNumber last,
                                                       base::TimePoint deadline);

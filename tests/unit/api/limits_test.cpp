@@ -73,7 +73,7 @@ TEST_CASE("every limit that fills up has a gauge", "[api][limits]") {
     for (const std::string name : {"unpaid_orders", "open_checkouts", "held_orders", "purchase_keys",
                                    "refusal_keys", "change_keys", "journal_backlog"})
         CHECK_THAT(metrics, Catch::Contains("bookstored_limit_used_ratio{limit=\"" + name + "\"} "));
-    CHECK_THAT(metrics, Catch::Contains(R"(bookstored_limit_used_ratio{limit="checkout_keys"} 2e-06)"));
+    CHECK_THAT(metrics, Catch::Contains(R"(bookstored_limit_used_ratio{limit="checkout_keys"} 4.768)"));
 }
 
 TEST_CASE("a listed book whose tax class has no rate is a finding", "[api][limits]") {

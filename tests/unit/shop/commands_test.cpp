@@ -39,6 +39,7 @@ const std::vector<CatalogCommand> catalog_commands{
     SellAtTotal{{"key", {{ItemId{1}, 2}}, base::WallTime{9}}, int_max},
     MatchQuotedKeys{},
     CountInvoicesByYear{},
+    PackOrders{},
     LimitMemory{id_max},
     RenumberChanges{17, id_max},
     ContinueOrders{OrderNumber{100'000}},

@@ -272,6 +272,12 @@ TEST_CASE("the number of keys has a limit, and they are forgotten in steps", "[s
     }
     CHECK(state.apply(StoreCustomer{0, reader, noon}) == OrderOutcome{MemoryFull{}});
     CHECK(state.customers().key_count() == Customers::keys_max);
+    StoreCustomer more{Customers::keys_max + 1, reader, later_by(noon, 1)};
+    more.keys_max = Customers::keys_max + 1;
+    CHECK(std::holds_alternative<CustomerStored>(state.apply(more)));
+    ++more.key_hash;
+    CHECK(state.apply(more) == OrderOutcome{MemoryFull{}});
+    state.take_changes();
     state.apply(ForgetCustomers{noon, noon});
     CHECK(state.changed_rows() == Customers::forgotten_at_once_max);
     CHECK(std::holds_alternative<CustomerStored>(state.apply(StoreCustomer{0, reader, noon})));

@@ -165,7 +165,9 @@ TEST_CASE("a recovered catalog takes over the business of the order group", "[sh
     const bool business_was_committed = !has_uncommitted;
     Reservation open_one;
     OrderNumber unpaid{};
+    const bool packs = GENERATE(false, true);
     for (CheckoutShop* shop : {&ahead, &recovered}) {
+        if (packs) shop->state.apply(PackOrders{});
         open_one = shop->payable("first");
         unpaid = shop->reserved(CheckoutShop::checkout("second", "later")).order;
         shop->entries();
@@ -186,7 +188,9 @@ TEST_CASE("a recovered catalog takes over the business of the order group", "[sh
         return Copies{book.stock, book.reserved, book.sold};
     };
     CHECK(numbers(recovered) == numbers(ahead));
+    ahead.state.apply(ConfirmJournal{ahead.read});
     for (const char* key : {"first", "second", "bought", "late", "open", "payable"}) {
+        CHECK(recovered.state.order_of_reservation(key) == ahead.state.order_of_reservation(key));
         const Reservation *ours = recovered.state.find_reservation(key),
                           *theirs = ahead.state.find_reservation(key);
         REQUIRE((ours == nullptr) == (theirs == nullptr));
@@ -196,7 +200,9 @@ TEST_CASE("a recovered catalog takes over the business of the order group", "[sh
     const base::WallTime much_later = later_by(noon, 1'000'000);
     CHECK(recovered.state.expiries(much_later, 10) == ahead.state.expiries(much_later, 10));
     if (business_was_committed) {
-        ChangeOrder cancel = ahead.command(OrderAction::cancel, ahead.state.find_reservation("first")->order);
+        const OrderNumber first =
+            packs ? ahead.state.order_of_reservation("first") : ahead.state.find_reservation("first")->order;
+        ChangeOrder cancel = ahead.command(OrderAction::cancel, first);
         cancel.terms.key = "cancel";
         CHECK(recovered.state.apply(cancel) == ahead.state.apply(cancel));
     }

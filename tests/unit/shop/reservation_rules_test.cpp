@@ -127,6 +127,75 @@ TEST_CASE_METHOD(CheckoutShop, "the memory for reservations has a limit", "[shop
     CHECK(std::holds_alternative<Reserved>(state.apply(command)));
 }
 
+TEST_CASE_METHOD(CheckoutShop, "the leader agrees to a checkout exactly when the log would",
+                 "[shop][checkout]") {
+    state.apply(PackOrders{});
+    const auto agrees = [&](const std::string& key, std::int64_t copies, std::int64_t total,
+                            Quota quota = {}) {
+        Reserve trial = checkout(key, "later", copies);
+        trial.checkout->customer = 0;
+        trial.checkout->quota = quota;
+        trial.expected_total = total;
+        const bool answer = state.needs_only_customer(trial);
+        CHECK(answer == std::holds_alternative<CustomerNeeded>(state.apply(trial)));
+        return answer;
+    };
+    reserved(checkout("ordered", "later"));
+    payable("open");
+    state.apply(sell("sold", {{ItemId{2}, 1}}));
+    CHECK(agrees("new", 1, 250));
+    CHECK_FALSE(agrees("many", 3, 650));
+    CHECK_FALSE(agrees("dearer", 1, 200));
+    CHECK_FALSE(agrees("new", 1, 250, {1, 0, 1}));
+    for (const char* used : {"ordered", "\"ordered\"", "open", "sold", "many", "dearer", "no key"})
+        CHECK_FALSE(agrees(used, 1, 250));
+}
+
+TEST_CASE_METHOD(CheckoutShop, "an order leaves only the key of its reservation", "[shop][checkout]") {
+    const Reservation earlier = reserved(checkout("earlier", "later"));
+    state.apply(PackOrders{});
+    const Reservation later = reserved(checkout("later", "later"));
+    const Reservation paid = reserved(payment_for(payable("paid")));
+    CHECK(state.find_reservation("later") == nullptr);
+    CHECK(reserved(checkout("paid", "stripe")) == paid);
+
+    entries();
+    ConfirmPayment repeated = payment_for(paid);
+    state.apply(ConfirmJournal{state.journal().head});
+    CHECK(state.find_reservation("paid") == nullptr);
+    repeated.seen = state.journal().head.number; // an order group that has lost the payment
+    CHECK(state.apply(repeated) == CatalogOutcome(Done{}));
+    repeated.payment_id += "_other";
+    repeated.seen = paid.id; // its order may be missing there, and it would be refunded
+    CHECK(state.apply(repeated) == CatalogOutcome(Outdated{}));
+    CHECK(reserved(checkout("earlier", "later")) == earlier);
+    CHECK(state.apply(checkout("later", "later")) == CatalogOutcome(AlreadySold{later.order}));
+    CHECK(state.apply(checkout("paid", "stripe")) == CatalogOutcome(AlreadySold{paid.order}));
+    CHECK(state.apply(sell("later", {{ItemId{2}, 1}})) == CatalogOutcome(KeyReused{}));
+    CHECK(copies() == Copies{2, 0, 3});
+
+    for (const CatalogCommand& expiry : state.expiries(later_by(noon, 1'800), 10))
+        state.apply(expiry);
+    CHECK(copies() == Copies{4, 0, 1});
+    forget();
+    CHECK(reserved(checkout("later", "later")).order > paid.order);
+}
+
+TEST_CASE_METHOD(CheckoutShop, "the default memory holds a million open orders", "[shop][checkout]") {
+    state.apply(PackOrders{});
+    state.apply(AddBook{
+        {.id = ItemId{100}, .title = std::string(60, 't'), .topic = "ds", .cost = 1'999, .stock = 1}});
+    Reserve command = checkout(std::string(36, 'k'), "later");
+    command.lines.push_back({ItemId{100}, 1});
+    command.checkout->sale = SaleFacts{"DE"};
+    reserved(command);
+    const auto limits = state.limits({});
+    const LimitUse& held = *std::ranges::find(limits, "held_orders", &LimitUse::name);
+    CHECK(held.max / held.used >= 1'000'000);
+    state.apply(LimitMemory{4ull << 30});
+    CHECK(state.limits({}).at(2).max == 2ull << 30);
+}
+
 TEST_CASE_METHOD(CheckoutShop, "only Stripe or the staff releases copies that can be paid",
                  "[shop][checkout]") {
     const Reservation held = payable("k");

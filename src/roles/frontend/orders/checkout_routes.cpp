@@ -160,17 +160,17 @@ record::Parsed<shop::Reserve> checkout_command(const cluster::Config& config, co
 /// under other settings or at a lower feature level. That is the same customer, who gets a second row.
 Checking<std::uint64_t> store_customer(const RouteContext& context, shop::StoreCustomer command,
                                        base::TimePoint deadline) {
-    CO_TRY(outcome, co_await context.link.ask(method::store_customer, command, deadline));
+    CO_TRY(outcome, co_await context.link.store(command, deadline));
     if (std::holds_alternative<shop::KeyReused>(outcome) && context.levels.has_accounts()) {
         shop::StoreCustomer earlier = command;
         earlier.compare_only = true;
         earlier.customer.billing.reset();
         if (!command.customer.billing) earlier.customer.billing = command.customer.as_billing();
-        CO_TRY(compared, co_await context.link.ask(method::store_customer, earlier, deadline));
+        CO_TRY(compared, co_await context.link.store(earlier, deadline));
         outcome = compared;
         if (std::holds_alternative<shop::CustomerStored>(compared) && !command.compare_only) {
             ++command.key_hash;
-            CO_TRY(second, co_await context.link.ask(method::store_customer, command, deadline));
+            CO_TRY(second, co_await context.link.store(command, deadline));
             outcome = second;
         }
     }
@@ -243,19 +243,17 @@ Handling repeat_checkout(const RouteContext& context, const json::NewCheckout& w
                                        deadline);
 }
 
-/// The first proposal only asks whether the checkout can be made, so a refused one stores no personal data.
+/// The first call only asks whether the checkout can be made, so a refused one stores no personal data.
 Attempting make_checkout(const RouteContext& context, const json::NewCheckout& wanted, shop::Reserve command,
                          shop::StoreCustomer customer, base::TimePoint deadline) {
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access): checkout_command() sets it
     shop::NewCheckout& terms = command.checkout.value();
-    shop::CatalogCommand proposed = command;
-    auto priced = co_await context.link.check_out(proposed, deadline);
+    auto priced = co_await context.link.reserve(command, deadline);
     const bool is_new = priced && std::holds_alternative<shop::CustomerNeeded>(priced->outcome);
     if (is_new) {
         CO_TRY(id, co_await store_customer(context, customer, deadline));
         terms.customer = id;
-        proposed = command;
-        priced = co_await context.link.check_out(proposed, deadline);
+        priced = co_await context.link.reserve(command, deadline);
     }
     if (!priced) context.selector.note_refusal(priced.error());
     if (!priced) co_return change_failure(priced.error(), true);
@@ -353,9 +351,15 @@ struct Release {
 /// The checkout, if the client may read it.
 Checking<shop::Reservation> find_checkout(const RouteContext& context, const http::Request& request,
                                           const FindReservations& wanted) {
-    CO_TRY(found, co_await context.link.find(wanted, request.deadline));
-    if (!found.empty() && found.front().checkout && may_read(context.config, request, found.front().key))
-        co_return std::move(found.front());
+    // The catalog alone knows that a key is unknown. For an id, it may take the order group.
+    const FindReservations by_key{{}, std::string(request.header("Idempotency-Key").value_or(""))};
+    const bool by_id = is_staff(context.config, request);
+    if (by_id || !by_key.key.empty()) {
+        const FindReservations& asked = by_id ? wanted : by_key;
+        CO_TRY(found, co_await context.link.find(asked, request.deadline));
+        if (!found.empty() && found.front().checkout && found.front().id == wanted.id)
+            co_return std::move(found.front());
+    }
     co_return http::problem(
         404,
         "There is no such checkout, it is somebody else's, or it ended more than a day ago. "

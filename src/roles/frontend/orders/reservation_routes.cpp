@@ -29,11 +29,11 @@ Handling create_reservation(const RouteContext& context, http::Request& request,
     CO_TRY(reserve, std::move(body));
     const std::string key = reserve.key = terms->key.empty() ? context.node.random.uuid() : terms->key;
     reserve.author = author_of(context.node, request);
-    shop::CatalogCommand command = std::move(reserve);
-    const auto outcome = co_await context.link.propose(std::move(command), request.deadline);
-    if (!outcome) co_return change_failure(outcome.error(), true).with("Idempotency-Key", key);
-    const auto* reserved = std::get_if<shop::Reserved>(&*outcome);
-    if (reserved == nullptr) co_return reservation_refusal(*outcome);
+    auto priced = co_await context.link.reserve(reserve, request.deadline);
+    if (priced && priced->other_settings) priced = base::Errc::not_ready;
+    if (!priced) co_return change_failure(priced.error(), true).with("Idempotency-Key", key);
+    const auto* reserved = std::get_if<shop::Reserved>(&priced->outcome);
+    if (reserved == nullptr) co_return reservation_refusal(priced->outcome);
     const shop::Reservation& made = reserved->reservation;
     co_return Reply(json::ShownReservation{made.key, made.lines, made.total, made.expires_at}, 201)
         .with("Location", "/v1/reservations/" + http::percent_encode(made.key))
