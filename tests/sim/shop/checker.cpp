@@ -86,6 +86,15 @@ std::vector<shop::UnsentMail> ReplicaChecker::outbox() {
     return {mails.begin(), mails.end()};
 }
 
+bool ReplicaChecker::stores(std::string_view text) {
+    for (const auto& [key, row] : files_of("order").state.written.rows)
+        for (const base::Value& value : row)
+            if (const auto* stored = std::get_if<std::string>(&value);
+                stored && stored->find(text) != std::string::npos)
+                return true;
+    return false;
+}
+
 bool ReplicaChecker::was_restored() {
     return load<shop::CatalogState>(files_of("catalog"))->journal().restored != shop::EntryNumber{};
 }

@@ -48,6 +48,8 @@ public:
     Entries entries() { return read_entries(files_of("order").state); }
     /// The outbox of the first order replica.
     std::vector<shop::UnsentMail> outbox();
+    /// Whether a row of the first order replica contains `text`.
+    bool stores(std::string_view text);
     /// The catalog must count the same reserved and sold copies as the journal.
     void compare_copies(const Ledger& ledger);
     /// Compares all replicas, both groups and the journal once they have converged.

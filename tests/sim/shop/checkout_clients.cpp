@@ -197,6 +197,10 @@ awaitable<void> CheckoutClient::check_out() {
     checkout.body["customer"] = std::move(customer);
     checkout.body["payment"] = one_in(random, 4) ? "later" : "stripe";
     checkout.body["expected_total"] = quote.answer.at("total");
+    if (one_in(random, 20)) { // no shop has this book
+        checkout.body["lines"] = json_lines(Lines(1, shop::Line{shop::ItemId{9'999}, 1}));
+        checkout.body["customer"].as_object()["name"] = refused_customer;
+    }
     checkout = co_await send(std::move(checkout));
     if (one_in(random, 5)) { // a reload
         co_await pause(click_time);

@@ -9,6 +9,9 @@
 
 namespace bookstore::shopsim {
 
+/// The name in checkouts that must be refused.
+inline constexpr std::string_view refused_customer = "A customer without an order";
+
 class CheckoutClient : private Client {
 public:
     /// Both outlive the client.

@@ -203,6 +203,7 @@ struct Observations {
     std::set<std::uint64_t> payable; ///< checkouts whose payment page a customer has got
     bool short_keys = false;         ///< see Payments
     bool day_passed = false;         ///< see Payments
+    bool has_upgrade = false;        ///< the shop begins below the highest feature level
     bool clocks_jump = false;
     bool days_to_pay = false;           ///< by the configuration file
     std::optional<unsigned> wrong_host; ///< only the processes with this id have a wrong clock

@@ -24,6 +24,7 @@ void Simulation::add_stripe() {
     seen_.has_checkout = true;
     seen_.short_keys = scenario_.payments->short_keys;
     seen_.clocks_jump = scenario_.every(Fault::clock_jump) != base::Duration{};
+    seen_.has_upgrade = scenario_.upgrade.has_value();
     seen_.days_to_pay = scenario_.config.checkout.short_unpaid_time == base::Duration{};
     seen_.has_quota = scenario_.config.settings.open_per_client_max > 0;
 }
@@ -145,6 +146,8 @@ std::uint64_t Simulation::check_payments(const CheckedJournal& journal, Stats& s
     check_invoice_years(entries);
     check_decisions(entries, ledger, *stripe_, seen_);
     check_customers(ledger, seen_);
+    if (replica_checker_.stores(refused_customer))
+        throw sim::Failure("a refused checkout has left personal data");
 
     stats.with_payments = 1;
     stats.paid_orders = ledger.paid.size();

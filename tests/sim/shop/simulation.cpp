@@ -232,10 +232,12 @@ void Simulation::run_with_faults(Stats& stats) {
 
 void Simulation::start_window_clients() {
     constexpr std::uint64_t owner = 100, visitor = 101;
-    for (const std::uint64_t number : {owner, visitor}) {
+    const std::uint64_t fans = one_in(4) ? 3 : 0;
+    for (std::uint64_t number = owner; number <= visitor + fans; ++number) {
         auto& client =
             *window_clients_.emplace_back(std::make_unique<WindowClient>(*client_context_, number));
         spawn_client([this, &client, number] {
+            if (number > visitor) return client.run_fan(clients_stopped_);
             return number == owner ? client.run_owner(clients_stopped_)
                                    : client.run_visitor(clients_stopped_);
         });

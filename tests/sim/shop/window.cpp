@@ -1,6 +1,7 @@
 #include "sim/shop/window.hpp"
 
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 
 #include <bookstore/base/hash.hpp>
 
@@ -44,6 +45,15 @@ bool shows_title(const std::string& html, const boost::json::object* book) {
     return book != nullptr && html.find(std::string_view(book->at("title").as_string())) != std::string::npos;
 }
 
+bool shows_offer(const std::string& html, const boost::json::object& book) {
+    std::string attributes;
+    for (const char* name : {"id", "cost", "stock"}) {
+        const std::string value = book.at(name) == 0 ? "" : boost::json::serialize(book.at(name));
+        attributes.append(" data-").append(name).append("=\"").append(value).append("\"");
+    }
+    return html.find(attributes) != std::string::npos;
+}
+
 } // namespace
 
 awaitable<void> WindowClient::run_visitor(const bool& stopped) {
@@ -54,6 +64,16 @@ awaitable<void> WindowClient::run_visitor(const bool& stopped) {
         auto visit = kind < page_pool.size() ? view_page(frontend, page_pool.at(kind))
                      : kind < 4              ? view_list(frontend)
                                              : view_book(frontend, random_item());
+        co_await std::move(visit);
+    }
+}
+
+awaitable<void> WindowClient::run_fan(const bool& stopped) {
+    constexpr sim::DurationRange reload_pause{base::milliseconds(1), base::milliseconds(80)};
+    while (!stopped) {
+        co_await pause(reload_pause);
+        const HostId frontend = context_.frontends.front();
+        auto visit = sim::one_in(context_.random, 4) ? view_list(frontend) : view_book(frontend, 1);
         co_await std::move(visit);
     }
 }
@@ -100,8 +120,10 @@ awaitable<void> WindowClient::view_list(HostId frontend) {
     const bool by_author = sim::one_in(context_.random, 3);
     const std::string name =
         by_author ? author_pool.front() : topic_pool.at(context_.random.below(topic_pool.size()));
-    http::Request read =
-        make_request(http::Verb::get, "/", http::Headers(1, {by_author ? "author" : "topic", name}));
+    http::Headers parameters(1, {by_author ? "author" : "topic", name});
+    const bool in_stock = sim::one_in(context_.random, 2); // such a list is never cached
+    if (in_stock) parameters.emplace_back("in_stock", "true");
+    http::Request read = make_request(http::Verb::get, "/", std::move(parameters));
     const Answer page = co_await send(std::move(read), frontend);
     const auto links = linked_books(page.body);
     claim(page, std::to_string(links.size()) + " books", [=](const BookSet& books, std::uint64_t) {
@@ -112,10 +134,11 @@ awaitable<void> WindowClient::view_list(HostId frontend) {
             const boost::json::value* member =
                 book == nullptr ? nullptr : book->if_contains(by_author ? "authors" : "topic");
             if (member == nullptr || (by_author ? member->at(0) : *member).as_string() != name) continue;
-            if (!shows_title(page.body, book)) return false;
+            if (in_stock && book->at("stock") == 0) continue;
+            if (!shows_title(page.body, book) || !shows_offer(page.body, *book)) return false;
             expected.insert(std::to_string(id));
         }
-        return links == expected && page.status == (links.empty() ? 404 : 200);
+        return links == expected && page.status == (links.empty() && !in_stock ? 404 : 200);
     });
 }
 

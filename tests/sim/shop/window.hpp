@@ -14,6 +14,8 @@ public:
     WindowClient(ClientContext& context, std::uint64_t number) : Caller(context, number) {}
 
     boost::asio::awaitable<void> run_visitor(const bool& stopped);
+    /// Reloads lists and the page of one book, as others do at the same frontend.
+    boost::asio::awaitable<void> run_fan(const bool& stopped);
     /// At most one client of a shop runs this.
     boost::asio::awaitable<void> run_owner(const bool& stopped);
     /// The claims refer to this client.
