@@ -1,18 +1,21 @@
 // A closed loop of clients, each on a connection of its own: sends a request, reads the answer, sends the
 // next.
 //
-//   load PORT CLIENTS SECONDS WARM-UP ITEMS http|resp ANSWERS < request
+//   load PORT CLIENTS SECONDS WARM-UP ITEMS http|resp ANSWERS [RATE] < request
 //
 // The request is read from standard input; in it %I becomes an item from 1 to ITEMS at random, and %K eight
 // letters and digits that no other request has. `http`: an answer ends with its Content-Length; a server that
 // closes is connected to again. `resp`: a request is answered by ANSWERS lines (Redis). Prints JSON: what was
 // answered after the warm-up, what was not, and latencies in µs. One thread, epoll, loopback only.
-// %L becomes the length of an HTTP request's body.
+// %L becomes the length of an HTTP request's body, and %N counts from ITEMS on. With RATE the loop is open:
+// so many requests are due in a second, whatever the server does, and one that finds no free connection
+// counts as missed.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <deque>
 #include <iostream>
 #include <iterator>
 #include <random>
@@ -37,6 +40,7 @@ struct Plan {
     bool http;
     std::size_t answers;
     std::string request;
+    double rate;
 };
 
 [[noreturn]] void give_up(const char* what) {
@@ -51,6 +55,7 @@ public:
     std::string next() {
         std::string text = plan_.request;
         put(text, "%I", std::to_string(1 + rng_() % plan_.items));
+        put(text, "%N", std::to_string(plan_.items + number_));
         char key[24];
         std::snprintf(key, sizeof key, "%08llx%08llx", static_cast<unsigned long long>(salt_),
                       static_cast<unsigned long long>(++number_));
@@ -146,8 +151,8 @@ private:
 
 struct Results {
     std::vector<double> us;
-    std::size_t all = 0, failed = 0; // all: with the warm-up
-    std::string failure;             // the first, in the server's words
+    std::size_t all = 0, failed = 0, missed = 0; // all: with the warm-up
+    std::string failure;                         // the first, in the server's words
 };
 
 double at(const std::vector<double>& sorted, double share) {
@@ -160,14 +165,26 @@ Results run(const Plan& plan) {
     Requests requests(plan);
     std::vector<Connection> connections;
     connections.reserve(plan.clients);
+    std::deque<Connection*> idle;
     for (std::size_t i = 0; i < plan.clients; ++i)
-        connections.emplace_back(plan, epoll).send(requests);
+        idle.push_back(&connections.emplace_back(plan, epoll));
+    double due = 0; // requests so far
     Results results;
     const auto begin = Clock::now();
     const auto passed = [&] { return std::chrono::duration<double>(Clock::now() - begin).count(); };
     std::vector<epoll_event> events(plan.clients);
     while (passed() < plan.warm_up + plan.seconds) {
-        const int ready = ::epoll_wait(epoll, events.data(), static_cast<int>(events.size()), 100);
+        for (; plan.rate > 0 ? due < passed() * plan.rate : !idle.empty(); ++due) {
+            if (idle.empty()) {
+                ++results.missed;
+                continue;
+            }
+            idle.front()->send(requests);
+            idle.pop_front();
+        }
+        const int wait_ms =
+            plan.rate > 0 ? std::max(1, static_cast<int>(1'000 * (due / plan.rate - passed()))) : 100;
+        const int ready = ::epoll_wait(epoll, events.data(), static_cast<int>(events.size()), wait_ms);
         for (int i = 0; i < ready; ++i) {
             auto& connection = *static_cast<Connection*>(events[static_cast<std::size_t>(i)].data.ptr);
             const auto state = connection.receive();
@@ -178,7 +195,7 @@ Results run(const Plan& plan) {
             if (state == Connection::State::answered && passed() >= plan.warm_up)
                 results.us.push_back(connection.waited_us());
             if (state == Connection::State::broken || connection.closing()) connection.open();
-            connection.send(requests);
+            if (std::find(idle.begin(), idle.end(), &connection) == idle.end()) idle.push_back(&connection);
         }
     }
     return results;
@@ -187,8 +204,9 @@ Results run(const Plan& plan) {
 } // namespace
 
 int main(int argc, char** argv) {
-    if (argc != 8) {
-        std::fputs("usage: load PORT CLIENTS SECONDS WARM-UP ITEMS http|resp ANSWERS < request\n", stderr);
+    if (argc != 8 && argc != 9) {
+        std::fputs("usage: load PORT CLIENTS SECONDS WARM-UP ITEMS http|resp ANSWERS [RATE] < request\n",
+                   stderr);
         return 2;
     }
     const Plan plan{static_cast<std::uint16_t>(std::atoi(argv[1])),
@@ -198,15 +216,17 @@ int main(int argc, char** argv) {
                     std::strtoull(argv[5], nullptr, 10),
                     std::strcmp(argv[6], "http") == 0,
                     std::strtoul(argv[7], nullptr, 10),
-                    {std::istreambuf_iterator<char>(std::cin), {}}};
+                    {std::istreambuf_iterator<char>(std::cin), {}},
+                    argc > 8 ? std::atof(argv[8]) : 0};
     Results results = run(plan);
     std::sort(results.us.begin(), results.us.end());
     std::replace_if(
         results.failure.begin(), results.failure.end(),
         [](char c) { return c == '"' || c == '\\' || c < ' '; }, ' ');
-    std::printf(
-        "{\"answered\": %zu, \"all\": %zu, \"failed\": %zu, \"failure\": \"%s\", \"per_second\": %.1f, "
-        "\"p50_us\": %.1f, \"p99_us\": %.1f}\n",
-        results.us.size(), results.all, results.failed, results.failure.c_str(),
-        static_cast<double>(results.us.size()) / plan.seconds, at(results.us, 0.5), at(results.us, 0.99));
+    std::printf("{\"answered\": %zu, \"all\": %zu, \"failed\": %zu, \"missed\": %zu, \"failure\": \"%s\", "
+                "\"per_second\": %.1f, "
+                "\"p50_us\": %.1f, \"p99_us\": %.1f}\n",
+                results.us.size(), results.all, results.failed, results.missed, results.failure.c_str(),
+                static_cast<double>(results.us.size()) / plan.seconds, at(results.us, 0.5),
+                at(results.us, 0.99));
 }

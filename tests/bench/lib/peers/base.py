@@ -25,6 +25,8 @@ class Peer:
     """Started by start(), ended with the block. A run gives answered, all (with the warm-up), failed, per_second, p50_us, p99_us."""
     name = ''
     durable = ''        # on how many disks a purchase is when it is answered
+    can_have_slow_disk = True
+    late_work_s = 0     # its work for a purchase may begin so long after the answer
 
     def __init__(self, items, ports, tools):
         self.items, self.ports, self.tools = items, ports, tools
@@ -82,8 +84,9 @@ class Peer:
                 return False
         self.until(answers, f'no process listens on port {port}')
 
-    def load(self, port, clients, seconds, warm_up, items, request, kind='http', answers=1):
-        return run_json([self.tools.load(), port, clients, seconds, warm_up, items, kind, answers], input=request)
+    def load(self, port, clients, seconds, warm_up, items, request, kind='http', answers=1, rate=0):
+        command = [self.tools.load(), port, clients, seconds, warm_up, items, kind, answers, rate]
+        return run_json(command, input=request)
 
 
 def run_json(command, **more):
@@ -117,6 +120,13 @@ class Tools:
 
     def load(self):
         return self._build('load', ['g++', '-std=c++20', '-O2'], source='load.cpp')
+
+    def slow_disk(self, milliseconds):
+        """The environment in which each sync through the C library takes so much longer, for any user."""
+        library = self._build('slow_sync.so', ['g++', '-shared', '-fPIC', '-O2'], source='../../support/slow_sync.cpp')
+        (self.folder / 'delay').write_text(f'{milliseconds}\n')
+        self.folder.chmod(0o755)
+        return {'LD_PRELOAD': str(library), 'SLOW_SYNC': str(self.folder / 'delay')}
 
     def epoll_loop(self):
         return self._build('epoll_loop', ['g++', '-std=c++20', '-O2'], source='epoll_loop.cpp')

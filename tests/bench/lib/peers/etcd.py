@@ -6,6 +6,7 @@ from .base import Peer, need, run_json
 
 class Etcd(Peer):
     name, durable = 'etcd, 3 members', 'a majority of 3'
+    can_have_slow_disk = False      # Go does not call the C library
 
     def start(self):
         need('etcd')
