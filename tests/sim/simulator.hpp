@@ -81,17 +81,23 @@ public:
 
     base::TimePoint read(base::TimePoint now) const {
         const auto since = now.time_since_epoch();
-        return base::TimePoint{since + since * drift_ppm_ / million + offset_};
+        return base::TimePoint{since + scaled(since, drift_ppm_, million) + offset_};
     }
 
     /// When the clock will show `reading`, to a nanosecond or two.
     base::TimePoint when(base::TimePoint reading) const {
         const auto since = reading.time_since_epoch() - offset_;
-        return base::TimePoint{since * million / (million + drift_ppm_) + base::Duration(1)};
+        return base::TimePoint{scaled(since, million, million + drift_ppm_) + base::Duration(1)};
     }
 
 private:
     static constexpr int million = 1'000'000;
+
+    /// In two steps, because a million times three hours would overflow.
+    static base::Duration scaled(base::Duration time, int times, int divisor) {
+        return time / divisor * times + time % divisor * times / divisor;
+    }
+
     base::Duration offset_;
     int drift_ppm_;
 };
