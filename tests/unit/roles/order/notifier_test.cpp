@@ -214,7 +214,7 @@ TEST_CASE("the cursor is rarely stored for entries that need no mail", "[roles][
     shop.restock(JournalFollower::passed_entries_max - 9);
     CHECK(shop.stored_cursor() == 0);
     shop.restock(2);
-    CHECK(shop.stored_cursor() == JournalFollower::passed_entries_max);
+    CHECK(shop.stored_cursor() == JournalFollower::passed_entries_max + 1); // the end of that page
     CHECK(shop.mails.empty());
 }
 
