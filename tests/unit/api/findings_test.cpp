@@ -205,7 +205,7 @@ TEST_CASE("a healthy week causes no mail", "[.][week]") {
         for (const char* replica : {"catalog-0", "order-0"})
             if (hour % 24 == 14) shop.peer.at(replica).post("/v1/backup-stored").expect(204); // at night
         check_out(shop, cart("{}", "reader" + std::to_string(hour) + "@mail.example")).expect(201);
-        if (hour % 5 > 0)
+        if (hour % 12 > 0)
             shop.staff.post("/v1/orders/" + std::to_string(hour + 1) + "/payment", "{}").expect(200);
         shop.run_for(minutes(60));
         CAPTURE(subjects(shop));
