@@ -138,9 +138,9 @@ class Life(DomainTest):
                 self.reinstall(host)
             on(OUTSIDE, 'systemctl stop bookstored-follow && rm /etc/bookstored/*')
             on(OUTSIDE, f'systemd-run -u first-attempt --working-directory=/root sh -c {shlex.quote(restore)}')
-            wait_until(lambda: on(1, 'ls /var/lib/bookstored'), 'shop-1 restores the backup')
+            wait_until(lambda: on(1, 'ls /var/lib/bookstored', status=None), 'shop-1 restores the backup')
             on(OUTSIDE, 'systemctl kill --signal=KILL first-attempt')
-            self.assertEqual('', on(3, 'ls /etc/bookstored'))
+            self.assertEqual('', on(3, 'ls /etc/bookstored', status=None))
             follow_block(OUTSIDE, restore)
         self.customer.communicate(timeout=TIMEOUT_S)    # the audit needs a quiet moment
         follow_block(OUTSIDE, audit)
