@@ -63,6 +63,7 @@ class TimeZones(unittest.TestCase):
         (self.zones / 'Asia' / 'Kabul').unlink()
         self.shop.frontend().stop()
         self.shop.frontend().start()
+        self.shop.wait_ready()
         wait_until(lambda: 'time-zone-unknown' in doctor(), what='the finding')
         self.assertEqual(200, self.save('Asia/Tehran'))
         wait_until(lambda: 'time-zone-unknown' not in doctor(), what='the end of the finding')

@@ -9,7 +9,7 @@
 // answered after the warm-up, what was not, and latencies in µs. One thread, epoll, loopback only.
 // %L becomes the length of an HTTP request's body, and %N counts from ITEMS on. With RATE the loop is open:
 // so many requests are due in a second, whatever the server does, and one that finds no free connection
-// counts as missed.
+// counts as missed. A run without any answer goes on until the first one, for up to 30 s more.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -153,6 +153,7 @@ struct Results {
     std::vector<double> us;
     std::size_t all = 0, failed = 0, missed = 0; // all: with the warm-up
     std::string failure;                         // the first, in the server's words
+    double seconds = 0;                          // after the warm-up
 };
 
 double at(const std::vector<double>& sorted, double share) {
@@ -173,7 +174,8 @@ Results run(const Plan& plan) {
     const auto begin = Clock::now();
     const auto passed = [&] { return std::chrono::duration<double>(Clock::now() - begin).count(); };
     std::vector<epoll_event> events(plan.clients);
-    while (passed() < plan.warm_up + plan.seconds) {
+    const auto is_silent = [&] { return results.us.empty() && results.failed == 0; };
+    while (passed() < plan.warm_up + plan.seconds + (is_silent() ? 30 : 0)) {
         for (; plan.rate > 0 ? due < passed() * plan.rate : !idle.empty(); ++due) {
             if (idle.empty()) {
                 ++results.missed;
@@ -197,6 +199,7 @@ Results run(const Plan& plan) {
             if (state == Connection::State::broken || connection.closing()) connection.open();
             if (std::find(idle.begin(), idle.end(), &connection) == idle.end()) idle.push_back(&connection);
         }
+        results.seconds = std::max(plan.seconds, passed() - plan.warm_up - wait_ms / 1e3);
     }
     return results;
 }
@@ -227,6 +230,6 @@ int main(int argc, char** argv) {
                 "\"per_second\": %.1f, "
                 "\"p50_us\": %.1f, \"p99_us\": %.1f}\n",
                 results.us.size(), results.all, results.failed, results.missed, results.failure.c_str(),
-                static_cast<double>(results.us.size()) / plan.seconds, at(results.us, 0.5),
+                static_cast<double>(results.us.size()) / results.seconds, at(results.us, 0.5),
                 at(results.us, 0.99));
 }
