@@ -52,6 +52,9 @@ std::unique_ptr<sqlite::Database> open_database(const std::filesystem::path& pat
     database->execute("open", state_page_size_sql);
     database->execute("open", "PRAGMA journal_mode = WAL");
     database->execute("open", "PRAGMA synchronous = NORMAL");
+    // Sales of many books change the index of movements all over. SQLite's default of 2 MiB holds that index
+    // only for the first 100,000 of them.
+    database->execute("open", "PRAGMA cache_size = -16384");
     // Debian's SQLite overwrites deleted rows with zeros. That costs writes, and only erasable rows need it.
     const bool erasable = std::ranges::any_of(tables, &base::Table::erasable);
     database->execute("open", erasable ? "PRAGMA secure_delete = ON" : "PRAGMA secure_delete = OFF");
