@@ -55,9 +55,8 @@ struct Catalog {
     bool may_be_outdated() const { return is_waiting() && (shop.journal || shop.orders != OrderNumber{}); }
 
     /// Limits of remembered outcomes: see CatalogState::memory_max().
-    std::uint64_t memory_max() const { return shop.memory_max(); }
-    std::uint64_t refusals_bytes_max() const { return memory_max() / 16; }
-    std::uint64_t changes_bytes_max() const { return memory_max() / 8; }
+    std::uint64_t refusals_bytes_max() const { return shop.memory_max() / 16; }
+    std::uint64_t changes_bytes_max() const { return shop.memory_max() / 8; }
 
     /// `sales` has a reservation's key in this form. No key has a blank, so it is not that of a purchase.
     static std::string as_reserved(std::string_view key) { return "reservation " + unquoted_key(key); }

@@ -18,14 +18,16 @@ using ExpectedTotal = std::optional<std::int64_t>;
 
 // ---- Keys ----
 
+bool is_known_key(const Catalog& catalog, std::string_view key) {
+    return catalog.sales.find(key) || catalog.outcomes.find(key);
+}
+
 /// The other form of `key`, if only that one is remembered.
 std::optional<std::string> remembered_form(const Catalog& catalog, const std::string& key) {
     if (!catalog.shop.quoted_keys) return std::nullopt;
-    const auto is_known = [&](std::string_view form) {
-        return catalog.sales.find(form) || catalog.outcomes.find(form);
-    };
     auto other = other_form(key);
-    return other && is_known(*other) && !is_known(key) ? std::move(other) : std::nullopt;
+    return other && is_known_key(catalog, *other) && !is_known_key(catalog, key) ? std::move(other)
+                                                                                 : std::nullopt;
 }
 
 /// Gives each of `books`, which differ in their ids, the texts that it had at its version.
@@ -205,7 +207,7 @@ CatalogOutcome sell_new(Catalog& catalog, const Sell& sell, ExpectedTotal total)
     Order sale{OrderNumber{number(catalog.shop.orders) + 1}, sell.key, sell.at,
                std::get<std::vector<SoldLine>>(std::move(priced)), 0};
     sale.total = total_of(sale.lines);
-    if (catalog.sales.bytes() >= catalog.memory_max() || catalog.journal.is_full()) return MemoryFull{};
+    if (catalog.sales.bytes() >= catalog.shop.memory_max() || catalog.journal.is_full()) return MemoryFull{};
 
     if (!catalog.shop.journal) catalog.sales.keep_unconfirmed(sale);
     Entry entry = entry_of(std::move(sale));
@@ -370,7 +372,7 @@ PricedLines lines_for_new_key(Catalog& catalog, const Sell& sell, ExpectedTotal 
 }
 
 bool is_remembered(const Catalog& catalog, const std::string& key) {
-    return catalog.sales.find(key) || catalog.outcomes.find(key) || remembered_form(catalog, key);
+    return is_known_key(catalog, key) || remembered_form(catalog, key);
 }
 
 CatalogOutcome apply_command(Catalog& catalog, const CatalogCommand& command) {

@@ -264,7 +264,7 @@ std::uint64_t CatalogState::last_outcome() const {
 }
 
 std::uint64_t CatalogState::memory_max() const {
-    return impl_->memory_max();
+    return impl_->shop.memory_max();
 }
 
 std::uint64_t CatalogState::sales_bytes() const {

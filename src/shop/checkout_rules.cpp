@@ -87,7 +87,7 @@ std::optional<std::int64_t> expected_for_books(const Catalog& catalog, const Res
 
 bool lacks_room(const Catalog& catalog) {
     return catalog.holdings.is_full() || catalog.journal.is_full() ||
-           catalog.sales.bytes() >= catalog.memory_max();
+           catalog.sales.bytes() >= catalog.shop.memory_max();
 }
 
 /// Publishes the entry that takes the copies.

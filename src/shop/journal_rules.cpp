@@ -128,7 +128,7 @@ void take_over(Catalog& catalog, const StoredEntry& taken) {
     }
     // The lost catalog had the same limits, so it had forgotten these keys.
     using enum RememberedOutcomes::Kind;
-    if (catalog.sales.bytes() >= catalog.memory_max() + remembered_key_bytes)
+    if (catalog.sales.bytes() >= catalog.shop.memory_max() + remembered_key_bytes)
         catalog.sales.forget(catalog.sales.forgettable(catalog.shop.orders, 1));
     if (catalog.outcomes.bytes(change) >= catalog.changes_bytes_max() + remembered_change_bytes_max)
         catalog.outcomes.forget(change, catalog.outcomes.forgettable(change, catalog.shop.outcomes, 1));

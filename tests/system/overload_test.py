@@ -172,5 +172,21 @@ class Searches(unittest.TestCase):
         self.assertGreater(sum(spent), took)
 
 
+class Pages(unittest.TestCase):
+    def test_lists_are_refused_while_others_have_waited_too_long(self):
+        """Each reader asks for its next list when it has got the last, and so finds all others in the queue."""
+        books = [{'id': i, 'title': f'Book {i}', 'topic': 'ds', 'cost': 100, 'stock': 1} for i in range(1, 3_001)]
+        with Shop(1, 1, books=books) as shop, contextlib.ExitStack() as opened:
+            shop.start()
+            address = http.split(shop.frontend().address)
+            readers = [opened.enter_context(socket.create_connection(address, timeout=TIMEOUT_S)) for _ in range(900)]
+            for i, reader in enumerate(readers):
+                reader.sendall(''.join(f'GET /?in_stock=true&after={3 * i + n} HTTP/1.1\r\nHost: shop\r\nConnection: {then}\r\n\r\n'
+                                       for n, then in enumerate(('keep-alive', 'keep-alive', 'close'), 1)).encode())
+            answers = b''.join(opened.enter_context(reader.makefile('rb')).read() for reader in readers)
+            self.assertEqual({b'200', b'503'}, set(re.findall(rb'HTTP/1\.1 (\d+)', answers)))
+            self.assertEqual(200, shop.get('/?in_stock=true&after=2900').status)
+
+
 if __name__ == '__main__':
     unittest.main()

@@ -153,9 +153,13 @@ Call<shop::Reservation> ShopLink::change(shop::ChangeReservation command, base::
     co_return std::move(ordered.front());
 }
 
-Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
+ReadOrder ShopLink::fitted(ReadOrder wanted) const {
     wanted.with_account = feature_level() >= shop::release_0_2_level;
-    return ask(method::read_order, wanted, deadline);
+    return wanted;
+}
+
+Call<ReadOrderAnswer> ShopLink::read(ReadOrder wanted, base::TimePoint deadline) {
+    return ask(method::read_order, fitted(std::move(wanted)), deadline);
 }
 
 Call<shop::CatalogOutcome> ShopLink::change(shop::ChangeOrder command, base::TimePoint deadline) {

@@ -52,8 +52,9 @@ public:
         return time.is_agreed() && shop::later_by(mail.since, seconds) < time.wall_now();
     }
 
-    /// A mail that nobody needs any more counts as sent.
-    awaitable<Attempt> send(UnsentMail mail) {
+    /// A mail that nobody needs any more counts as sent. One that is not in the outbox never expires, because
+    /// the staff would not learn of that.
+    awaitable<Attempt> send(UnsentMail mail, bool is_in_outbox = true) {
         const NodeContext& node = context_.node;
         auto written = co_await write(mail, node.scheduler.now() + JournalFollower::handle_time);
         if (!written && written.error() == base::Errc::not_found)
@@ -63,11 +64,11 @@ public:
         // No such domain can exist (RFC 6761, 6.4).
         if (written->to.empty() || base::lower_ascii(written->to).ends_with(".invalid"))
             co_return Attempt{MailResult::sent};
-        if (is_older(mail, age_seconds_max)) {
+        if (is_in_outbox && is_older(mail, age_seconds_max)) {
             const std::string cause = mail.reason.empty() ? "" : ": " + mail.reason;
             co_return Attempt{MailResult::refused, "not sent within a week" + cause, "expired"};
         }
-        if (shop::later_by(mail.since, age_seconds_max) < node.time->wall_now())
+        if (is_in_outbox && shop::later_by(mail.since, age_seconds_max) < node.time->wall_now())
             co_return Attempt{MailResult::deferred,
                               "seems older than a week, but the hosts disagree on the time"};
         const outside::Reply reply = co_await node.outside->send(node.config.mail, std::move(*written),
@@ -97,10 +98,8 @@ private:
         if (is_second) entry.at = mail.since;
         ReadOrderAnswer found;
         if (entry.order != shop::OrderNumber{}) {
-            const ReadOrder wanted{.number = entry.order,
-                                   .until = is_second ? shop::EntryNumber{} : entry.number,
-                                   .with_customer = !mail.is_for_staff(),
-                                   .with_account = context_.link.feature_level() >= shop::release_0_2_level};
+            const ReadOrder wanted = context_.link.fitted(
+                {entry.order, "", is_second ? shop::EntryNumber{} : entry.number, !mail.is_for_staff()});
             const base::TimePoint now = context_.node.scheduler.now();
             auto read = co_await orders_.read(wanted, now + (deadline - now) / 2);
             if (!read)
@@ -283,10 +282,11 @@ private:
     /// During the upgrade from a release without an outbox.
     awaitable<Failure> send_directly(std::vector<UnsentMail> mails) {
         for (const UnsentMail& mail : mails) {
-            Attempt attempt = co_await sender_.send(mail);
+            Attempt attempt = co_await sender_.send(mail, false);
             const bool is_own_fault =
                 attempt.result == MailResult::deferred || (attempt.has_message && attempt.status >= 500);
-            if (is_own_fault && sender_.is_older(mail, blocking_seconds_max))
+            if (!is_own_fault || blocking_.first != mail.id) blocking_ = {mail.id, now()};
+            if (now() > blocking_.second + base::seconds(blocking_seconds_max))
                 attempt.result = MailResult::refused;
             if (!attempt.is_last()) co_return attempt.reason;
             report(mail, attempt);
@@ -510,8 +510,9 @@ private:
     LeaderTask task_;       ///< it has no run, because mails are sent side by side
     Conditions conditions_; ///< at the last look
     base::TimePoint next_look_{};
-    std::uint64_t sent_directly_ = 0; ///< the id of the last such mail
-    std::uint64_t applied_term_ = 0;  ///< in which this replica has applied all of earlier leaders
+    std::uint64_t sent_directly_ = 0;                    ///< the id of the last such mail
+    std::pair<std::uint64_t, base::TimePoint> blocking_; ///< the id of the next one, and since when it fails
+    std::uint64_t applied_term_ = 0; ///< in which this replica has applied all of earlier leaders
     std::map<shop::EntryNumber, std::string> taken_; ///< the commands that add the mails of these entries
     std::map<std::uint64_t, std::string> sent_;      ///< the commands that remove the mails with these ids
     bool removes_ = false;

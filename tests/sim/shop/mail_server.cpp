@@ -62,7 +62,7 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
     if (first == fates_.end() || seen.orders_recovered || seen.catalog_recovered) return std::nullopt;
     const Ledger ledger(entries);
     const std::set<shop::OrderNumber> with_customer = orders_with_customer(entries, seen);
-    // Level 9 has no outbox. It only logs a mail that is refused, or too old after all clocks have jumped.
+    // Level 9 has no outbox. It only logs a mail that is refused.
     // The first checkout with an account proves level 10.
     const auto with_account = std::ranges::find_if(
         entries, [](const auto& one) { return one.second.checkout && one.second.checkout->sale; });
@@ -74,7 +74,6 @@ std::optional<std::string> SimMailServer::find_missing(const Entries& entries,
     for (const shop::Entry& entry : entries | std::views::values) {
         const std::uint64_t id = number(entry.number);
         if (id < first->first.first || dismissed_.contains(number(entry.order))) continue;
-        if (seen.clocks_jump && !seen.wrong_host && may_lack_outbox(id)) continue;
         const bool pays_all = entry.type == shop::entry_type::order_paid &&
                               ledger.orders.at(number(entry.order)).states.at(id)->payment == "paid";
         const bool tells_customer =

@@ -112,10 +112,12 @@ TEST_CASE_METHOD(CurlFixture, "pending calls end with the network", "[outside][c
     CHECK(replies.empty());
 }
 
-/// Takes two mails on each connection. It refuses further ones at their start, or at their end without
-/// closing the connection. It answers QUIT only after such a refusal.
+enum class Third : std::uint8_t { refused_at_start, refused_at_end, ignored };
+
+/// Takes two mails on each connection. A refusal at the end of the third leaves the connection open, and only
+/// after that is QUIT answered.
 awaitable<void> serve_mails(boost::asio::ip::tcp::acceptor& acceptor, std::vector<int>& mails, int& quits,
-                            bool refuses_at_end) {
+                            Third third) {
     namespace asio = boost::asio;
     for (;;) {
         auto socket = co_await acceptor.async_accept(asio::use_awaitable);
@@ -139,7 +141,8 @@ awaitable<void> serve_mails(boost::asio::ip::tcp::acceptor& acceptor, std::vecto
             if (refuses) answer = "451 too many mails\r\n";
             if (word == "QUIT" && has_refused) answer = "221 bye\r\n";
             has_refused = has_refused || refuses;
-            if (refuses_at_end || word != "MAIL" || mails.back() < 2) continue;
+            if (third == Third::ignored && mails.back() == 2 && !is_message) answer.clear();
+            if (third != Third::refused_at_start || word != "MAIL" || mails.back() < 2) continue;
             asio::write(socket, asio::buffer(std::string("421 too many mails\r\n")), closed);
             break;
         }
@@ -150,8 +153,8 @@ TEST_CASE_METHOD(CurlFixture, "mails share a connection for as long as the serve
                  "[outside][curl]") {
     std::vector<int> mails;
     int quits = 0;
-    boost::asio::co_spawn(loop, serve_mails(silent, mails, quits, GENERATE(false, true)),
-                          boost::asio::detached);
+    const Third third = GENERATE(Third::refused_at_start, Third::refused_at_end, Third::ignored);
+    boost::asio::co_spawn(loop, serve_mails(silent, mails, quits, third), boost::asio::detached);
     for (int mail = 0; mail < 5; ++mail)
         CHECK(
             wait(network->send(silent_server(), {"a@books.example", "text"}, in(base::seconds(50)))).status ==

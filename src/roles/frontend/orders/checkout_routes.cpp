@@ -351,13 +351,15 @@ struct Release {
 /// The checkout, if the client may read it.
 Checking<shop::Reservation> find_checkout(const RouteContext& context, const http::Request& request,
                                           const FindReservations& wanted) {
-    // The catalog alone knows that a key is unknown. For an id, it may take the order group.
+    // A customer's checkout is sought by its key, so that strangers cannot keep the order group busy with
+    // ids.
     const FindReservations by_key{{}, std::string(request.header("Idempotency-Key").value_or(""))};
     const bool by_id = is_staff(context.config, request);
     if (by_id || !by_key.key.empty()) {
         const FindReservations& asked = by_id ? wanted : by_key;
         CO_TRY(found, co_await context.link.find(asked, request.deadline));
-        if (!found.empty() && found.front().checkout && found.front().id == wanted.id)
+        if (!found.empty() && found.front().checkout && found.front().id == wanted.id &&
+            may_read(context.config, request, found.front().key))
             co_return std::move(found.front());
     }
     co_return http::problem(
